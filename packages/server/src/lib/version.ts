@@ -1,7 +1,7 @@
 /** Versions that Kvorum reports. */
 
 /** The release of Kvorum. A test compares it with package.json. */
-export const KVORUM_VERSION = "0.2.0";
+export const KVORUM_VERSION = "0.3.0";
 
 /** The etcd release whose behaviour Kvorum follows; clients ask for it and compare it. */
 export const ETCD_VERSION = "3.7.1";
