@@ -245,7 +245,7 @@ function diskMetrics(member: MeteredMember): Family[] {
     ),
     gauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
-      "Bytes of the store that live data takes, measured every ten seconds.",
+      "Bytes of the store that live data takes. The quota applies to these.",
       space.sizeInUseBytes,
     ),
     gauge(
@@ -256,7 +256,7 @@ function diskMetrics(member: MeteredMember): Family[] {
     // Without a quota there is no limit to report.
     gauge(
       "etcd_server_quota_backend_bytes",
-      "Bytes that the store may take.",
+      "Bytes that live data may take.",
       quotaBytes === 0 ? [] : [[labels({}), quotaBytes]],
     ),
     gauge(

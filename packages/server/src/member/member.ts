@@ -109,7 +109,7 @@ export class Member {
     if (settings.checksCorruptionAtStart === true) await member.#corruptionCheck.checkAtStart();
     member.#core.start();
     member.#publisher.start();
-    member.#defragment(settings.defragmentGainBytesMin ?? 0);
+    void member.#defragment(settings.defragmentGainBytesMin ?? 0);
     // The last run may have applied this member's removal, and stopped before acting on it.
     if (opened.state.cluster.isRemoved(member.identity.memberId)) member.#removed();
     return member;
@@ -158,7 +158,9 @@ export class Member {
     this.maintenance = createMaintenance(parts);
     this.#reclaimer = new SpaceReclaimer({
       state,
-      defragment: () => this.maintenance.defragment(),
+      space: this.#space,
+      disk: this.disk,
+      reopen: () => this.maintenance.reopenStore(),
       log: world.env.log,
     });
     this.watches = this.#createWatches(onFatal);
@@ -181,10 +183,11 @@ export class Member {
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
   }
 
-  /** Defragments in the background if that frees this many bytes; 0 means never. */
-  #defragment(gainBytesMin: number): void {
+  /** Measures the live data, and defragments if that frees this many bytes; 0 means never. Never rejects. */
+  async #defragment(gainBytesMin: number): Promise<void> {
+    await this.#space.live.refresh();
     if (gainBytesMin === 0) return;
-    void defragmentForGain(gainBytesMin, {
+    await defragmentForGain(gainBytesMin, {
       space: this.#space,
       defragment: () => this.maintenance.defragment(),
       log: this.#world.env.log,

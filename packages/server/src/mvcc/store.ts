@@ -94,6 +94,7 @@ export class Store {
   #onRestore: (() => void) | undefined = undefined;
   #isClosed = false;
   #removedTotal = 0;
+  #compactionsQueued = 0;
   #compactedAtMs = 0;
   /** The last of the queued compactions. */
   #compactions: Promise<void> = Promise.resolve();
@@ -155,6 +156,11 @@ export class Store {
   /** Resolves when the compactions requested so far are done. */
   get compacted(): Promise<void> {
     return this.#compactions;
+  }
+
+  /** True until the compactions requested so far are done. */
+  get isCompacting(): boolean {
+    return this.#compactionsQueued > 0;
   }
 
   get isClosed(): boolean {
@@ -409,7 +415,12 @@ export class Store {
   }
 
   #queueCompaction(job: CompactionJob): Promise<void> {
-    return this.#queue((state) => this.#compactNow(state, job));
+    this.#compactionsQueued += 1;
+    return this.#queue((state) =>
+      this.#compactNow(state, job).finally(() => {
+        this.#compactionsQueued -= 1;
+      }),
+    );
   }
 
   /** Runs background work that changes pages of metadata, one piece after the other. */

@@ -8,6 +8,8 @@
  * under constant load it still gets a fifth of the time. While requests keep coming it also rests for a
  * millisecond between slices, even if none is under way at that moment, because clients, the disk's driver and
  * LevelDB need the CPUs too. Work that must end soon may take longer slices where turns take long.
+ *
+ * A fifth is too little if clients write faster than compactions remove. Long work then gets half of the time.
  */
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
@@ -17,6 +19,8 @@ import { type InLine, Line } from "../lib/line.ts";
 const SLICE_MS = 1;
 /** A slice may also last this part of the time since the last one, up to the slicer's own limit. */
 const SHARE = 1 / 4;
+/** The longest slice while there is compaction debt. */
+const CATCH_UP_SLICE_MS = 10;
 /** The longest that long work waits for requests under way. */
 const PATIENCE_MS = 3;
 /** Long work rests this long if a request was answered since its last rest. */
@@ -36,6 +40,8 @@ interface Waiting extends InLine {
 
 /** Counts the requests under way, and wakes the long work that waits for their end. */
 export class Foreground {
+  /** True while writes outpace compactions. Long reads catch up too, because compactions wait for them. */
+  hasCompactionDebt = false;
   #underWay = 0;
   /** Number of answered requests; wraps around at 2^32. Other threads may read it. */
   readonly answers: Int32Array = new Int32Array(new SharedArrayBuffer(4));
@@ -108,9 +114,11 @@ export class TurnSlicer {
     if (this.isOver) {
       const beginMs = this.#clock.monotonicMs();
       await nextTurn(this.#clock);
-      if (this.#foreground !== undefined) await this.#giveWay(this.#foreground);
+      const catchesUp = this.#foreground?.hasCompactionDebt === true;
+      if (this.#foreground !== undefined && !catchesUp) await this.#giveWay(this.#foreground);
       const nowMs = this.#clock.monotonicMs();
-      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * SHARE), this.#sliceMsMax);
+      const [share, longestMs] = catchesUp ? [1, CATCH_UP_SLICE_MS] : [SHARE, this.#sliceMsMax];
+      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * share), longestMs);
       this.#sliceEndMs = nowMs + sliceMs;
     }
   }

@@ -37,6 +37,11 @@ export interface RecordWalk {
   close(): Promise<void>;
 }
 
+/** A key range within one bucket. */
+export interface BucketSpan extends KeyRange {
+  readonly bucket: Bucket;
+}
+
 export interface BucketRange extends KeyRange {
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
@@ -103,6 +108,8 @@ export interface Backend {
   readonly pendingBytes: number;
   /** Approximate bytes that checkpoints have written since the backend was opened. */
   readonly writtenBytes: number;
+  /** The part of `writtenBytes` that `append` and `pack` have added, exactly as it is stored. */
+  readonly appendedBytes: number;
   /** Whether a checkpoint is being written. */
   readonly checkpointing: boolean;
   /**
@@ -122,10 +129,15 @@ export interface Backend {
   loadApplied(): AppliedState | undefined;
   /** Number of the last durable checkpoint, 0 in a new store. It identifies the store's content. */
   readonly checkpointNumber: number;
-  /** Reclaims disk space of deleted data. */
-  defragment(): Promise<void>;
+  /** Reclaims disk space of deleted data, in one span or everywhere. */
+  defragment(span?: BucketSpan): Promise<void>;
   sizeBytes(): Promise<number>;
-  sizeInUseBytes(): Promise<number>;
+  /** Approximate bytes of a span on disk as of the last `flush`, garbage included. */
+  spanBytes(span: BucketSpan): Promise<number>;
+  /** See `Engine` for these three. */
+  flush(): Promise<void>;
+  readonly needsReopen: boolean;
+  reopen(): Promise<void>;
   /** Waits for a running checkpoint, drops what is pending, closes the engine. */
   close(): Promise<void>;
 }

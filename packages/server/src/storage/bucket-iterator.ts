@@ -1,9 +1,9 @@
 import { assert, fail } from "../lib/assert.ts";
-import type { BucketIterator, BucketRange, RecordWalk } from "./backend.ts";
+import type { BucketIterator, BucketRange, BucketSpan, RecordWalk } from "./backend.ts";
 import { EngineRecordWalk } from "./blocks/record-walk.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
-import type { Engine, EngineEntry, EngineIterator, EngineSnapshot } from "./engine.ts";
+import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyRange } from "./engine.ts";
 
 /** The engine key of a bucket's key. */
 export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
@@ -11,6 +11,14 @@ export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
   result[0] = bucket;
   result.set(key, 1);
   return result;
+}
+
+/** The engine keys of a span. */
+export function engineRange({ bucket, gte, lt }: BucketSpan): KeyRange {
+  return {
+    gte: gte === undefined ? Uint8Array.of(bucket) : engineKey(bucket, gte),
+    lt: lt === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, lt),
+  };
 }
 
 /** Walks a bucket of the engine: removes prefixes and verifies checksums. */
@@ -81,8 +89,7 @@ export function iterateBucket(
     return new RecordIterator(walkRecords(engine, range.lt, snapshot), range.lt);
   }
   const inner = engine.iterate({
-    gte: range.gte === undefined ? Uint8Array.of(bucket) : engineKey(bucket, range.gte),
-    lt: range.lt === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, range.lt),
+    ...engineRange({ ...range, bucket }),
     reverse: range.reverse === true,
     keysOnly: range.keysOnly === true,
     ...(snapshot === undefined ? {} : { snapshot }),

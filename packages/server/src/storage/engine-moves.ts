@@ -1,5 +1,5 @@
 /**
- * Engines that move to another directory when the disk was full: they must be opened anew then, and their files must not
+ * Moves an engine to another directory in order to reopen it, after a full disk or for a new manifest. Its files must not
  * change while the former engine serves reads (see `lasting-engine.ts`).
  */
 import type { DiskRoom } from "../env/disk-room.ts";
@@ -26,7 +26,7 @@ export interface EngineMovesOptions {
   readonly room: DiskRoom;
 }
 
-/** An engine that has just failed may go on with a compaction for a moment, so that its files change. */
+/** The former engine may go on with a compaction for a moment, so that its files change. */
 const ATTEMPTS = 20;
 const PAUSE_MS = 100;
 
@@ -50,15 +50,17 @@ export class EngineMoves {
     const moved = await this.#openSuccessor(former, place);
     if (moved === undefined) return undefined;
     const { engine, number } = moved;
-    try {
-      await fs.syncDirectory(`${memberDir}/${storeName(number)}`);
-      await fs.syncDirectory(memberDir);
-      await pointer.moved(place, number);
-    } catch (error) {
-      await engine.close();
-      throw error;
-    }
-    return { engine, removeFormer: () => fs.remove(former) };
+    const commit = async (): Promise<void> => {
+      try {
+        await fs.syncDirectory(`${memberDir}/${storeName(number)}`);
+        await fs.syncDirectory(memberDir);
+        await pointer.moved(place, number);
+      } catch (error) {
+        await engine.close();
+        throw error;
+      }
+    };
+    return { engine, commit, removeFormer: () => fs.remove(former) };
   }
 
   async #openSuccessor(

@@ -143,12 +143,18 @@ export interface Engine {
   /** Freezes the state of all writes that have resolved. */
   snapshot(): EngineSnapshot;
   iterate(options?: IterateOptions): EngineIterator;
-  /** Drops deleted and overwritten data from disk. */
-  compact(): Promise<void>;
+  /** Moves buffered writes into tables, and removes the files that only finished reads were using. */
+  flush(): Promise<void>;
+  /** Drops deleted and overwritten data of a range from disk, unless a snapshot pins it. Default: all keys. */
+  compact(range?: KeyRange): Promise<void>;
   /** Bytes that the entries take on disk, garbage included. */
   sizeBytes(): Promise<number>;
-  /** Approximate bytes on disk that live data would need. At most `sizeBytes()`. */
-  sizeInUseBytes(): Promise<number>;
+  /** Approximate bytes that the flushed entries of a range take on disk, garbage included. */
+  rangeBytes(range: KeyRange): Promise<number>;
+  /** True if the engine has accumulated much metadata that it only discards when it is opened. */
+  readonly needsReopen?: boolean;
+  /** Reopens the engine in another directory. Reads and open views go on; writes wait. */
+  reopen?(): Promise<void>;
   /** Idempotent. Waits for running calls; closes what was left open. */
   close(): Promise<void>;
 }
@@ -169,8 +175,8 @@ export interface Engines {
   readonly open: EngineOpener;
   readonly openTwin: EngineTwinOpener;
   /**
-   * Like `openTwin`, while this process has the engine in `from` open. That engine must have failed for lack of room, so
-   * that it writes nothing more. Each of the two has a lock of its own.
+   * Like `openTwin`, while this process has the engine in `from` open. That engine must get no writes meanwhile.
+   * Rejects if its background compaction changes the files. Each of the two has a lock of its own.
    */
   readonly openSuccessor: EngineTwinOpener;
 }

@@ -124,7 +124,11 @@ test("a successor is opened when compactions no longer change the files", async 
   const successor = { write: async () => void steps.push("written") } as unknown as Engine;
   const engine = enduring({ compact: () => compaction.promise }, async () => {
     steps.push("succeeded");
-    return { engine: successor, removeFormer: async () => undefined };
+    return {
+      engine: successor,
+      commit: async () => undefined,
+      removeFormer: async () => undefined,
+    };
   });
   const compacted = engine.compact();
   const written = engine.write(new ListBatch());

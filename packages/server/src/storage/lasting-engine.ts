@@ -2,6 +2,8 @@
  * An engine that outlives a full disk. After a write that has failed, an engine takes no other, but it can still be read.
  * So it goes on serving reads while the disk is full. When there is room again, a successor with the same content takes
  * its place, and the write is repeated there. The former engine is closed when its last view is.
+ *
+ * The same hand-over serves `reopen`.
  */
 import type { DiskRoom } from "../env/disk-room.ts";
 import { createDeferred } from "../lib/deferred.ts";
@@ -13,12 +15,15 @@ import {
   type EngineIterator,
   type EngineSnapshot,
   type IterateOptions,
+  type KeyRange,
 } from "./engine.ts";
 import type { Standing } from "./store-pointer.ts";
 
 /** An engine that continues another one, whose files it does not need. */
 export interface Successor {
   readonly engine: Engine;
+  /** Makes it the engine that the next start opens. After a rejection it is closed, and that may be either engine. */
+  readonly commit: () => Promise<void>;
   /** To be called when the former engine is closed. */
   readonly removeFormer: () => Promise<void>;
 }
@@ -101,9 +106,12 @@ export class LastingEngine implements Engine {
   #reign: Reign;
   /** True if the engine takes no more writes. */
   #isBroken = false;
+  #isClosed = false;
+  /** False on a file system that allows no successor. */
+  #canReopen = true;
   #writes: Promise<void> = Promise.resolve();
-  /** Resolves when no compaction is running that was asked for. */
-  #compaction: Promise<void> = Promise.resolve();
+  /** Manual compactions and hand-overs run one at a time, because a compaction changes the files. */
+  #compaction: Promise<unknown> = Promise.resolve();
   /** Former engines that are still open, and when they are closed. */
   readonly #former = new Map<Reign, Promise<void>>();
   readonly getFormer?: NonNullable<Engine["getFormer"]>;
@@ -131,9 +139,7 @@ export class LastingEngine implements Engine {
   }
 
   write(batch: EngineBatch): Promise<void> {
-    const write = this.#writes.then(() => this.#write(batch));
-    this.#writes = write.catch(() => undefined);
-    return write;
+    return this.#exclusively(() => this.#write(batch));
   }
 
   snapshot(): EngineSnapshot {
@@ -153,27 +159,55 @@ export class LastingEngine implements Engine {
     };
   }
 
-  compact(): Promise<void> {
-    const compaction = this.#reign.engine.compact();
-    this.#compaction = compaction.catch(() => undefined);
-    return compaction;
+  flush(): Promise<void> {
+    return this.#compacting((engine) => engine.flush());
+  }
+
+  compact(range?: KeyRange): Promise<void> {
+    return this.#compacting((engine) => engine.compact(range));
+  }
+
+  get needsReopen(): boolean {
+    return this.#canReopen && this.#reign.engine.needsReopen === true;
+  }
+
+  async reopen(): Promise<void> {
+    // This shortens the pause of writes: the successor has less log to replay.
+    await this.flush();
+    await this.#exclusively(async () => {
+      if (this.#isClosed || this.#isBroken || this.#options.standing() !== "live") return;
+      this.#canReopen = await this.#succeed();
+    });
   }
 
   sizeBytes(): Promise<number> {
     return this.#reign.engine.sizeBytes();
   }
 
-  sizeInUseBytes(): Promise<number> {
-    return this.#reign.engine.sizeInUseBytes();
+  rangeBytes(range: KeyRange): Promise<number> {
+    return this.#reign.engine.rangeBytes(range);
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#writes;
     await this.#reign.engine.close();
     for (const [reign, closed] of this.#former) {
       reign.abandon();
       await closed;
     }
+  }
+
+  #exclusively(work: () => Promise<void>): Promise<void> {
+    const done = this.#writes.then(work);
+    this.#writes = done.catch(() => undefined);
+    return done;
+  }
+
+  #compacting<T>(work: (engine: Engine) => Promise<T>): Promise<T> {
+    const done = this.#compaction.then(() => work(this.#reign.engine));
+    this.#compaction = done.catch(() => undefined);
+    return done;
   }
 
   #at(snapshot: EngineSnapshot | undefined): readonly [Reign, EngineSnapshot | undefined] {
@@ -188,7 +222,9 @@ export class LastingEngine implements Engine {
         throw new EngineError("engine/closed", "the store was replaced");
       }
       await room.requireFree(WRITE_BYTES);
-      if (this.#isBroken) await this.#succeed();
+      if (this.#isBroken && !(await this.#succeed())) {
+        throw new EngineError("engine/io", NEEDS_START);
+      }
       try {
         await this.#reign.engine.write(batch);
       } catch (error) {
@@ -198,15 +234,20 @@ export class LastingEngine implements Engine {
     }, REFUSALS_MAX);
   }
 
-  async #succeed(): Promise<void> {
-    // It changes the files from which the successor is opened.
-    await this.#compaction;
-    const successor = await this.#options.succeed();
-    if (successor === undefined) throw new EngineError("engine/io", NEEDS_START);
-    const former = this.#reign;
-    this.#reign = new Reign(successor.engine);
-    this.#isBroken = false;
-    this.#former.set(former, this.#retire(former, successor.removeFormer));
+  /** Resolves to false if the file system allows no successor. */
+  #succeed(): Promise<boolean> {
+    return this.#compacting(async () => {
+      const successor = await this.#options.succeed();
+      if (successor === undefined) return false;
+      // If the commit fails, a write to the former engine could be lost.
+      this.#isBroken = true;
+      await successor.commit();
+      const former = this.#reign;
+      this.#reign = new Reign(successor.engine);
+      this.#isBroken = false;
+      this.#former.set(former, this.#retire(former, successor.removeFormer));
+      return true;
+    });
   }
 
   /** Never rejects: what remains of the former engine is removed by the next start. */

@@ -18,6 +18,7 @@ import type {
   EngineSnapshot,
   EngineTwinOpener,
   IterateOptions,
+  KeyRange,
 } from "./engine.ts";
 import { decodeJournal, encodeJournalBatch } from "./memory-journal.ts";
 
@@ -234,6 +235,10 @@ class MemoryEngine implements Engine {
     return new MemoryIterator(state, options);
   }
 
+  async flush(): Promise<void> {
+    await this.#writes;
+  }
+
   async compact(): Promise<void> {
     await this.#writes;
   }
@@ -243,12 +248,9 @@ class MemoryEngine implements Engine {
     return this.#end;
   }
 
-  async sizeInUseBytes(): Promise<number> {
-    let sum = 0;
-    for (const [key, value] of this.#view(undefined).map) {
-      sum += key.length + value.length;
-    }
-    return Math.min(sum, await this.sizeBytes());
+  async rangeBytes(range: KeyRange): Promise<number> {
+    const entries = await this.iterate(range).next(Infinity);
+    return entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
   }
 
   async close(): Promise<void> {

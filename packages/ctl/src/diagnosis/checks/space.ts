@@ -8,14 +8,17 @@ const WARNING_SHARE = 0.75;
 const CRITICAL_SHARE = 0.9;
 
 export interface Space {
+  /** The bytes that count towards the quota. */
   readonly size: number;
   readonly quota: number;
 }
 
 /** Members before etcd 3.6 tell their quota in their metrics only. */
-export function spaceOf({ status, metrics }: MemberFacts): Fact<Space> {
+export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
   if ("missing" in status) return status;
-  const { dbSize: size, dbSizeQuota } = status.value;
+  const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
+  // etcd, and Kvorum before 0.3, count free space too.
+  const size = about === undefined || /^0\.[12]\./.test(about.version) ? dbSize : dbSizeInUse;
   const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
   if (quota !== undefined) return { value: { size, quota } };
   return "missing" in metrics ? metrics : { missing: "its quota is not in its metrics" };

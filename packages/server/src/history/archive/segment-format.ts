@@ -55,7 +55,19 @@ export interface SegmentDirectory {
 }
 
 export function compress(part: Uint8Array): Buffer {
-  return deflateRawSync(part, { level: LEVEL });
+  const level = looksRandom(part) ? 0 : LEVEL;
+  return deflateRawSync(part, { level });
+}
+
+const SAMPLES = 512;
+/** That many random bytes have about 221 different values; text and protobuf have far fewer. */
+const DISTINCT_IF_RANDOM = 200;
+
+/** Deflate is slowest where it gains nothing: on encrypted or compressed values. */
+function looksRandom(part: Uint8Array): boolean {
+  const seen = new Set<number | undefined>();
+  for (let at = 0; at < SAMPLES; at++) seen.add(part[Math.floor((at * part.length) / SAMPLES)]);
+  return seen.size >= DISTINCT_IF_RANDOM;
 }
 
 /** Throws `CorruptionError`. */

@@ -99,7 +99,10 @@ export class KvService {
   async compact(request: CompactionRequest, who: Who): Promise<CompactionResponse> {
     const { proposals } = this.#options;
     const { header, removed } = await proposals.submit("compaction", request, who());
-    if (request.physical) await removed;
+    if (request.physical) {
+      await removed;
+      await this.#options.space.live.refresh();
+    }
     return CompactionResponse.create({ header });
   }
 

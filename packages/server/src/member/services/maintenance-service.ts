@@ -62,6 +62,8 @@ const TRANSFER_POLL_MS = 10;
 export class MaintenanceService {
   readonly #options: MaintenanceServiceOptions;
   #defragmentations = 0;
+  #backups = 0;
+  #reopening: Promise<void> = Promise.resolve();
 
   constructor(options: MaintenanceServiceOptions) {
     this.#options = options;
@@ -144,6 +146,8 @@ export class MaintenanceService {
       await this.#compacted();
       // Deletions that exist only in memory free no space on disk.
       await state.checkpoint();
+      // A running scan would pin the files.
+      await space.live.refresh();
       await timed(clock, measurements.defragment, () => state.backend.defragment());
     } finally {
       this.#defragmentations -= 1;
@@ -183,18 +187,30 @@ export class MaintenanceService {
     }
   }
 
+  /** Does nothing during a backup, whose thread reads the engine's current directory. */
+  async reopenStore(): Promise<void> {
+    if (this.#backups > 0 || this.isDefragmenting) return;
+    const reopening = this.#options.state.backend.reopen();
+    this.#reopening = reopening.catch(() => undefined);
+    await reopening;
+  }
+
   async backup(isPartial = false): Promise<BackupStream> {
-    const { clock, measurements, openSnapshotFile, state } = this.#options;
+    const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
     await state.store.mendPages();
-    const opening = openSnapshotFile(() => state.checkpoint(), isPartial);
-    const file = await (opening ?? this.#openOwnFile(isPartial));
+    this.#backups += 1;
+    const file = await this.#openFile(isPartial).catch((error: unknown) => {
+      this.#backups -= 1;
+      throw error;
+    });
     const { damaged } = state.store;
     damaged.note(file.leftOut);
     const read = notingDamage(file.chunks, damaged, () => {
       measurements.backupAtMs = clock.wallMs();
     });
     const chunks = closing(read, async () => {
+      this.#backups -= 1;
       await file.close();
       measurements.backup.observe((clock.monotonicMs() - startMs) / 1000);
     });
@@ -202,6 +218,12 @@ export class MaintenanceService {
     const { totalBytes } = file;
     const leftOut = nameVersions(file.leftOut);
     return { totalBytes, version: STORAGE_VERSION, leftOut, chunks, release };
+  }
+
+  async #openFile(isPartial: boolean): Promise<SnapshotFile> {
+    const { openSnapshotFile, state } = this.#options;
+    await this.#reopening;
+    return openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openOwnFile(isPartial);
   }
 
   /** Makes the backup in slices on the event loop. */

@@ -1,53 +1,134 @@
+/**
+ * Returns the space of compacted revisions to the file system. The engine would not: it compacts levels by size, and
+ * small tombstones for old revisions never meet the large values that they delete.
+ */
 import { AlarmType } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
+import type { LiveExtent } from "../../mvcc/live-extents.ts";
+import type { Backend, BucketSpan } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { GrowingPause } from "../succession/growing-pause.ts";
+import type { LiveScan } from "./live-size.ts";
+import type { ShortDisk } from "./short-disk.ts";
+import type { SpaceGuard } from "./space-guard.ts";
 
 export interface SpaceReclaimerOptions {
-  readonly state: Pick<StateMachine, "alarms" | "store">;
-  readonly defragment: () => Promise<void>;
+  readonly state: Pick<StateMachine, "alarms" | "backend" | "clock" | "store">;
+  readonly space: Pick<SpaceGuard, "live" | "quotaBytes" | "sizeBytes" | "sizeInUseBytes">;
+  readonly disk: Pick<ShortDisk, "isShort">;
+  /** Reopens the engine, unless that would disturb a backup. */
+  readonly reopen: () => Promise<void>;
   readonly log: Log;
 }
 
-/**
- * Gives the space that compactions have freed back to the disk while a NOSPACE alarm is on, because the alarm ends only
- * when the files are smaller.
- */
+const MIB = 1024 * 1024;
+/** Garbage is tolerated up to this share of the live data, because reclaiming it rewrites the live data around it. */
+const TOLERATED_SHARE = 1 / 4;
+/** A small store tolerates one write buffer of the engine, or this share of a small quota. */
+const TOLERATED_BYTES_MIN = 16 * MIB;
+const TOLERATED_QUOTA_SHARE = 1 / 8;
+/** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
+const EXTENT_GARBAGE_SHARE = 1 / 6;
+/** The engine's sizes of ranges are only accurate to a few blocks. */
+const EXTENT_GARBAGE_BYTES_MIN = 64 * 1024;
+/** The engine's framing of an entry, which no rewrite removes. */
+const ENTRY_OVERHEAD_BYTES = 32;
+/** One step rewrites about this much live data. */
+const STEP_LIVE_BYTES = 32 * MIB;
+
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
-  /** Versions that compactions had removed when the space was last reclaimed. */
-  #reclaimedTotal: number;
   #isRunning = false;
-  /** After a failure: the disk may have a fault that lasts. */
-  readonly #pause = new GrowingPause({ firstMs: 1_000, longestMs: 60_000 });
+  /** The store's count of removed revisions at the last pass. */
+  #reclaimedTotal = -1;
+  /** Garbage can survive a pass, for example while a backup pins it. */
+  #retry = createBackoff();
+  readonly #reopenRetry = createBackoff();
 
   constructor(options: SpaceReclaimerOptions) {
     this.#options = options;
-    // A compaction before the start may have left something.
-    this.#reclaimedTotal = this.#isFull ? -1 : 0;
   }
 
   /** Call it at intervals. */
   tick(nowMs: number): void {
-    const { defragment, log, state } = this.#options;
-    const { removedTotal } = state.store;
-    if (this.#isRunning || !this.#pause.isOver(nowMs)) return;
-    if (removedTotal === this.#reclaimedTotal || !this.#isFull) return;
-    this.#isRunning = true;
-    defragment()
-      .then(
-        () => (this.#reclaimedTotal = removedTotal),
-        (error: unknown) => {
-          this.#pause.begin(nowMs);
-          log.warn("failed to free space", { error });
-        },
-      )
-      .finally(() => {
-        this.#isRunning = false;
-      });
+    const { disk, reopen, space, state } = this.#options;
+    const { scan } = space.live;
+    if (this.#isRunning || scan === undefined) return;
+    if (scan.removedTotal !== this.#reclaimedTotal) this.#retry = createBackoff();
+    this.#reclaimedTotal = scan.removedTotal;
+    if (state.backend.needsReopen && !disk.isShort && this.#reopenRetry.isOver(nowMs)) {
+      void this.#run(reopen, this.#reopenRetry, "failed to rotate the manifest of the store");
+    } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.isOver(nowMs)) {
+      void this.#run(() => this.#reclaim(scan), this.#retry, "failed to free space");
+    }
   }
 
-  get #isFull(): boolean {
-    return this.#options.state.alarms.isRaised(AlarmType.NOSPACE);
+  get #garbageBytes(): number {
+    const { space } = this.#options;
+    return space.sizeBytes - space.sizeInUseBytes;
   }
+
+  get #toleratedBytes(): number {
+    const { disk, space, state } = this.#options;
+    if (disk.isShort || state.alarms.isRaised(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
+    const floor = Math.min(
+      TOLERATED_BYTES_MIN,
+      space.quotaBytes * TOLERATED_QUOTA_SHARE || Infinity,
+    );
+    return Math.max(floor, space.sizeInUseBytes * TOLERATED_SHARE);
+  }
+
+  async #run(work: () => Promise<void>, retry: GrowingPause, failure: string): Promise<void> {
+    const { log, state } = this.#options;
+    const { backend } = state;
+    this.#isRunning = true;
+    try {
+      await work();
+    } catch (error) {
+      if (this.#isLive(backend)) log.warn(failure, { error });
+    }
+    retry.begin(state.clock.monotonicMs());
+    this.#isRunning = false;
+  }
+
+  #isLive(backend: Backend): boolean {
+    const { state } = this.#options;
+    return backend === state.backend && !state.store.isClosed;
+  }
+
+  async #reclaim({ backend, extents }: LiveScan): Promise<void> {
+    const { space, state } = this.#options;
+    await backend.flush();
+    let stepMs = 0;
+    for (const step of await planSteps(backend, extents)) {
+      // Idling half the time leaves the disk to the write-ahead log, unless writes outpace reclamation.
+      if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
+      if (!this.#isLive(backend)) return;
+      const startMs = state.clock.monotonicMs();
+      await backend.defragment(step);
+      stepMs = state.clock.monotonicMs() - startMs;
+    }
+  }
+}
+
+function createBackoff(): GrowingPause {
+  return new GrowingPause({ firstMs: 2_000, longestMs: 60_000 });
+}
+
+/** The extents that are worth rewriting. Neighbours are merged, because each step also has a fixed cost. */
+async function planSteps(backend: Backend, extents: readonly LiveExtent[]): Promise<BucketSpan[]> {
+  const steps: (BucketSpan & { lt: BucketSpan["lt"]; liveBytes: number })[] = [];
+  for (const { entries, liveBytes, ...span } of extents) {
+    const garbage = (await backend.spanBytes(span)) - liveBytes - entries * ENTRY_OVERHEAD_BYTES;
+    if (garbage < Math.max(EXTENT_GARBAGE_BYTES_MIN, liveBytes * EXTENT_GARBAGE_SHARE)) continue;
+    const last = steps.at(-1);
+    if (last?.bucket === span.bucket && last.lt === span.gte && last.liveBytes < STEP_LIVE_BYTES) {
+      last.lt = span.lt;
+      last.liveBytes += liveBytes;
+    } else {
+      steps.push({ ...span, lt: span.lt, liveBytes });
+    }
+  }
+  return steps;
 }

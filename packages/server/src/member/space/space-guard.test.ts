@@ -1,56 +1,90 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Log } from "../../env/env.ts";
-import { SpaceGuard, type SpaceGuardOptions } from "./space-guard.ts";
+import { TestStore } from "../../mvcc/testing/test-store.ts";
+import { buckets } from "../../storage/buckets.ts";
+import { guardOf } from "../testing/guarded-store.ts";
 
-const log = { warn() {} } as unknown as Log;
+const KB = 1000;
+const EXCEEDED = /database space exceeded/;
 
-function backendOf(sizeBytes: number) {
-  return {
-    writtenBytes: 0,
-    pendingBytes: 0,
-    sizeBytes: () => Promise.resolve(sizeBytes),
-    sizeInUseBytes: () => Promise.resolve(sizeBytes),
-  };
+/** Adds versions of 10 KB to one key. */
+async function overwrite(store: TestStore, versions: number): Promise<TestStore> {
+  for (let count = 0; count < versions; count++) store.put("key", "x".repeat(10 * KB));
+  await store.checkpoint();
+  return store;
 }
 
-function guardOf(backend: ReturnType<typeof backendOf>) {
-  const values: { quotaBytes?: number } = {};
-  const state = { backend, alarms: { list: () => [] }, settings: { values } };
-  const raised: unknown[] = [];
-  const submit = async (_kind: string, alarm: unknown) => void raised.push(alarm);
-  const disk = { isFull: false, needsAlarm: false };
-  const options = { memberId: 1n, quotaBytes: 100, state, proposals: { submit }, disk, log };
-  return { state, raised, guard: new SpaceGuard(options as unknown as SpaceGuardOptions) };
+async function sixtyOfHundred() {
+  const store = await overwrite(await TestStore.open(), 6);
+  return { store, ...(await guardOf(store, 100 * KB)) };
 }
 
 test("space: bytes written since the last measurement count", async () => {
-  const { state, raised, guard } = guardOf(backendOf(60));
-  await guard.measure();
-  guard.check(30);
-  state.backend.writtenBytes = 20;
-  assert.throws(() => guard.check(30), /database space exceeded/);
+  const { store, raised, guard } = await sixtyOfHundred();
+  guard.check(30 * KB);
+  await overwrite(store, 2);
+  assert.throws(() => guard.check(30 * KB), EXCEEDED);
   assert.equal(raised.length, 1);
+});
+
+test("space: other buckets than the keys' count", async () => {
+  const { store, guard } = await sixtyOfHundred();
+  store.backend.put(buckets.lease, Buffer.from("1"), Buffer.alloc(50 * KB));
+  await store.checkpoint();
+  guard.live.tick(0);
+  await guard.live.refresh();
+  assert.throws(() => guard.check(1), EXCEEDED);
+});
+
+test("space: compacted revisions raise no alarm, neither before nor after their removal", async () => {
+  const { store, raised, guard } = await sixtyOfHundred();
+  await overwrite(store, 6);
+  const removed = store.store.compact(store.store.currentRevision);
+  guard.check(80 * KB);
+  await removed;
+  guard.check(80 * KB);
+  await guard.live.refresh();
+  await guard.measure();
+  guard.check(80 * KB);
+  assert.ok(guard.sizeBytes > 120 * KB);
+  assert.equal(Math.round(guard.sizeInUseBytes / KB), 10);
+  assert.deepEqual(raised, []);
+  assert.throws(() => guard.check(95 * KB), EXCEEDED);
+});
+
+test("space: writes that far outpace a compaction are throttled, and the compaction gets priority", async () => {
+  const { store, state, raised, guard } = await sixtyOfHundred();
+  const { pins } = store.store.state;
+  pins.pin(1);
+  const removed = store.store.compact(store.store.currentRevision);
+  await overwrite(store, 500);
+  assert.throws(() => guard.check(1), /too many requests/);
+  assert.deepEqual(raised, []);
+  guard.tick(0);
+  assert.equal(state.foreground.hasCompactionDebt, true);
+  pins.unpin(1);
+  await removed;
+  await guard.live.refresh();
+  guard.tick(0);
+  assert.equal(state.foreground.hasCompactionDebt, false);
 });
 
 test("space: a store from a snapshot is not added to the one that it replaces", async () => {
-  const { state, raised, guard } = guardOf(backendOf(60));
-  await guard.measure();
-  state.backend = { ...backendOf(60), writtenBytes: 60 };
+  const { state, guard } = await sixtyOfHundred();
+  const { backend, store, freeze } = await overwrite(await TestStore.open(), 7);
+  Object.assign(state, { backend, store, freeze });
   guard.check(1);
-  await guard.measure();
-  guard.check(1);
-  assert.throws(() => guard.check(40), /database space exceeded/);
-  assert.equal(raised.length, 1);
+  await guard.live.refresh();
+  guard.check(25 * KB);
+  assert.throws(() => guard.check(35 * KB), EXCEEDED);
 });
 
 test("space: the cluster's quota counts instead of the member's own, from the next write on", async () => {
-  const { state, guard } = guardOf(backendOf(60));
-  await guard.measure();
-  assert.throws(() => guard.check(50), /database space exceeded/);
-  state.settings.values.quotaBytes = 200;
-  guard.check(50);
-  assert.equal(guard.quotaBytes, 200);
-  state.settings.values.quotaBytes = 0;
+  const { state, guard } = await sixtyOfHundred();
+  assert.throws(() => guard.check(50 * KB), EXCEEDED);
+  Object.assign(state.settings.values, { quotaBytes: 200 * KB });
+  guard.check(50 * KB);
+  assert.equal(guard.quotaBytes, 200 * KB);
+  Object.assign(state.settings.values, { quotaBytes: 0 });
   guard.check(1e9);
 });

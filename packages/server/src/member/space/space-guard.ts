@@ -1,10 +1,10 @@
-/** Measures the store, and refuses writes that would take it beyond its quota. */
+/** Measures the store, and refuses writes that would take its live data beyond the quota. Garbage does not count. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
-import type { Backend } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { HourlyGrowth } from "./hourly-growth.ts";
+import { LiveSize } from "./live-size.ts";
 import { QuotaWarnings } from "./quota-warnings.ts";
 import type { ShortDisk } from "./short-disk.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
@@ -23,27 +23,29 @@ export interface SpaceGuardOptions {
 
 /** The size on disk is measured at most this often. */
 const MEASURE_INTERVAL_MS = 1_000;
-/** The size in use is measured once in this many times, because nothing depends on it. */
-const IN_USE_EVERY = 10;
+/** While a compaction is outstanding, writes are admitted up to this multiple of the quota, and throttled beyond. */
+const UNSETTLED_QUOTAS_MAX = 2;
+/** There is compaction debt when the store has grown by this share of its live data since the compaction began. */
+const DEBT_SHARE = 1 / 8;
+const DEBT_BYTES_MIN = 4 * 1024 * 1024;
 /** There is room again when the store is below this share of its quota. */
 const ROOMY_SHARE = 0.9;
 
 export class SpaceGuard {
   readonly growth: HourlyGrowth = new HourlyGrowth();
+  readonly live: LiveSize;
   readonly #options: SpaceGuardOptions;
   #sizeBytes = 0;
-  /** The backend that was measured last, and the number of bytes it had written by then. */
-  #measured: Backend | undefined;
-  #writtenBytes = 0;
-  #sizeInUseBytes = 0;
+  /** The backend's appended bytes when no compaction was last outstanding. */
+  #appendedWhenSettled = 0;
   #nextMeasureMs = 0;
   #measuring = false;
-  #measurements = 0;
   readonly #alarm: SpaceAlarm;
   readonly #warnings: QuotaWarnings;
 
   constructor(options: SpaceGuardOptions) {
     this.#options = options;
+    this.live = new LiveSize(options.state, options.log);
     this.#warnings = new QuotaWarnings(options.log);
     this.#alarm = new SpaceAlarm({
       ...options,
@@ -64,10 +66,9 @@ export class SpaceGuard {
     return this.#sizeBytes;
   }
 
-  /** Bytes on disk that live data needs, at the last measurement. */
+  /** Bytes of live data. Never above `sizeBytes`, because clients subtract the two. */
   get sizeInUseBytes(): number {
-    // Until the engine has written its first table, there is nothing that could be reclaimed.
-    return Math.min(this.#sizeInUseBytes || this.#sizeBytes, this.#sizeBytes);
+    return Math.min(this.live.bytes ?? Infinity, this.#sizeBytes);
   }
 
   /** The last warning about the quota, in percent; 0 if the store is well below it. */
@@ -77,12 +78,13 @@ export class SpaceGuard {
 
   /** Call it every tick. */
   tick(nowMs: number): void {
+    this.live.tick(nowMs);
+    this.#noteCompactionDebt();
     if (nowMs < this.#nextMeasureMs || this.#measuring) return;
     this.#nextMeasureMs = nowMs + MEASURE_INTERVAL_MS;
     this.#measuring = true;
-    this.growth.note(nowMs, this.#sizeBytes);
-    const withInUse = this.#measurements++ % IN_USE_EVERY === 0;
-    (withInUse ? this.measure() : this.#measureSize())
+    if (this.live.scan !== undefined) this.growth.note(nowMs, this.sizeInUseBytes);
+    this.measure()
       .then(() => this.#attend(nowMs))
       .catch((error: unknown) => this.#options.log.warn("failed to measure the store", { error }))
       .finally(() => {
@@ -95,19 +97,18 @@ export class SpaceGuard {
     else this.#alarm.tick(nowMs);
   }
 
-  /** Measures both sizes now. */
-  async measure(): Promise<void> {
-    await this.#measureSize();
-    this.#sizeInUseBytes = await this.#options.state.backend.sizeInUseBytes();
+  #noteCompactionDebt(): void {
+    const { backend, foreground } = this.#options.state;
+    if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
+    const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
+    foreground.hasCompactionDebt =
+      grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
   }
 
-  async #measureSize(): Promise<void> {
-    const { backend } = this.#options.state;
-    const { writtenBytes } = backend;
-    this.#sizeBytes = await backend.sizeBytes();
-    this.#measured = backend;
-    this.#writtenBytes = writtenBytes;
-    this.#warnings.measured(this.#sizeBytes, this.quotaBytes);
+  /** Measures the size on disk now. */
+  async measure(): Promise<void> {
+    this.#sizeBytes = await this.#options.state.backend.sizeBytes();
+    if (this.live.isSettled) this.#warnings.measured(this.sizeInUseBytes, this.quotaBytes);
   }
 
   /** Throws `database space exceeded` when a write of this cost has no room. */
@@ -115,18 +116,17 @@ export class SpaceGuard {
     const { quotaBytes } = this;
     if (this.#options.disk.isFull) throw EtcdError.from(EtcdErrors.noSpace);
     if (quotaBytes === 0 || this.#usedBytes + costBytes < quotaBytes) return;
+    if (!this.live.isSettled && costBytes < quotaBytes) {
+      if (this.#usedBytes < quotaBytes * UNSETTLED_QUOTAS_MAX) return;
+      throw EtcdError.from(EtcdErrors.tooManyRequests);
+    }
     this.#alarm.raise("space quota exceeded", costBytes);
     throw EtcdError.from(EtcdErrors.noSpace);
   }
 
-  /** Bytes on disk, and those that will be written there. */
+  /** Live bytes, durable or not. Until the first scan, the size on disk is their upper bound. */
   get #usedBytes(): number {
-    const { backend } = this.#options.state;
-    // A backend from a snapshot is not measured yet. Its size must not be added to that of the former
-    // backend.
-    const isMeasured = backend === this.#measured;
-    const sizeBytes = isMeasured ? this.#sizeBytes + backend.writtenBytes - this.#writtenBytes : 0;
-    return sizeBytes + backend.pendingBytes;
+    return (this.live.bytes ?? this.#sizeBytes) + this.#options.state.backend.pendingBytes;
   }
 
   #hasRoom(bytes: number): boolean {

@@ -18,7 +18,7 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
-import { EngineError, ListBatch } from "../engine.ts";
+import { EngineError } from "../engine.ts";
 import type {
   Engine,
   EngineBatch,
@@ -28,10 +28,14 @@ import type {
   EngineOpener,
   EngineSnapshot,
   IterateOptions,
+  KeyRange,
 } from "../engine.ts";
+import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, type LiveFile, REFUSED_WRITE } from "./level-check.ts";
+import { ManifestFollower } from "./manifest-follower.ts";
+import { SplitKeys } from "./split-keys.ts";
 import { TableReads } from "./table-reads.ts";
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>;
@@ -81,6 +85,9 @@ export const NOT_SHARED_FURTHER: EngineSharing = {
 };
 
 const MIB = 1024 * 1024;
+/** LevelDB only appends to its manifest. It is oversized at this size, plus several times what its tables need. */
+const MANIFEST_BYTES_MAX = 2 * MIB;
+const MANIFEST_BYTES_PER_TABLE = 512;
 
 /** Refuses a database with damaged files (see `level-check.ts`), even if a twin could have them mended. */
 export function classicLevelOpener(options: ClassicLevelOptions): EngineOpener {
@@ -223,6 +230,8 @@ class ClassicLevelEngine implements Engine {
   readonly #size: DirectorySize;
   readonly #heldFiles: HeldFiles;
   readonly #tableReads: TableReads;
+  readonly #manifest: ManifestFollower;
+  readonly #splitKeys = new SplitKeys(this);
   #lookedMs = -Infinity;
   readonly #sharing: EngineSharing | undefined;
   #writes: Promise<void> = Promise.resolve();
@@ -237,6 +246,7 @@ class ClassicLevelEngine implements Engine {
     this.#heldFiles = new HeldFiles(options.fs, directory, heldFilesMax(openFilesMax()));
     const firstRecord = Uint8Array.of(buckets.keyValue);
     this.#tableReads = new TableReads(this.#heldFiles, firstRecord, options.clock);
+    this.#manifest = new ManifestFollower(options.fs, directory);
     this.#sharing = options.sharing;
   }
 
@@ -264,10 +274,21 @@ class ClassicLevelEngine implements Engine {
   }
 
   write(batch: EngineBatch): Promise<void> {
-    const write = this.#writes.then(() => this.#write(batch));
+    return this.#exclusively(async () => {
+      await this.#write(batch);
+      if (this.#clock.monotonicMs() < this.#lookedMs + LOOK_MS) return;
+      // If this fails, new files are not held. The batch is written all the same, and `sizeBytes` reports the
+      // error.
+      await this.#look().catch(() => undefined);
+    });
+  }
+
+  /** Runs work while nothing else writes. */
+  #exclusively(work: () => Promise<void>): Promise<void> {
+    const done = this.#writes.then(work);
     // The caller handles a failure; the next write sees it in `#failure`.
-    this.#writes = write.catch(() => undefined);
-    return write;
+    this.#writes = done.catch(() => undefined);
+    return done;
   }
 
   snapshot(): EngineSnapshot {
@@ -297,37 +318,42 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  async compact(): Promise<void> {
-    await this.#compactLevels();
-    // LevelDB writes its memory to a table with all overwritten and deleted entries, and puts the table on a
-    // low level if it can. It does not merge the table as long as no other table overlaps its range.
-    if (await this.#markRange()) await this.#compactLevels();
+  flush(): Promise<void> {
+    // Every manual compaction begins with a flush, and no table overlaps this range.
+    return this.#compactRange(LAST_KEY, LAST_KEY);
   }
 
-  /**
-   * Deletes a key that does not exist, directly after the first key. LevelDB moves this mark down to the table
-   * with the keys around it, and rewrites that table. False if no mark was written.
-   */
-  async #markRange(): Promise<boolean> {
-    const iterator = this.iterate({ keysOnly: true });
-    const entries = await iterator.next(2);
-    await iterator.close();
-    const [first, second] = entries.map(([key]) => key);
-    if (first === undefined) return false;
-    const behind = Buffer.concat([first, Uint8Array.of(0)]);
-    if (second !== undefined && behind.equals(second)) return false;
-    const mark = new ListBatch();
-    mark.delete(behind);
-    await this.write(mark);
-    return true;
+  async compact({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange = {}): Promise<void> {
+    await this.flush();
+    await this.#followManifest();
+    await this.#exclusively(async () => {
+      await this.#write(await compactionMarkers(this, this.#manifest.tables.values(), { gte, lt }));
+    });
+    await this.#compactRange(gte, lt);
+    await this.#followManifest();
   }
 
-  async #compactLevels(): Promise<void> {
+  async #compactRange(first: Uint8Array, last: Uint8Array): Promise<void> {
     try {
-      await this.#db.compactRange(FIRST_KEY, LAST_KEY);
+      await this.#db.compactRange(first, last);
     } catch (error) {
       throw translate(error, this.#directory);
     }
+  }
+
+  /** Learns of LevelDB's compactions, and repairs the keys that they have split. */
+  #followManifest(): Promise<void> {
+    return this.#exclusively(async () => {
+      if (this.#failure !== undefined) return;
+      for (const tables of await this.#manifest.advance()) this.#splitKeys.noteTables(tables);
+      const repairs = await this.#splitKeys.repairs();
+      if (repairs.size > 0) await this.#write(repairs);
+    });
+  }
+
+  get needsReopen(): boolean {
+    const { bytes, tables } = this.#manifest;
+    return bytes > MANIFEST_BYTES_MAX + tables.size * MANIFEST_BYTES_PER_TABLE;
   }
 
   async sizeBytes(): Promise<number> {
@@ -335,11 +361,9 @@ class ClassicLevelEngine implements Engine {
     return this.#size.measure(names);
   }
 
-  async sizeInUseBytes(): Promise<number> {
+  async rangeBytes({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange): Promise<number> {
     try {
-      const tables = await this.#db.approximateSize(FIRST_KEY, LAST_KEY);
-      const size = await this.sizeBytes();
-      return Math.min(tables, size);
+      return await this.#db.approximateSize(gte, lt);
     } catch (error) {
       throw translate(error, this.#directory);
     }
@@ -357,11 +381,13 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  /** Lists the directory, and updates the held files. */
+  /** Lists the directory, updates the held files and follows the manifest. */
   async #look(): Promise<readonly string[]> {
     this.#lookedMs = this.#clock.monotonicMs();
     const names = await this.#fs.readdir(this.#directory);
     void this.#heldFiles.update(names);
+    // The next look retries a failed read, and the next write reports a failed repair.
+    this.#followManifest().catch(() => undefined);
     return names;
   }
 
@@ -369,11 +395,11 @@ class ClassicLevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       const chained = this.#db.batch();
-      for (let at = addSlice(chained, batch, 0); at < batch.size; ) {
+      for (let at = this.#addSlice(chained, batch, 0); at < batch.size; ) {
         await new Promise<void>((resolve) => {
           this.#clock.defer(resolve);
         });
-        at = addSlice(chained, batch, at);
+        at = this.#addSlice(chained, batch, at);
       }
       await chained.write({ sync: true });
       // LevelDB may have switched to a new log file, whose name it does not sync itself.
@@ -383,29 +409,26 @@ class ClassicLevelEngine implements Engine {
       if (isLackOfRoom(error)) await noteRefusedWrite(this.#fs, this.#directory);
       throw this.#failure;
     }
-    if (this.#clock.monotonicMs() >= this.#lookedMs + LOOK_MS) {
-      // If this fails, new files are not held. The batch is written all the same, and `sizeBytes` reports the
-      // error.
-      await this.#look().catch(() => undefined);
-    }
   }
-}
 
-/** Adds changes from `start` on; returns the position of the next one. */
-function addSlice(chained: ReturnType<Level["batch"]>, batch: EngineBatch, start: number): number {
-  const end = Math.min(start + SLICE_OPERATIONS, batch.size);
-  let at = start;
-  for (let bytes = 0; at < end && bytes < SLICE_BYTES; at++) {
-    const key = batch.keyAt(at);
-    const value = batch.valueAt(at);
-    if (value === undefined) {
-      chained.del(key);
-    } else {
-      chained.put(key, value);
-      bytes += value.length;
+  /** Adds changes from `start` on; returns the position of the next one. */
+  #addSlice(chained: ReturnType<Level["batch"]>, batch: EngineBatch, start: number): number {
+    const end = Math.min(start + SLICE_OPERATIONS, batch.size);
+    let at = start;
+    for (let bytes = 0; at < end && bytes < SLICE_BYTES; at++) {
+      const key = batch.keyAt(at);
+      const value = batch.valueAt(at);
+      if (value === undefined) {
+        chained.del(key);
+        this.#splitKeys.noteDelete(key);
+      } else {
+        chained.put(key, value);
+        this.#splitKeys.notePut(key);
+        bytes += value.length;
+      }
     }
+    return at;
   }
-  return at;
 }
 
 function viewOf(snapshot: EngineSnapshot | undefined): { snapshot?: LevelSnapshot } {

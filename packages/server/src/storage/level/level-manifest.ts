@@ -106,7 +106,7 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
 }
 
 /** Applies a change; false if it is not readable. */
-function applyChange(
+export function applyChange(
   record: Buffer,
   tables: Map<number, TableFile>,
   numbers: Map<number, number>,

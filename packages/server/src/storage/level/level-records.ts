@@ -7,9 +7,9 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { maskedCrc32c } from "./level-block.ts";
 import { flipBack, type Patch } from "./level-mend.ts";
 
-const PAGE_BYTES = 32 * 1024;
-const HEADER_BYTES = 7;
-const KIND = { whole: 1, first: 2, middle: 3, last: 4 } as const;
+export const PAGE_BYTES: number = 32 * 1024;
+export const HEADER_BYTES = 7;
+export const KIND = { whole: 1, first: 2, middle: 3, last: 4 } as const;
 /** A crash leaves each sector with its old or its new bytes. */
 const SECTOR_BYTES = 512;
 

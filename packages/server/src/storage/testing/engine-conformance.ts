@@ -180,7 +180,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         }
         await engine.compact();
         assert.ok((await engine.sizeBytes()) > 0);
-        assert.ok((await engine.sizeInUseBytes()) <= (await engine.sizeBytes()));
+        assert.ok((await engine.rangeBytes({})) <= (await engine.sizeBytes()));
         assert.equal((await collect(engine)).length, 6);
       }));
 

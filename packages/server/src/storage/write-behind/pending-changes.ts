@@ -2,7 +2,7 @@ import { assert } from "../../lib/assert.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { directoryEntry } from "../blocks/block-directory.ts";
 import { PendingBlocks } from "../blocks/pending-blocks.ts";
-import { BLOCK_BYTES } from "../blocks/record-block.ts";
+import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES } from "../blocks/record-block.ts";
 import { type Bucket, buckets, bucketsEnd } from "../buckets.ts";
 import type { EngineBatch } from "../engine.ts";
 import { PendingBucket } from "./pending-bucket.ts";
@@ -19,6 +19,8 @@ export class PendingChanges {
   #lastBlock: string | undefined = undefined;
   /** Approximate memory held. */
   bytes = 0;
+  /** Bytes that appended records and packed entries take in the engine. */
+  appendedBytes = 0;
 
   /** `pool` is for records and pages. */
   constructor(pool: SlabPool) {
@@ -60,6 +62,7 @@ export class PendingChanges {
     onBlock: (key: Uint8Array, beginsPage: boolean) => void,
   ): void {
     this.bytes += key.length + value.length + OVERHEAD_BYTES;
+    this.appendedBytes += key.length + value.length + RECORD_OVERHEAD_BYTES;
     if (this.#blocks.append(key, value)) {
       onBlock(key, this.pack(buckets.keyValueBlocks, key, directoryEntry(key)));
     }
@@ -69,6 +72,7 @@ export class PendingChanges {
   pack(bucket: Bucket, key: Uint8Array, entry: Uint8Array): boolean {
     const beginsPage = this.#buckets[bucket]!.pack(key, entry);
     this.bytes += entry.length + (beginsPage ? key.length + OVERHEAD_BYTES : 0);
+    this.appendedBytes += entry.length + (beginsPage ? key.length : 0);
     return beginsPage;
   }
 

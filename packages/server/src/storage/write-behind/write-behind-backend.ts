@@ -18,11 +18,12 @@ import type {
   Backend,
   BucketIterator,
   BucketRange,
+  BucketSpan,
   FrozenView,
 } from "../backend.ts";
 import { blockSlabs } from "../blocks/appended-blocks.ts";
 import type { BlockStore } from "../blocks/block-store.ts";
-import { engineKey, failPending, iterateBucket } from "../bucket-iterator.ts";
+import { engineKey, engineRange, failPending, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import type { Bucket } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
@@ -70,6 +71,7 @@ export class WriteBehindBackend implements Backend {
   /** The checkpoint that follows it, shared by all callers that wait. */
   #waiting: Promise<void> | undefined;
   #writtenBytes = 0;
+  #appendedBytes = 0;
   #failure: Error | undefined;
   readonly #durableCallbacks: ((applied: AppliedState) => void)[] = [];
   readonly #fatalCallbacks: ((error: Error) => void)[] = [];
@@ -143,6 +145,10 @@ export class WriteBehindBackend implements Backend {
     return this.#writtenBytes;
   }
 
+  get appendedBytes(): number {
+    return this.#appendedBytes;
+  }
+
   get checkpointing(): boolean {
     return this.#writing !== undefined;
   }
@@ -180,17 +186,32 @@ export class WriteBehindBackend implements Backend {
     return this.#stored?.checkpoint ?? 0;
   }
 
-  async defragment(): Promise<void> {
+  async defragment(span?: BucketSpan): Promise<void> {
     await this.#blocks.retireView();
-    await this.#engine.compact();
+    await this.#engine.compact(span && engineRange(span));
   }
 
   sizeBytes(): Promise<number> {
     return this.#engine.sizeBytes();
   }
 
-  sizeInUseBytes(): Promise<number> {
-    return this.#engine.sizeInUseBytes();
+  spanBytes(span: BucketSpan): Promise<number> {
+    return this.#engine.rangeBytes(engineRange(span));
+  }
+
+  async flush(): Promise<void> {
+    await this.#blocks.retireView();
+    await this.#engine.flush();
+  }
+
+  get needsReopen(): boolean {
+    return this.#engine.needsReopen === true && this.#engine.reopen !== undefined;
+  }
+
+  async reopen(): Promise<void> {
+    await this.#engine.reopen?.();
+    // The shared view would keep the former engine open.
+    await this.#blocks.retireView();
   }
 
   async close(): Promise<void> {
@@ -266,6 +287,7 @@ export class WriteBehindBackend implements Backend {
     }
     this.#frozen = undefined;
     this.#writtenBytes += frozen.bytes;
+    this.#appendedBytes += frozen.appendedBytes;
     frozen.release();
     rests.release();
     this.#stored = stored;

@@ -1,0 +1,109 @@
+/** Tracks the size of the store's live data: a scan after each compaction, plus the records appended since. */
+import type { Log } from "../../env/env.ts";
+import { type LiveExtent, liveExtents } from "../../mvcc/live-extents.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+
+export interface LiveScan {
+  readonly backend: Backend;
+  readonly extents: readonly LiveExtent[];
+  readonly liveBytes: number;
+  /** The counters of the store and its backend when the scan began. */
+  readonly removedTotal: number;
+  readonly appendedBytes: number;
+  readonly otherBytes: number;
+}
+
+/**
+ * Other writes than appends, such as those of leases, add or free an unknown amount. A scan is due when they reach this
+ * share of the live data, which bounds both the error and the cost of scans.
+ */
+const UNCERTAIN_SHARE = 1 / 8;
+const SCAN_INTERVAL_MS = 1_000;
+
+function otherBytesOf({ writtenBytes, appendedBytes }: Backend): number {
+  return writtenBytes - appendedBytes;
+}
+
+export class LiveSize {
+  readonly #state: StateMachine;
+  readonly #log: Log;
+  #scan: LiveScan | undefined;
+  #scanning: Promise<void> | undefined;
+  #nextScanMs = 0;
+  #hasFailed = false;
+
+  constructor(state: StateMachine, log: Log) {
+    this.#state = state;
+    this.#log = log;
+  }
+
+  /** The last scan; undefined for a moment after a start or a received snapshot. */
+  get scan(): LiveScan | undefined {
+    return this.#scan?.backend === this.#state.backend ? this.#scan : undefined;
+  }
+
+  /** Durable live bytes; undefined without a scan. */
+  get bytes(): number | undefined {
+    const { scan } = this;
+    return scan && scan.liveBytes + scan.backend.appendedBytes - scan.appendedBytes;
+  }
+
+  /** False while a compaction or a scan is outstanding that may lower `bytes`. */
+  get isSettled(): boolean {
+    return !this.#state.store.isCompacting && !this.#isStale;
+  }
+
+  get #isStale(): boolean {
+    return !this.#hasFailed && this.scan?.removedTotal !== this.#state.store.removedTotal;
+  }
+
+  tick(nowMs: number): void {
+    if (this.#scanning !== undefined) return;
+    if (!this.#isStale && (nowMs < this.#nextScanMs || !this.#isUncertain())) return;
+    this.#nextScanMs = nowMs + SCAN_INTERVAL_MS;
+    void this.#start();
+  }
+
+  /** Resolves when `bytes` accounts for all finished compactions. Never rejects. */
+  async refresh(): Promise<void> {
+    await this.#scanning;
+    if (this.#isStale) await this.#start();
+  }
+
+  #isUncertain(): boolean {
+    const { scan, bytes = 0 } = this;
+    if (scan === undefined || this.#hasFailed) return true;
+    if (this.#state.store.isCompacting) return false;
+    return otherBytesOf(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_SHARE;
+  }
+
+  #start(): Promise<void> {
+    const { backend, store } = this.#state;
+    this.#scanning ??= this.#run()
+      .catch((error: unknown) => {
+        if (store.isClosed || backend !== this.#state.backend || this.#hasFailed) return;
+        this.#hasFailed = true;
+        this.#log.warn("failed to measure the live data of the store", { error });
+      })
+      .finally(() => {
+        this.#scanning = undefined;
+      });
+    return this.#scanning;
+  }
+
+  async #run(): Promise<void> {
+    const { backend, store } = this.#state;
+    const { removedTotal, currentRevision } = store;
+    const view = await this.#state.freeze();
+    try {
+      const counters = { appendedBytes: backend.appendedBytes, otherBytes: otherBytesOf(backend) };
+      const extents = await liveExtents(view, currentRevision);
+      const liveBytes = extents.reduce((sum, extent) => sum + extent.liveBytes, 0);
+      this.#scan = { backend, extents, liveBytes, removedTotal, ...counters };
+      this.#hasFailed = false;
+    } finally {
+      await view.close();
+    }
+  }
+}

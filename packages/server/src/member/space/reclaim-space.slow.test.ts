@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { nodeClock } from "../../env/node-env.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { TestStore } from "../../mvcc/testing/test-store.ts";
+import { nextTurn } from "../../mvcc/turn.ts";
+import { buckets } from "../../storage/buckets.ts";
+import { classicLevelOpener } from "../../storage/level/classic-level.ts";
+import { guardOf } from "../testing/guarded-store.ts";
+import { SpaceReclaimer } from "./reclaim-space.ts";
+
+const MB = 1e6;
+
+/** A store on LevelDB with 8 MB that never changed, then 2 MB that were overwritten ten times, and compacted. */
+async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
+  const directory = await mkdtemp(join(tmpdir(), "kvorum-reclaim-"));
+  const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
+  const store = await TestStore.open({ openEngine: () => open(directory) });
+  t.after(() => store.close().then(() => rm(directory, { recursive: true })));
+  for (let round = 0; round < 15; round++) {
+    for (let at = 0; at < (2 * MB) / valueBytes; at++)
+      store.put(`${Math.min(round, 4)}/${at}`, "x".repeat(valueBytes));
+    await store.checkpoint();
+  }
+  const compacted = store.store.compact(store.store.currentRevision);
+  while (store.store.isCompacting) await store.checkpoint().then(() => nextTurn(nodeClock));
+  await compacted;
+  await store.checkpoint();
+  return store;
+}
+
+async function reclaimerOf(store: TestStore, log = silentLog) {
+  const { guard, state } = await guardOf(store, 32 * MB);
+  const reopen = () => store.backend.reopen();
+  const reclaimer = new SpaceReclaimer({
+    state,
+    space: guard,
+    disk: { isShort: false },
+    reopen,
+    log,
+  });
+  const tick = (nowMs: number): Promise<void> => {
+    reclaimer.tick(nowMs);
+    return guard.measure();
+  };
+  return { guard, tick };
+}
+
+for (const valueBytes of [1_000, 500_000]) {
+  test(`garbage of ${valueBytes}-byte values is found after a crash, and reclaimed without the cold data`, async (t) => {
+    const store = await churned(t, valueBytes);
+    await store.killAndRestart();
+    const defragment = t.mock.method(store.backend, "defragment");
+    const { guard, tick } = await reclaimerOf(store);
+    assert.ok(
+      guard.sizeInUseBytes > 10 * MB && guard.sizeInUseBytes < 11 * MB,
+      `${guard.sizeInUseBytes}`,
+    );
+    assert.ok(guard.sizeBytes > 25 * MB);
+    while (guard.sizeBytes > 14 * MB) await tick(Infinity);
+    const spans = defragment.mock.calls.map(({ arguments: [span] }) => span!);
+    assert.ok(spans.every(({ bucket, gte }) => bucket !== buckets.keyValue || gte !== undefined));
+    assert.equal(store.range("0", "9").kvs.length, (10 * MB) / valueBytes);
+  });
+}
+
+test("a failed pass is logged, and retried after a backoff", async (t) => {
+  const store = await churned(t, 500_000);
+  const warn = t.mock.fn();
+  t.mock.method(store.backend, "flush", () => Promise.reject(new Error("fault")));
+  const { tick } = await reclaimerOf(store, { ...silentLog, warn });
+  const nowMs = nodeClock.monotonicMs();
+  for (const laterMs of [0, 100, 200]) await tick(nowMs + laterMs);
+  assert.equal(warn.mock.callCount(), 1);
+  await tick(Infinity);
+  assert.equal(warn.mock.callCount(), 2);
+});

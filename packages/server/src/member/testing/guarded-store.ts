@@ -1,0 +1,37 @@
+/** A space guard over a real store, without the rest of a member. */
+import { nodeClock } from "../../env/node-env.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import type { TestStore } from "../../mvcc/testing/test-store.ts";
+import { Foreground } from "../../mvcc/turn.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import { SpaceGuard, type SpaceGuardOptions } from "../space/space-guard.ts";
+
+export interface GuardedStore {
+  readonly guard: SpaceGuard;
+  readonly state: StateMachine;
+  /** The alarms that the guard has proposed. */
+  readonly raised: unknown[];
+}
+
+export async function guardOf(
+  { backend, store, freeze }: TestStore,
+  quotaBytes: number,
+): Promise<GuardedStore> {
+  const state = {
+    backend,
+    store,
+    freeze,
+    clock: nodeClock,
+    foreground: new Foreground(),
+    applied: { index: 0 },
+    alarms: { list: () => [], isRaised: () => false },
+    settings: { values: {} },
+  } as unknown as StateMachine;
+  const raised: unknown[] = [];
+  const proposals = { submit: async (_kind: string, alarm: unknown) => void raised.push(alarm) };
+  const options = { memberId: 1n, quotaBytes, state, proposals, disk: {}, log: silentLog };
+  const guard = new SpaceGuard(options as unknown as SpaceGuardOptions);
+  await guard.live.refresh();
+  await guard.measure();
+  return { guard, state, raised };
+}

@@ -1,0 +1,120 @@
+/** LevelDB's compactions beside snapshots, and the rotation of its manifest. */
+import assert from "node:assert/strict";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { ClassicLevel } from "classic-level";
+import { DiskRoom } from "../../env/disk-room.ts";
+import { nodeClock, nodeRandom } from "../../env/node-env.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { buckets } from "../buckets.ts";
+import { type Engine, ListBatch } from "../engine.ts";
+import { openStoreDir } from "../store-dir.ts";
+import { NOT_SHARED_FURTHER } from "./classic-level.ts";
+import { classicLevels } from "./level-twin.ts";
+import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
+
+const root = await mkdtemp(join(tmpdir(), "kvorum-compaction-"));
+after(() => rm(root, { recursive: true }));
+const env = { clock: nodeClock, fs: new NodeFileSystem(), log: silentLog, random: nodeRandom };
+const engines = classicLevels({ ...env, sharing: NOT_SHARED_FURTHER });
+const keyOf = (at: number): Buffer => Buffer.from(`k${String(at).padStart(8, "0")}`);
+
+/** Puts the keys below `count`, or deletes them if there is no `valueBytes`. */
+function writeAll(
+  engine: Engine,
+  count: number,
+  valueBytes?: (at: number) => number,
+): Promise<void> {
+  const batch = new ListBatch();
+  for (let at = 0; at < count; at++) {
+    if (valueBytes) batch.put(keyOf(at), Buffer.alloc(valueBytes(at)));
+    else batch.delete(keyOf(at));
+  }
+  return engine.write(batch);
+}
+
+for (const [count, valueBytes] of [
+  [1500, 16_000],
+  [16, 1_400_000],
+] as const) {
+  test(`values of ${valueBytes} bytes that a snapshot pinned during a compaction are reclaimed by the next`, async (t) => {
+    const engine = await engines.open(join(root, `pinned-${count}`));
+    t.after(() => engine.close());
+    await writeAll(engine, count, () => valueBytes);
+    const snapshot = engine.snapshot();
+    await writeAll(engine, count);
+    await engine.compact();
+    assert.ok((await engine.sizeBytes()) > count * valueBytes);
+    await snapshot.close();
+    await engine.compact({ gte: keyOf(0), lt: keyOf(count) });
+    assert.ok((await engine.sizeBytes()) < 10_000);
+  });
+}
+
+test("a deleted key stays deleted when its tombstone and its value were split between two tables", async (t) => {
+  const directory = join(root, "split");
+  const engine = await engines.open(directory);
+  // This second handle runs the compactions that LevelDB would choose by itself, behind the engine's back.
+  const db = new ClassicLevel(directory, { multithreading: true });
+  t.after(() => db.close().then(() => engine.close()));
+  // Tables with the first key alone occupy levels 2 and 1.
+  for (let level = 2; level > 0; level--)
+    await writeAll(engine, 1, () => 0).then(() => engine.flush());
+  await writeAll(engine, 60_000, (at) => (at * 7) % 31);
+  const snapshot = engine.snapshot();
+  await writeAll(engine, 60_000);
+  await db.compactRange("k00000001", "l");
+  await snapshot.close();
+  const manifest = new ManifestFollower(env.fs, directory);
+  await manifest.advance();
+  const split = [...manifest.tables.values()].find(({ lastKey }) => isTombstone(lastKey));
+  assert.ok(split, "no table ends with a tombstone");
+  await db.compactRange("k", userKey(split.firstKey).toString());
+  assert.ok(
+    engine.get(userKey(split.lastKey)),
+    "LevelDB has lost the defect; remove the workaround",
+  );
+  await engine.compact();
+  assert.deepEqual(await db.keys().all(), []);
+});
+
+test("an oversized manifest is replaced while views and writes go on", async () => {
+  const dataDir = join(root, "rotation");
+  const options = { env, dataDir, engines, room: new DiskRoom({ env, directory: root }) };
+  const applied = () => ({ index: 1, term: 1, confState: new Uint8Array(0) });
+  const store = await openStoreDir(options);
+  await store.accept();
+  const { backend } = store;
+  // The manifest repeats the last key of each table, so a long one fills it quickly.
+  const longKey = Buffer.alloc(200_000, 1);
+  for (let round = 0; !backend.needsReopen; round++) {
+    assert.ok(round < 100, "the manifest's size goes unnoticed");
+    backend.put(buckets.lease, longKey, keyOf(0));
+    await backend.checkpoint(applied);
+    await backend.defragment();
+  }
+  const view = await backend.frozenView(applied);
+  let isReopening = true;
+  const reopened = backend.reopen().finally(() => (isReopening = false));
+  let count = 0;
+  while (isReopening) {
+    backend.put(buckets.lease, keyOf(count), keyOf(count++));
+    await backend.checkpoint(applied);
+  }
+  await reopened;
+  assert.ok(view.get(buckets.lease, longKey));
+  await view.close();
+  await backend.defragment();
+  assert.equal(backend.needsReopen, false);
+  await store.close();
+  assert.equal(
+    (await readdir(join(dataDir, "member"))).filter((name) => name.startsWith("store-")).length,
+    1,
+  );
+  const again = await openStoreDir(options);
+  for (let at = 0; at < count; at++) assert.ok(again.backend.get(buckets.lease, keyOf(at)));
+  await again.close();
+});
