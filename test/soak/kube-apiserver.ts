@@ -1,0 +1,161 @@
+/** A real kube-apiserver on the cluster, and ConfigMaps that are updated through it. */
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { request } from "node:https";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setTimeout as pause } from "node:timers/promises";
+import { trackChild } from "../harness/cleanup.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { runCommand } from "../harness/run-command.ts";
+import { Hopeless, waitFor } from "../harness/wait-for.ts";
+import type { Deployment } from "./deployment.ts";
+
+const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+const OBJECTS = 40;
+const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
+
+/** The program that KUBE_APISERVER names, or conda-forge's; undefined if micromamba cannot install that. */
+export async function findKubeApiserver(): Promise<string | undefined> {
+  const named = process.env["KUBE_APISERVER"];
+  if (named !== undefined) return named;
+  const prefix = join(import.meta.dirname, "../../node_modules/.cache/kubernetes");
+  const program = join(prefix, "bin/kube-apiserver");
+  if (!existsSync(program)) {
+    const args = ["create", "-y", "-p", prefix, "-c", "conda-forge", "kubernetes-server"];
+    await runCommand("micromamba", args, { env: process.env, timeoutMs: 600_000 }).catch(
+      () => undefined,
+    );
+  }
+  return existsSync(program) ? program : undefined;
+}
+
+interface ConfigMap {
+  readonly metadata: { readonly name: string; readonly resourceVersion?: string | undefined };
+  readonly data: { readonly payload: string };
+}
+
+export class KubeApiserver {
+  updates = 0;
+  readonly #deployment: Deployment;
+  readonly #acknowledged = new Map<string, ConfigMap>();
+  #port = 0;
+  #child: ChildProcess | undefined;
+
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment;
+  }
+
+  async start(program: string): Promise<void> {
+    const {
+      caFile,
+      endpoints,
+      rootFiles: { certFile, keyFile },
+    } = this.#deployment;
+    [this.#port = 0] = await freePorts(1);
+    const flags = {
+      "etcd-servers": endpoints.join(),
+      "etcd-cafile": caFile,
+      "etcd-certfile": certFile,
+      "etcd-keyfile": keyFile,
+      // The soak test compacts by bytes written, so that its bound does not depend on the machine's speed.
+      "etcd-compaction-interval": 0,
+      "bind-address": "127.0.0.1",
+      "advertise-address": "127.0.0.1",
+      "endpoint-reconciler-type": "none",
+      "secure-port": this.#port,
+      "tls-cert-file": certFile,
+      "tls-private-key-file": keyFile,
+      "client-ca-file": caFile,
+      "service-account-issuer": "https://localhost",
+      "service-account-key-file": keyFile,
+      "service-account-signing-key-file": keyFile,
+    };
+    const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
+    const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
+    trackChild(child);
+    this.#child = child;
+    let logTail = "";
+    child.stderr.on("data", (chunk) => (logTail = `${logTail}${chunk}`.slice(-4000)));
+    const isReady = async (): Promise<boolean> => {
+      if (child.exitCode !== null) throw new Hopeless(`kube-apiserver has exited:\n${logTail}`);
+      return (await this.#call("GET", "/api/v1/namespaces/default")).status === 200;
+    };
+    await waitFor(isReady, "kube-apiserver", LONG_WAIT);
+  }
+
+  stop(): void {
+    this.#child?.kill("SIGKILL");
+  }
+
+  async write(isRunning: () => boolean): Promise<void> {
+    for (; isRunning(); this.updates++) {
+      const name = `soak-${this.updates % OBJECTS}`;
+      const resourceVersion = this.#acknowledged.get(name)?.metadata.resourceVersion;
+      const object = {
+        metadata: { name, resourceVersion },
+        data: { payload: randomBytes(4000).toString("hex") },
+      };
+      const stored = await waitFor(() => this.#store(object), `an update of ${name}`, LONG_WAIT);
+      assert.ok(stored.data.payload === object.data.payload, `${name} has lost a write`);
+      this.#acknowledged.set(name, stored);
+      await pause(50);
+    }
+  }
+
+  /** Checks a consistent list, and one from the cache that the server's watch fills. */
+  async verify(): Promise<void> {
+    const check = async (query: string): Promise<boolean> => {
+      const { items } = JSON.parse((await this.#call("GET", CONFIG_MAPS + query)).body) as {
+        items: ConfigMap[];
+      };
+      assert.equal(items.length, this.#acknowledged.size);
+      return items.every(
+        ({ metadata, data }) =>
+          this.#acknowledged.get(metadata.name)?.data.payload === data.payload,
+      );
+    };
+    await waitFor(() => check("?resourceVersion=0"), "the watch cache", LONG_WAIT);
+    assert.ok(await check(""), "kube-apiserver lists other data than it has acknowledged");
+  }
+
+  /** Resolves to the stored object. After a conflict, that must stem from an attempt whose response was lost. */
+  async #store(object: ConfigMap): Promise<ConfigMap> {
+    const path = `${CONFIG_MAPS}/${object.metadata.name}`;
+    const isNew = object.metadata.resourceVersion === undefined;
+    let response = await this.#call(isNew ? "POST" : "PUT", isNew ? CONFIG_MAPS : path, object);
+    if (response.status === 409) response = await this.#call("GET", path);
+    assert.ok(response.status < 300, response.body);
+    return JSON.parse(response.body) as ConfigMap;
+  }
+
+  async #call(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<{ status: number; body: string }> {
+    const { caFile, rootFiles } = this.#deployment;
+    const [ca, cert, key] = [caFile, rootFiles.certFile, rootFiles.keyFile].map((file) =>
+      readFileSync(file),
+    );
+    const headers = { "content-type": "application/json" };
+    const sent = request({
+      host: "127.0.0.1",
+      port: this.#port,
+      method,
+      path,
+      headers,
+      ca,
+      cert,
+      key,
+    });
+    const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [
+      IncomingMessage,
+    ];
+    return { status: response.statusCode!, body: await text(response) };
+  }
+}

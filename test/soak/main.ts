@@ -1,0 +1,29 @@
+/** Usage: `pnpm test:soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
+import { parseArgs } from "node:util";
+import { findKubeApiserver } from "./kube-apiserver.ts";
+import { assertLevel } from "./resources.ts";
+import { soak } from "./soak.ts";
+
+const { values } = parseArgs({
+  options: {
+    quotas: { type: "string", default: "50" },
+    "quota-mib": { type: "string", default: "256" },
+    seed: { type: "string", default: "1" },
+  },
+});
+const kubeApiserver = await findKubeApiserver();
+if (kubeApiserver === undefined) {
+  console.error(
+    "no kube-apiserver: install micromamba, or set KUBE_APISERVER to the program's path",
+  );
+  process.exit(1);
+}
+const samples = await soak({
+  quotaBytes: Number(values["quota-mib"]) * 1024 * 1024,
+  quotas: Number(values.quotas),
+  seed: Number(values.seed),
+  kubeApiserver,
+  log: (line) => console.log(`${Math.round(performance.now() / 1000)} s: ${line}`),
+});
+assertLevel(samples);
+console.log("1 passed, 0 failed");

@@ -1,0 +1,45 @@
+/** Measures what a member takes from its machine, independently of what it reports. Needs Linux's /proc. */
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { Member } from "../harness/member.ts";
+
+export interface Resources {
+  readonly memoryBytes: number;
+  readonly descriptors: number;
+}
+
+/** The size of all files of the live store; 0 if it is being replaced. */
+export function storeBytes({ dataDir }: Member): number {
+  const store = join(dataDir, "member", readFileSync(join(dataDir, "member/STORE"), "utf8").trim());
+  const sizeOf = (name: string): number =>
+    statSync(join(store, name), { throwIfNoEntry: false })?.size ?? 0;
+  try {
+    return readdirSync(store).reduce((sum, name) => sum + sizeOf(name), 0);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return 0;
+    throw error;
+  }
+}
+
+export function resourcesOf({ pid }: Member): Resources {
+  const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))!;
+  return {
+    memoryBytes: Number(kibibytes) * 1024,
+    descriptors: readdirSync(`/proc/${pid}/fd`).length,
+  };
+}
+
+/** Compares the medians of the second and last quarter of a run; in the first, caches fill. A steady leak doubles them. */
+export function assertLevel(samples: readonly Resources[]): void {
+  const quarter = Math.floor(samples.length / 4);
+  for (const name of ["memoryBytes", "descriptors"] as const) {
+    const median = (start: number): number =>
+      samples
+        .slice(start, start + quarter)
+        .map((sample) => sample[name])
+        .sort((a, b) => a - b)[quarter >> 1]!;
+    const [early, late] = [median(quarter), median(3 * quarter)];
+    assert.ok(late <= early * 1.25, `${name} has grown from ${early} to ${late}`);
+  }
+}

@@ -1,0 +1,17 @@
+/** The short form of `pnpm test:soak`: without Kubernetes, and too short for memory to level off. */
+import { test } from "node:test";
+import { soak } from "./soak.ts";
+
+const skip = process.platform !== "linux" && "measuring members needs /proc";
+
+test("churn of several quotas raises no alarm and loses no write", {
+  skip,
+  timeout: 280_000,
+}, async (t) => {
+  await soak({
+    quotaBytes: 256 * 1024 * 1024,
+    quotas: 3,
+    seed: 1,
+    log: (line) => t.diagnostic(line),
+  });
+});

@@ -1,0 +1,181 @@
+/** Churns a secure cluster through many times its quota, with compactions, snapshots and member kills. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { waitFor } from "../harness/wait-for.ts";
+import { Churn, retrying } from "./churn.ts";
+import { deploy, type Deployment } from "./deployment.ts";
+import { KubeApiserver } from "./kube-apiserver.ts";
+import { type Resources, resourcesOf, storeBytes } from "./resources.ts";
+
+export interface SoakOptions {
+  readonly quotaBytes: number;
+  /** The run ends when it has written this many times the quota. */
+  readonly quotas: number;
+  readonly seed: number;
+  /** The program; without it, the run has no Kubernetes load. */
+  readonly kubeApiserver?: string | undefined;
+  readonly log: (line: string) => void;
+}
+
+const WRITERS = 8;
+const COMPACTIONS_PER_QUOTA = 8;
+const SAMPLES_PER_QUOTA = 64;
+const STALL = { timeoutMs: 600_000, intervalMs: 20 };
+
+const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`;
+
+/** Resolves to samples of the one member that is never killed, evenly spaced by bytes written. */
+export async function soak(options: SoakOptions): Promise<readonly Resources[]> {
+  const quota = String(options.quotaBytes);
+  const deployment = await deploy({ "quota-backend-bytes": quota, "history-max-bytes": quota });
+  const run = new SoakRun(deployment, options);
+  try {
+    await run.load();
+    await run.verify();
+    return run.samples;
+  } catch (error) {
+    options.log(deployment.cluster.logs(25));
+    throw error;
+  } finally {
+    await run.close();
+  }
+}
+
+class SoakRun {
+  readonly samples: Resources[] = [];
+  readonly #deployment: Deployment;
+  readonly #options: SoakOptions;
+  readonly #churn: Churn;
+  readonly #kubernetes: KubeApiserver | undefined;
+  readonly #stop = new AbortController();
+  /** The revision of the next compaction. */
+  #compactRevision = 0;
+  #peakLiveBytes = 0;
+  #peakStoreBytes = 0;
+  readonly #isRunning = (): boolean =>
+    !this.#stop.signal.aborted &&
+    this.#churn.writtenBytes < this.#options.quotas * this.#options.quotaBytes;
+
+  constructor(deployment: Deployment, options: SoakOptions) {
+    this.#deployment = deployment;
+    this.#options = options;
+    this.#churn = new Churn(deployment.app);
+    this.#kubernetes =
+      options.kubeApiserver === undefined ? undefined : new KubeApiserver(deployment);
+  }
+
+  async load(): Promise<void> {
+    const { kubeApiserver, seed } = this.#options;
+    await this.#kubernetes?.start(kubeApiserver!);
+    const writers = Array.from({ length: WRITERS }, (_, at) =>
+      this.#churn.write(at, seed, this.#isRunning),
+    );
+    await Promise.all([
+      Promise.all(writers).then(() => this.#stop.abort()),
+      this.#churn.lease(this.#isRunning),
+      ...[0, 1].map((writer) => this.#churn.watch(writer, this.#stop.signal)),
+      this.#kubernetes?.write(this.#isRunning),
+      this.#every(1 / COMPACTIONS_PER_QUOTA, () => this.#compact()),
+      this.#every(1 / SAMPLES_PER_QUOTA, () => this.#sample()),
+      this.#every(1, (round) => (round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot())),
+      this.#every(1, () => this.#report()),
+    ]);
+  }
+
+  async verify(): Promise<void> {
+    const { endpoints, root } = this.#deployment;
+    this.#report();
+    for (const endpoint of endpoints) await this.#churn.verify(endpoint);
+    await this.#kubernetes?.verify();
+    const responses = await Promise.all(
+      endpoints.map((endpoint) => root.maintenance.hashKV(endpoint, this.#churn.revision)),
+    );
+    assert.equal(new Set(responses.map(({ hash }) => hash)).size, 1, "the members' hashes differ");
+    assert.deepEqual((await root.maintenance.alarm({})).alarms, []);
+    assert.ok(this.#churn.events > 0, "the watchers received nothing");
+    assert.ok(
+      this.#peakStoreBytes <= this.#storeBytesMax,
+      `a store reached ${megabytes(this.#peakStoreBytes)}`,
+    );
+  }
+
+  async close(): Promise<void> {
+    const { app, cluster, root } = this.#deployment;
+    this.#stop.abort();
+    this.#kubernetes?.stop();
+    for (const client of [app, root]) client.close();
+    await cluster.dispose();
+  }
+
+  /** Just before a compaction, a store retains the current values and the writes of two intervals. */
+  get #storeBytesMax(): number {
+    return (
+      3 * (this.#peakLiveBytes + (2 * this.#options.quotaBytes) / COMPACTIONS_PER_QUOTA) + 64e6
+    );
+  }
+
+  async #afterWriting(quotas: number): Promise<void> {
+    const goal = this.#churn.writtenBytes + quotas * this.#options.quotaBytes;
+    await waitFor(() => this.#churn.writtenBytes >= goal || !this.#isRunning(), "writes", STALL);
+  }
+
+  async #every(quotas: number, work: (round: number) => Promise<void> | void): Promise<void> {
+    for (let round = 0; ; round++) {
+      await this.#afterWriting(quotas);
+      if (!this.#isRunning()) return;
+      await work(round);
+    }
+  }
+
+  /** Like Kubernetes, compacts to the revision of one interval ago, and does not wait for the removal. */
+  async #compact(): Promise<void> {
+    const revision = this.#compactRevision;
+    this.#compactRevision = this.#churn.revision;
+    if (revision === 0) return;
+    await retrying(() =>
+      this.#deployment.root.kv.compact({ revision }, { timeoutMs: 1_000 }),
+    ).catch((error: Error) => assert.match(error.message, /has been compacted/));
+  }
+
+  /** Kills followers and leaders. Every third stays down until it needs a snapshot from the leader. */
+  async #kill(round: number): Promise<void> {
+    const { cluster, ctl, endpoints, root } = this.#deployment;
+    const at = 1 + (round % 2);
+    if (round % 4 < 2) {
+      const { header } = await root.maintenance.status(endpoints[at]!);
+      await ctl.run(["move-leader", header!.memberId.toString(16)]);
+    }
+    const member = cluster.member(at);
+    await member.kill();
+    await this.#afterWriting(round % 3 === 2 ? 1.25 : 0.25);
+    member.spawn();
+    await member.ready(STALL.timeoutMs);
+  }
+
+  async #saveSnapshot(): Promise<void> {
+    const { cluster, ctl, endpoints } = this.#deployment;
+    const file = join(cluster.folder, "snapshot.db");
+    for (const command of ["save", "status"]) {
+      const { code, stderr } = await ctl.at(endpoints[0]!).run(["snapshot", command, file], STALL);
+      assert.equal(code, 0, stderr);
+    }
+  }
+
+  #sample(): void {
+    const { cluster } = this.#deployment;
+    this.#peakLiveBytes = Math.max(this.#peakLiveBytes, this.#churn.liveBytes);
+    this.#peakStoreBytes = Math.max(this.#peakStoreBytes, ...cluster.members.map(storeBytes));
+    this.samples.push(resourcesOf(cluster.member(0)));
+    for (const member of cluster.members)
+      assert.ok(!member.hasLogged("NOSPACE"), `${member.name} raised an alarm`);
+  }
+
+  #report(): void {
+    const { memoryBytes, descriptors } = resourcesOf(this.#deployment.cluster.member(0));
+    this.#options.log(
+      `${megabytes(this.#churn.writtenBytes)} written, ${this.#kubernetes?.updates ?? 0} ConfigMap updates; ` +
+        `largest store ${megabytes(this.#peakStoreBytes)} of ${megabytes(this.#storeBytesMax)} allowed; ` +
+        `memory ${megabytes(memoryBytes)}, ${descriptors} descriptors`,
+    );
+  }
+}
