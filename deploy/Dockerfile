@@ -8,7 +8,6 @@
 #
 # `pnpm test:deploy image` shows it working: it carries out the lines below in a Debian of its own.
 
-# The first line of `kvorum` needs `env -S`, which Debian has and busybox lacks.
 FROM debian:trixie-slim
 
 RUN apt-get update \
@@ -30,5 +29,5 @@ EXPOSE 2379 2380
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["kvorumctl", "endpoint", "health"]
 
 ENTRYPOINT ["kvorum"]
-# If you pass flags, they replace all of these.
+# If you pass flags, they replace all of these. To set them by ETCD_* variables instead, add `--entrypoint kvorum`.
 CMD ["--data-dir=/var/lib/kvorum/data", "--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://127.0.0.1:2379"]

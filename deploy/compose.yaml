@@ -15,8 +15,8 @@ x-settings: &settings
 
 x-member: &member
   image: kvorum
-  # No flags: the settings above replace those of the image.
-  command: []
+  # An entrypoint discards the image's default flags, which would conflict with the variables. An empty command does not.
+  entrypoint: [kvorum]
   restart: unless-stopped
 
 services:

@@ -9,7 +9,8 @@ import { deployFolder } from "./dockerfile.ts";
 
 interface Service {
   readonly image: string;
-  readonly command: readonly string[];
+  readonly entrypoint?: readonly string[];
+  readonly command?: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly volumes: readonly string[];
   readonly ports: readonly string[];
@@ -17,7 +18,7 @@ interface Service {
 
 export const composeFile = join(deployFolder, "compose.yaml");
 
-function services(): Map<string, Service> {
+export function services(): Map<string, Service> {
   const text = readFileSync(composeFile, "utf8");
   const file = parse(text, { merge: true }) as { services: Record<string, Service> };
   return new Map(Object.entries(file.services));
@@ -30,9 +31,14 @@ function services(): Map<string, Service> {
 export async function checkCompose(image: Image): Promise<void> {
   const host = await ContainerHost.start(image);
   try {
-    const run = (name: string, { command, environment, volumes }: Service, folders: string[]) =>
+    const run = (
+      name: string,
+      { entrypoint, command, environment, volumes }: Service,
+      folders: string[],
+    ) =>
       host.run({
         name,
+        entrypoint,
         command,
         env: environment,
         volumes: Object.fromEntries(

@@ -91,12 +91,25 @@ export interface ContainerOptions {
   /** Further names under which the others find it. */
   readonly aliases?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Replaces the image's own command. */
-  readonly command?: readonly string[];
+  /** See `commandLine` for how these two combine with those of the image. */
+  readonly entrypoint?: readonly string[] | undefined;
+  readonly command?: readonly string[] | undefined;
   readonly user?: string;
   /** Folders of this machine, by their paths in the container. */
   readonly volumes: Readonly<Record<string, string>>;
   readonly isReadOnly?: boolean;
+}
+
+/**
+ * Follows `merge` in moby's daemon/commit.go: an empty command counts as none, and only a non-empty entrypoint
+ * discards the command of the image.
+ */
+export function commandLine(
+  image: Pick<ImageSettings, "entrypoint" | "command">,
+  { entrypoint, command = [] }: Pick<ContainerOptions, "entrypoint" | "command">,
+): string[] {
+  const inheritsCommand = command.length === 0 && (entrypoint ?? []).length === 0;
+  return [...(entrypoint ?? image.entrypoint), ...(inheritsCommand ? image.command : command)];
 }
 
 /** Creates an empty volume that the image's user can write to. */
@@ -139,7 +152,7 @@ export class ContainerHost {
       ...["/usr/bin/env", "-i", "-C", settings.workdir],
       ...variables.map(([name, value]) => `${name}=${value}`),
     ];
-    const argv = [...env, ...settings.entrypoint, ...(options.command ?? settings.command)];
+    const argv = [...env, ...commandLine(settings, options)];
     const into = ["-t", String(this.#first), "--mount", "--net", "--pid"];
     const child = start(
       "nsenter",
