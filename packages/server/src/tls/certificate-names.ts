@@ -1,12 +1,14 @@
 /** The names in a certificate, and whether they are the expected ones. */
 import type { X509Certificate } from "node:crypto";
-import { lookup, lookupService } from "node:dns/promises";
+import { lookup, lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
 
 export interface CertificateHosts {
   readonly addresses: readonly string[];
   readonly dnsNames: readonly string[];
 }
+
+const PTR_TIMEOUT_MS = 2_000;
 
 /** Node quotes a name that contains a comma and could look like several. No host has such a name. */
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
@@ -46,12 +48,28 @@ export function isAllowed(certificate: X509Certificate, allowed: AllowedNames): 
   return allowedHostnames.some((host) => isValidFor(certificate, host));
 }
 
-async function nameOf(address: string): Promise<string | undefined> {
+/** The system's resolver knows every name service, but returns only the first name of an address. */
+async function primaryNameOf(address: string): Promise<string[]> {
   try {
-    return (await lookupService(address, 0)).hostname;
+    return [(await lookupService(address, 0)).hostname];
   } catch {
-    return undefined; // Most addresses have no name.
+    return []; // Most addresses have no name.
   }
+}
+
+/** A Kubernetes pod has one PTR record for each service that selects it, in no particular order. */
+async function allNamesOf(address: string): Promise<string[]> {
+  try {
+    return await new Resolver({ timeout: PTR_TIMEOUT_MS, tries: 2 }).reverse(address);
+  } catch {
+    return [];
+  }
+}
+
+/** DNS names are case-insensitive. As in etcd, a wildcard stands for any number of labels here. */
+function matchesName(dnsName: string, host: string): boolean {
+  const [pattern, name] = [dnsName.toLowerCase(), host.toLowerCase()];
+  return pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern;
 }
 
 async function addressesOf(name: string): Promise<string[]> {
@@ -70,10 +88,8 @@ async function leadsTo(dnsNames: readonly string[], address: string): Promise<bo
   for (const name of dnsNames.filter((one) => !one.startsWith("*."))) {
     if ((await addressesOf(name)).includes(address)) return true;
   }
-  const own = await nameOf(address);
-  const isNamed = (name: string): boolean =>
-    name === own || (name.startsWith("*.") && own?.endsWith(name.slice(1)) === true);
-  return dnsNames.some(isNamed);
+  const isNamed = (host: string): boolean => dnsNames.some((name) => matchesName(name, host));
+  return (await primaryNameOf(address)).some(isNamed) || (await allNamesOf(address)).some(isNamed);
 }
 
 /**

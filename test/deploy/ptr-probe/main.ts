@@ -1,0 +1,35 @@
+/**
+ * Serves the PTR records of a pod on the loopback, and prints those of its arguments that are accepted as the DNS
+ * name in the pod's certificate. ptr.test.ts runs it in a private network.
+ */
+import { X509Certificate } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { addressProblem } from "../../../packages/server/src/tls/certificate-names.ts";
+import { Authority } from "../../../packages/server/src/tls/testing/authority.ts";
+
+const NAMES = ["pod.clients.test", "m1.Peers.test", "m1.metrics.test"];
+const HEADER_BYTES = 12;
+const PTR = 12;
+
+/** RFC 1035, section 4.1.3. The owner name points to the question. */
+function ptrRecord(name: string): Buffer {
+  const data = [...name.split("."), ""].flatMap((label) => [label.length, ...Buffer.from(label)]);
+  return Buffer.of(0xc0, HEADER_BYTES, 0, PTR, 0, 1, 0, 0, 0, 0, 0, data.length, ...data);
+}
+
+const server = createSocket("udp4", (query, { port, address }) => {
+  const nameEnd = query.indexOf(0, HEADER_BYTES) + 1;
+  const records = query.readUInt16BE(nameEnd) === PTR ? NAMES.map(ptrRecord) : [];
+  const response = Buffer.concat([query.subarray(0, nameEnd + 4), ...records]);
+  response.set([0x85, 0x80, 0, 1, 0, records.length, 0, 0, 0, 0], 2);
+  server.send(response, port, address);
+});
+await once(server.bind(53, "127.0.0.1"), "listening");
+
+const authority = new Authority();
+for (const name of process.argv.slice(2)) {
+  const certificate = new X509Certificate(authority.issue({ hosts: [name] }).cert);
+  if ((await addressProblem(certificate, "127.0.0.9")) === undefined) console.log(name);
+}
+server.close();
