@@ -72,6 +72,8 @@ spec:
         runAsUser: 2379
         runAsGroup: 2379
         fsGroup: 2379
+        # By default, each mount makes all files accessible to the group, and the member warns about that.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
       affinity:

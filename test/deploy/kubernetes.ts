@@ -6,6 +6,7 @@ import { parseAllDocuments } from "yaml";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Container, ContainerHost, type Image, newVolume } from "./containers.ts";
 import { deployFolder } from "./dockerfile.ts";
+import { applyFsGroup } from "./fs-group.ts";
 
 export const kubernetesFile = join(deployFolder, "kubernetes.yaml");
 
@@ -36,7 +37,11 @@ interface StatefulSet {
     readonly replicas: number;
     readonly template: {
       readonly spec: {
-        readonly securityContext: { readonly runAsUser: number; readonly runAsGroup: number };
+        readonly securityContext: {
+          readonly runAsUser: number;
+          readonly runAsGroup: number;
+          readonly fsGroup: number;
+        };
         readonly containers: readonly [ContainerSpec];
       };
     };
@@ -70,9 +75,11 @@ export async function checkKubernetes(image: Image): Promise<void> {
   const [container] = containers;
   const user = `${securityContext.runAsUser}:${securityContext.runAsGroup}`;
   const host = await ContainerHost.start(image);
-  const volumes = Array.from({ length: spec.replicas }, () => newVolume(user));
+  const volumes = Array.from({ length: spec.replicas }, () => newVolume("0:0"));
   const run = (at: number): Container => {
     const name = `${metadata.name}-${at}`;
+    // Storage drivers may ignore fsGroupChangePolicy, so every mount is taken to change the permissions.
+    applyFsGroup(volumes[at]!, securityContext.fsGroup);
     return host.run({
       name,
       aliases: [`${name}.${spec.serviceName}`],

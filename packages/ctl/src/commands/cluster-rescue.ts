@@ -31,8 +31,12 @@ function directoriesOf(args: readonly string[]): readonly string[] | undefined {
 /** The member could not read files that another user creates in its directory. */
 function refuseOtherUser(directory: string): void {
   const own = process.getuid?.();
-  const { uid } = statSync(join(directory, "member"), { throwIfNoEntry: false }) ?? { uid: own };
+  const ownerOf = (path: string): number | undefined =>
+    statSync(join(directory, path), { throwIfNoEntry: false })?.uid;
+  const uid = ownerOf("member") ?? own;
   if (own === undefined || own === 0 || own === uid) return;
+  // A member may use another user's directory through its group. STORE belongs to the user who last ran it.
+  if (existsSync(join(directory, "member/STORE")) && ownerOf("member/STORE") === own) return;
   throw new CtlError(
     ExitCode.error,
     `${directory} belongs to user ${uid}: run this as that user, or as root`,

@@ -1,8 +1,10 @@
 /** Gives new members what they need of this member's settings and certificates. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
+import { dirname, resolve } from "node:path";
 import { EtcdError, GrpcCode, type JoinRequest, Setting, SettingFile } from "@kvorum/proto";
 import type { Newcomers } from "../api/invitations.ts";
 import { clientSideUrls, type Config } from "../config/config.ts";
+import { JOINED_FOLDER } from "../config/joined-settings.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
@@ -33,13 +35,14 @@ export async function openNewcomers(config: Config, env: Env): Promise<Newcomers
 }
 
 async function openAuthority(
-  { authorityKeyFile, clientTls, peerTls }: Config,
+  { authorityKeyFile, dataDir, clientTls, peerTls }: Config,
   env: Env,
 ): Promise<SigningAuthority | undefined> {
   if (authorityKeyFile === "") return undefined;
   const { SigningAuthority } = await import("../tls/signing-authority.ts");
   const trusted = [clientTls, peerTls].map((side) => side.trustedCaFile);
-  return SigningAuthority.open(authorityKeyFile, trusted, env);
+  const isOwnCopy = dirname(resolve(authorityKeyFile)) === resolve(dataDir, JOINED_FOLDER);
+  return SigningAuthority.open(authorityKeyFile, trusted, env, { isOwnCopy });
 }
 
 /** With `--auto-tls`, new members trust the certificate that this member has made; empty otherwise. */

@@ -6,13 +6,12 @@ import { test } from "node:test";
 import { Prng } from "../lib/prng.ts";
 import type { Clock } from "./env.ts";
 import { FaultFileSystem, faultAt } from "./testing/fault-file-system.ts";
-import { readFile, replaceFile, tryStat, writeFully } from "./file-io.ts";
+import { readFile, replaceFile, writeFully } from "./file-io.ts";
 import type { File } from "./file-system.ts";
 import type { CrashOutcome } from "./memory-inode.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
-import { createPrivateDirectory, ensurePrivateDirectory, parentOf } from "./private-directory.ts";
 import { fileSystemConformance } from "./testing/file-system-conformance.ts";
 
 const nothing = (): Promise<void> => Promise.resolve();
@@ -162,19 +161,4 @@ test("faults hit the n-th matching operation only", async () => {
   fs.decide = faultAt(0, { kind: "short", bytes: 3 }, ({ kind }) => kind === "write");
   await writeFully(file, full(7), 0);
   assert.deepEqual(await readFile(fs, "f"), full(7));
-});
-
-test("private directories are created with their parents and checked when they exist", async () => {
-  const fs = new MemoryFileSystem({ clock: nodeClock });
-  assert.equal(await createPrivateDirectory(fs, "/a/b/c"), true);
-  assert.equal(await ensurePrivateDirectory(fs, "/a/b/c"), false);
-  fs.crash("lost", new Prng(1));
-  assert.equal((await fs.stat("/a/b/c")).mode, 0o700);
-  await fs.mkdir("/loose", 0o770);
-  await assert.rejects(ensurePrivateDirectory(fs, "/loose"), /must be 700/);
-  await (await fs.open("/file", writable)).close();
-  await assert.rejects(ensurePrivateDirectory(fs, "/file"), /not a directory/);
-  assert.equal(await tryStat(fs, "/none"), undefined);
-  const parents = ["/a/b", "/a", "a", "a/b/"].map(parentOf);
-  assert.deepEqual(parents, ["/a", "/", ".", "a"]);
 });

@@ -1,11 +1,16 @@
-import type { FileSystem } from "./file-system.ts";
+import { dirname } from "node:path";
 import { errorCode } from "../lib/error-code.ts";
+import type { Log } from "./env.ts";
 import { tryStat } from "./file-io.ts";
+import type { FileStat, FileSystem } from "./file-system.ts";
 
 const PRIVATE_MODE = 0o700;
-const OTHERS = 0o077;
+const GROUP_AND_OTHERS = 0o077;
 
-/** A data directory is not a directory, or other users could own or read it. */
+/** The parent of an existing directory may be unreadable, or on a read-only file system without fsync. */
+const UNSYNCABLE: ReadonlySet<string | undefined> = new Set(["EACCES", "EPERM", "EROFS", "EINVAL"]);
+
+/** The path of a directory is taken by another kind of file. */
 class DirectoryAccessError extends Error {
   override readonly name = "DirectoryAccessError";
 }
@@ -21,35 +26,58 @@ export async function createPrivateDirectory(fs: FileSystem, path: string): Prom
     return false;
   }
   const parent = parentOf(path);
-  await createPrivateDirectory(fs, parent);
-  await fs.mkdir(path, PRIVATE_MODE);
+  // A root is its own parent, and can be missing on Windows: an unknown drive or share.
+  if (parent !== path) await createPrivateDirectory(fs, parent);
+  let isCreated = true;
+  try {
+    await fs.mkdir(path, PRIVATE_MODE);
+  } catch (error) {
+    // Members that start together race to create a common parent.
+    if (errorCode(error) !== "EEXIST" || (await tryStat(fs, path))?.kind !== "directory") {
+      throw error;
+    }
+    isCreated = false;
+  }
   await fs.syncDirectory(parent);
-  return true;
+  return isCreated;
 }
 
-/**
- * The problem with owner or mode of a directory that only this user may access; `undefined` if there is none.
- */
+/** Windows controls access with ACLs; the modes and user ids that Node.js reports there are synthetic. */
+function hasPosixPermissions(): boolean {
+  return process.platform !== "win32";
+}
+
+/** The permission bits that grant access to the group and to other users. */
+export function sharedPermissions({ mode }: FileStat): number {
+  return hasPosixPermissions() ? mode & GROUP_AND_OTHERS : 0;
+}
+
+/** Describes how other users can access a directory; `undefined` if it is private. */
 export async function directoryAccessProblem(
   fs: FileSystem,
   path: string,
 ): Promise<string | undefined> {
   const stat = await fs.stat(path);
-  if (stat.uid !== fs.uid) return `${path} belongs to user ${stat.uid}, not to ${fs.uid}`;
-  if ((stat.mode & OTHERS) !== 0) {
-    return `${path} has mode ${stat.mode.toString(8)}; it must be 700 (chmod 700 ${path})`;
+  if (hasPosixPermissions() && stat.uid !== fs.uid) {
+    return `${path} belongs to user ${stat.uid}, not to ${fs.uid}`;
   }
-  return undefined;
+  if (sharedPermissions(stat) === 0) return undefined;
+  return `${path} has mode ${stat.mode.toString(8)}; 700 is recommended (chmod 700 ${path})`;
 }
 
 /**
- * Creates `path` if it is missing; refuses an existing directory that other users can access. Durable either
- * way.
+ * Creates `path` if it is missing, and makes its entry durable either way. An existing directory that other
+ * users can access causes a warning in `log`, as in etcd. Its mode is kept: under Kubernetes' `fsGroup`, the
+ * next pod may run as another user and depend on the group's access.
  */
-export async function ensurePrivateDirectory(fs: FileSystem, path: string): Promise<boolean> {
+export async function ensurePrivateDirectory(
+  fs: FileSystem,
+  path: string,
+  log?: Log,
+): Promise<boolean> {
   if (await createPrivateDirectory(fs, path)) return true;
   const problem = await directoryAccessProblem(fs, path);
-  if (problem !== undefined) throw new DirectoryAccessError(problem);
+  if (problem !== undefined) log?.warn("check file permission", { error: problem });
   await syncEntry(fs, path);
   return false;
 }
@@ -59,13 +87,11 @@ async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   try {
     await fs.syncDirectory(parentOf(path));
   } catch (error) {
-    // An operator may have made the parent directory unreadable for this user.
-    if (errorCode(error) !== "EACCES") throw error;
+    if (!UNSYNCABLE.has(errorCode(error))) throw error;
   }
 }
 
-/** The directory that holds `path`. */
+/** The directory that holds `path`, by the path syntax of this platform. */
 export function parentOf(path: string): string {
-  const slash = path.replace(/\/+$/, "").lastIndexOf("/");
-  return slash < 0 ? "." : slash === 0 ? "/" : path.slice(0, slash);
+  return dirname(path);
 }

@@ -1,6 +1,7 @@
 /** An authority whose key this member has, so that it can sign the certificates of new members. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
+import { sharedPermissions } from "../env/private-directory.ts";
 import { parseOpensslTime } from "../env/timestamp.ts";
 import { createCertificate } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
@@ -8,7 +9,7 @@ import { readContents } from "./certificate-files.ts";
 import { contextTag, encode, readElement, readElements } from "./der.ts";
 
 const SERIAL_BYTES = 16;
-const OTHERS = 0o077;
+const OTHERS = 0o007;
 /** Clocks differ a little, and a certificate is used at once. */
 const EARLIER_MS = 60 * 60 * 1000;
 
@@ -37,14 +38,16 @@ export class SigningAuthority {
 
   /**
    * Reads the key, and finds its certificate in the files of trusted authorities. Rejects with
-   * `CertificateError`.
+   * `CertificateError`. `isOwnCopy` is true for the key that the member stored when it joined.
    */
   static async open(
     keyFile: string,
     trustedCaFiles: readonly string[],
-    env: Pick<Env, "clock" | "fs" | "random">,
+    env: Pick<Env, "clock" | "fs" | "log" | "random">,
+    { isOwnCopy = false }: { readonly isOwnCopy?: boolean } = {},
   ): Promise<SigningAuthority> {
     const key = await readKey(keyFile, env);
+    await checkPermissions(keyFile, isOwnCopy, env);
     for (const trustedCaFile of trustedCaFiles) {
       const { trustedCaFile: pem } = await readContents(env.fs, { ...NO_FILES, trustedCaFile });
       const certificates = pem?.toString().match(CERTIFICATE) ?? [];
@@ -98,14 +101,26 @@ const NO_FILES = {
   crlFile: "",
 };
 
+/**
+ * Refuses only a key that the operator supplies and every user can access. Kubernetes' `fsGroup` grants the group
+ * access to each secret, and the member's own copy gets whatever mode is applied to its volume.
+ */
+async function checkPermissions(
+  keyFile: string,
+  isOwnCopy: boolean,
+  { fs, log }: Pick<Env, "fs" | "log">,
+): Promise<void> {
+  const shared = sharedPermissions(await fs.stat(keyFile));
+  if (shared === 0) return;
+  const problem = `other users can read the authority's key ${keyFile}: run chmod 600 ${keyFile}`;
+  if ((shared & OTHERS) !== 0 && !isOwnCopy) {
+    throw new CertificateError(`${problem} (for a Kubernetes secret, set defaultMode: 0400)`);
+  }
+  log.warn("check file permission", { error: problem });
+}
+
 async function readKey(keyFile: string, { fs }: Pick<Env, "fs">): Promise<KeyObject> {
   const contents = await readContents(fs, { ...NO_FILES, trustedCaFile: "", keyFile });
-  const { mode } = await fs.stat(keyFile);
-  if ((mode & OTHERS) !== 0) {
-    throw new CertificateError(
-      `other users can read the authority's key ${keyFile}: run chmod 600 ${keyFile}`,
-    );
-  }
   try {
     return createPrivateKey(contents.keyFile ?? "");
   } catch (cause) {

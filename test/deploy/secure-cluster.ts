@@ -1,0 +1,61 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { promoted } from "../e2e/invited.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
+import { Ctl } from "../harness/ctl.ts";
+import type { Member } from "../harness/member.ts";
+import { launcher } from "../harness/server-kind.ts";
+
+export interface SecureCluster {
+  readonly cluster: Cluster;
+  /** Connects to the first member, with a certificate for the user root. */
+  readonly ctl: Ctl;
+  /** The folder of all certificates and keys. */
+  readonly secrets: string;
+}
+
+/** Creates members with mutual TLS on both ports and with the key of their CA. Does not start them. */
+export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
+  const secrets = temporaryFolder("secrets");
+  const authority = new Authority();
+  const ca = authority.writeFile(secrets);
+  const caKey = join(secrets, "ca-key.pem");
+  writeFileSync(caKey, authority.key, { mode: 0o600 });
+  const { certFile, keyFile } = authority.issueFiles(secrets, "root", { commonName: "root" });
+  const flags: Record<string, string> = { "authority-key-file": caKey, ...options.flags };
+  for (const side of ["", "peer-"]) {
+    flags[`${side}cert-file`] = certFile;
+    flags[`${side}key-file`] = keyFile;
+    flags[`${side}trusted-ca-file`] = ca;
+    flags[`${side}client-cert-auth`] = "true";
+  }
+  const cluster = await Cluster.create({ ...options, kind: "kvorum", flags });
+  for (const member of cluster.members) {
+    for (const [name, value] of Object.entries(member.flags)) {
+      member.flags[name] = value.replaceAll("http:", "https:");
+    }
+  }
+  const tls = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
+  const command = [...launcher("kvorumctl"), ...tls, "--dial-timeout=25s", "--command-timeout=25s"];
+  return {
+    cluster,
+    secrets,
+    ctl: new Ctl("kvorumctl", command, `https://${cluster.member(0).endpoint}`),
+  };
+}
+
+/** Adds a voting member that gets its certificates and the key of the CA from the cluster. */
+export async function joinByInvitation(cluster: Cluster, ctl: Ctl): Promise<Member> {
+  const member = await cluster.newMember("invited");
+  for (const [name, value] of Object.entries(member.flags)) {
+    if (name.endsWith("-urls")) member.flags[name] = value.replace("http:", "https:");
+    else if (name !== "data-dir") delete member.flags[name];
+  }
+  const line = await ctl.out("member", "invite", `--name=${member.name}`);
+  member.command = [...member.command, ...line.trim().split(" ").slice(1)];
+  await member.start();
+  await promoted(ctl, member.name);
+  return member;
+}

@@ -1,0 +1,65 @@
+/** Members restart after their platform has changed the modes or the owner of their files. */
+import assert from "node:assert/strict";
+import { chmodSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { runCommand } from "../harness/run-command.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { expectOutput, healthy } from "./compose.ts";
+import { ContainerHost, newVolume, noContainers } from "./containers.ts";
+import { applyFsGroup } from "./fs-group.ts";
+import { machineAsImage } from "./images.ts";
+import { createSecureCluster, joinByInvitation } from "./secure-cluster.ts";
+
+test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) => {
+  const { cluster, ctl, secrets } = await createSecureCluster({ size: 1 });
+  t.after(() => cluster.dispose());
+  const first = cluster.member(0);
+  first.flags["wal-dir"] = join(cluster.folder, "wal");
+  await first.start();
+  await ctl.out("put", "key", "value");
+  const invited = await joinByInvitation(cluster, ctl);
+  await cluster.dispose();
+
+  for (const folder of [cluster.folder, secrets]) applyFsGroup(folder, process.getgid!());
+  assert.equal((await runCommand("chmod", ["-R", "755", invited.dataDir])).code, 0);
+  await cluster.startAll();
+  assert.equal(await ctl.out("get", "key"), "key\nvalue\n");
+  for (const member of cluster.members) {
+    assert.ok(member.hasLogged("700 is recommended"));
+    assert.ok(member.hasLogged("other users can read the authority's key"));
+  }
+
+  await first.kill();
+  chmodSync(first.flags["authority-key-file"]!, 0o644);
+  await assert.rejects(first.start(), /set defaultMode: 0400/);
+});
+
+test("a pod that runs as another user of the group serves and rescues the data", {
+  skip: (await noContainers()) ?? false,
+}, async (t) => {
+  const image = machineAsImage();
+  const host = await ContainerHost.start(image);
+  t.after(() => host.end());
+  const volume = newVolume("0:0");
+  const volumes = { "/var/lib/kvorum": volume };
+  for (const [user, previous] of [
+    ["3001:2379", ""],
+    ["3002:2379", "user\n3001:2379\n"],
+  ] as const) {
+    applyFsGroup(volume, 2379);
+    const pod = host.run({ name: "kvorum", user, volumes });
+    await healthy(pod, image);
+    await expectOutput(pod, ["kvorumctl", "put", "--prev-kv", "user", user], `OK\n${previous}`);
+    assert.equal(await pod.stop(), 0, pod.log());
+  }
+  const rescue = 'kvorumctl cluster rescue --yes data; echo "exit $?"';
+  const job = host.run({
+    name: "job",
+    user: "3002:2379",
+    volumes,
+    entrypoint: ["sh", "-c", rescue],
+  });
+  await waitFor(() => /^exit \d+$/m.test(job.log()), "the rescue to end", { timeoutMs: 60_000 });
+  assert.match(job.log(), /^exit 0$/m);
+});
