@@ -13,6 +13,7 @@ onlyBuiltDependencies:
   - classic-level
   - esbuild
 ignoredBuiltDependencies:
+  - koffi
   - protobufjs
 
 # Manifests hold plain versions, so that npm can install this repository by its URL too.

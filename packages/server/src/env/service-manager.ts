@@ -1,37 +1,40 @@
 /**
  * The service manager that started this process, if there is one. It speaks systemd's notification protocol: a
- * datagram of `NAME=value` lines to a socket. The message must come from this process itself, so that a helper
- * program cannot send it, and Node.js has no datagrams for unix sockets.
+ * datagram of `NAME=value` lines to a socket. The message must come from this process itself, because systemd ignores
+ * those of a helper program by default.
  */
-import type { DgramSocket } from "node-unix-socket";
+import type { SendDatagram } from "./unix-datagram.ts";
 
 const MICROSECONDS_PER_MS = 1000;
+const RETRY_MS = 100;
 
 class ServiceManager {
-  readonly #socket: DgramSocket;
-  readonly #path: string;
+  readonly #send: SendDatagram;
   /** The manager ends this process if `WATCHDOG=1` does not arrive this often; undefined without a watchdog. */
   readonly watchdogMs: number | undefined;
+  /** State that did not fit into the manager's queue. `READY=1` is reported once, and must not be lost. */
+  #pending: Readonly<Record<string, string>> = {};
+  #retry: NodeJS.Timeout | undefined;
 
-  constructor(socket: DgramSocket, path: string, watchdogMs: number | undefined) {
-    this.#socket = socket;
-    this.#path = path;
+  constructor(send: SendDatagram, watchdogMs: number | undefined) {
+    this.#send = send;
     this.watchdogMs = watchdogMs;
   }
 
-  /**
-   * Resolves when the message is sent or could not be sent, because a missing manager must not stop the member.
-   */
-  notify(state: Readonly<Record<string, string>>): Promise<void> {
-    const lines = Object.entries(state).map(([name, value]) => `${name}=${value}`);
-    const message = Buffer.from(lines.join("\n"));
-    return new Promise((resolve) => {
-      this.#socket.sendTo(message, 0, message.length, this.#path, () => resolve());
-    });
+  /** Neither waits for the manager nor rejects, because a missing or stalled manager must not stop the member. */
+  async notify(state: Readonly<Record<string, string>>): Promise<void> {
+    this.#pending = { ...this.#pending, ...state };
+    this.#flush();
   }
 
-  close(): void {
-    this.#socket.close();
+  #flush(): void {
+    clearTimeout(this.#retry);
+    const lines = Object.entries(this.#pending).map(([name, value]) => `${name}=${value}`);
+    if (this.#send(Buffer.from(lines.join("\n"))) === "busy") {
+      this.#retry = setTimeout(() => this.#flush(), RETRY_MS).unref();
+    } else {
+      this.#pending = {};
+    }
   }
 }
 
@@ -45,10 +48,8 @@ export async function findServiceManager(
   const { NOTIFY_SOCKET: path, WATCHDOG_USEC: watchdog, WATCHDOG_PID: watched } = env;
   for (const name of ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"]) delete env[name];
   if (path === undefined || path === "") return undefined;
-  const { DgramSocket: Socket } = await import("node-unix-socket");
-  const socket = new Socket();
-  socket.on("error", () => undefined);
-  const isWatched = watchdog !== undefined && [undefined, String(process.pid)].includes(watched);
+  const { connectUnixDatagram } = await import("./unix-datagram.ts");
+  const isWatched = Number(watchdog) > 0 && [undefined, String(process.pid)].includes(watched);
   const watchdogMs = isWatched ? Number(watchdog) / MICROSECONDS_PER_MS : undefined;
-  return new ServiceManager(socket, path, watchdogMs);
+  return new ServiceManager(connectUnixDatagram(path), watchdogMs);
 }
