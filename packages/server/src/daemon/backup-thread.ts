@@ -32,8 +32,12 @@ const NICENESS = 10;
 
 const port = parentPort;
 assert(port !== null, "a backup is made in a thread of its own");
-// Linux has a priority for each thread; elsewhere this would change that of the whole process.
-if (platform() === "linux") setPriority(NICENESS);
+try {
+  // Linux has a priority for each thread; elsewhere this would change that of the whole process.
+  if (platform() === "linux") setPriority(NICENESS);
+} catch {
+  // A seccomp filter denies the call, or the process has a lower priority already. The backup works without it.
+}
 
 const openEngine = checkedLevelOpener({
   clock: nodeClock,

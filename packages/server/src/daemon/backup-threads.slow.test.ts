@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import workerThreads from "node:worker_threads";
 import { KeyValue } from "@kvorum/proto";
 import { openSnapshotStream } from "../backup/snapshot-stream.ts";
 import { collect } from "../backup/testing/images.ts";
@@ -156,4 +158,21 @@ test("at most two threads run, and a failed checkpoint ends its thread", async (
   const third = threads.open(directory, checkpoint, answers);
   assert.ok(third !== undefined);
   for (const file of [await first, await third]) await file?.close();
+});
+
+test("a backup is left to the event loop when no thread can be created", (t) => {
+  const worker = t.mock.method(workerThreads, "Worker", function () {
+    throw Object.assign(new Error("EAGAIN"), { code: "ERR_WORKER_INIT_FAILED" });
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    worker.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const threads = new BackupThreads(SOURCE);
+  threads.opened("store");
+  assert.equal(
+    threads.open("store", async () => undefined, answers),
+    undefined,
+  );
 });

@@ -3,6 +3,7 @@ import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { atProcessEnd } from "../env/process-end.ts";
 import { assert } from "../lib/assert.ts";
+import { errorCode } from "../lib/error-code.ts";
 import type { SnapshotFile } from "../member/member-options.ts";
 import { DamagedRecordError, type VersionName } from "../mvcc/damaged-records.ts";
 import type { EngineSharing } from "../storage/level/classic-level.ts";
@@ -75,8 +76,8 @@ export class BackupThreads implements EngineSharing {
 
   /**
    * Returns the file of the directory's last checkpoint, once `checkpoint` has made it. The thread
-   * pauses now and then while `answers` changes. Undefined if the database is closed or enough threads
-   * are running.
+   * pauses now and then while `answers` changes. Undefined if the database is closed, enough threads
+   * are running, or the system allows no further thread.
    */
   open(
     directory: string,
@@ -89,14 +90,22 @@ export class BackupThreads implements EngineSharing {
     const idle = [...threads].find(({ isIdle }) => isIdle);
     if (idle === undefined && threads.size >= THREADS_MAX) return undefined;
     const thread = idle ?? this.#start(threads);
+    if (thread === undefined) return undefined;
     thread.isIdle = false;
     return fileOf(thread, checkpoint, { directory, answers, isPartial });
   }
 
-  #start(threads: Set<Thread>): Thread {
+  #start(threads: Set<Thread>): Thread | undefined {
     const { url, flags } = this.#script;
     const mayHaveOpen = new Int32Array(new SharedArrayBuffer(4));
-    const worker = new Worker(url, { execArgv: [...flags], workerData: mayHaveOpen });
+    let worker: Worker;
+    try {
+      worker = new Worker(url, { execArgv: [...flags], workerData: mayHaveOpen });
+    } catch (error) {
+      // The process is at its task limit: systemd's TasksMax, or the pids limit of a pod.
+      if (errorCode(error) === "ERR_WORKER_INIT_FAILED") return undefined;
+      throw error;
+    }
     const ended = new Promise<void>((resolve) => worker.once("exit", () => resolve()));
     const thread = { worker, ended, mayHaveOpen, isIdle: false };
     const forget = atProcessEnd(() => endNow(thread));

@@ -12,8 +12,10 @@ const MIB = 1024 * 1024;
 
 function setUp() {
   const fs = new CrowdedFileSystem(new MemoryFileSystem({ clock: nodeClock }));
-  const env = { clock: hastyClock, fs, log: silentLog, random: nodeRandom };
-  return { fs, room: new DiskRoom({ env, directory: "/", reservePath: "/reserve" }) };
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (message: string) => void warnings.push(message) };
+  const env = { clock: hastyClock, fs, log, random: nodeRandom };
+  return { fs, warnings, room: new DiskRoom({ env, directory: "/", reservePath: "/reserve" }) };
 }
 
 const measure = async (room: DiskRoom, times: number): Promise<void> => {
@@ -72,4 +74,30 @@ test("who waits when the member stops gets the error", async () => {
   const waiting = room.outlast(() => room.requireFree(MIB));
   room.giveUp();
   await assert.rejects(waiting, { code: "ENOSPC" });
+});
+
+const failingStatfs = () => Promise.reject(Object.assign(new Error("statfs"), { code: "ENOSYS" }));
+
+test("a failing statfs is logged once and rejects no write", async (t) => {
+  const { fs, room, warnings } = setUp();
+  fs.freeMib = 1;
+  await room.measure();
+  const statfs = t.mock.method(fs, "space", failingStatfs);
+  await measure(room, 3);
+  await room.requireFree(2 * MIB);
+  assert.deepEqual([room.isShort, room.space, warnings.length], [false, undefined, 1]);
+  statfs.mock.restore();
+  await room.measure();
+  assert.ok(room.isShort);
+});
+
+test("writes to a full disk are retried although statfs fails", async () => {
+  const { fs, room } = setUp();
+  fs.freeMib = 0;
+  fs.space = () => {
+    if (fs.refused > 20) fs.freeMib = 500;
+    return failingStatfs();
+  };
+  await replaceFile(room.files, "/", "file", Buffer.from("content"));
+  assert.equal(Buffer.from(await readFile(fs, "/file")).toString(), "content");
 });

@@ -67,6 +67,8 @@ export class DiskRoom {
   #space: DiskSpace | undefined;
   #isShort = false;
   #measurements = 0;
+  /** True while statfs fails, as under a seccomp filter or on some network file systems. */
+  #isUnmeasurable = false;
   /** Calls that wait for room. */
   #waiting = 0;
   #hasGivenUp = false;
@@ -99,7 +101,11 @@ export class DiskRoom {
   /** Call it at intervals. Keeps the reserve, too. */
   async measure(): Promise<void> {
     const space = await this.#look();
-    if (space === undefined) return;
+    if (space === undefined) {
+      // A stale measurement must not reject writes forever.
+      this.#isShort = false;
+      return;
+    }
     const held = (await this.#reserve?.size()) ?? 0;
     const isAmple = space.freeBytes >= ampleBytes(space) - held;
     if (space.freeBytes < shortBytes(space)) this.#isShort = true;
@@ -155,7 +161,8 @@ export class DiskRoom {
       const space = await this.#look();
       const isOdd = space !== undefined && hasPlenty(space) && !(error instanceof NoRoomError);
       refusals = isOdd ? refusals + 1 : 0;
-      if (space === undefined || refusals > refusalsMax || this.#hasGivenUp) throw error;
+      const canWait = space !== undefined || this.#isUnmeasurable;
+      if (!canWait || refusals > refusalsMax || this.#hasGivenUp) throw error;
       if (!(await this.#reserve?.release())) {
         if (!isReported) log.warn("the disk is full; writes wait for room", { error });
         isReported = true;
@@ -176,10 +183,18 @@ export class DiskRoom {
     const { env, directory } = this.#options;
     try {
       this.#space = await env.fs.space?.(directory);
+      this.#isUnmeasurable = false;
     } catch (error) {
-      // Before the first start there is no directory yet.
-      if (errorCode(error) !== "ENOENT") throw error;
       this.#space = undefined;
+      // Before the first start there is no directory yet.
+      const isFailure = errorCode(error) !== "ENOENT";
+      if (isFailure && !this.#isUnmeasurable) {
+        env.log.warn(
+          "cannot measure free disk space; only a failed write will reveal a full disk",
+          { error },
+        );
+      }
+      this.#isUnmeasurable = isFailure;
     }
     return this.#space;
   }

@@ -1,7 +1,9 @@
 /** Resource usage of this process, from the operating system and Node.js. */
 import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
+import type * as V8 from "node:v8";
 import { openFilesMax } from "./open-files.ts";
 
 export interface ProcessUsage {
@@ -34,10 +36,12 @@ export interface SystemUsage {
 }
 
 const MICROSECONDS = 1e6;
+/** For systems that hide both /proc/meminfo and sysinfo, where Node.js reports no memory at all. */
+const ASSUMED_MEMORY_BYTES = 2 * 1024 ** 3;
 
 export function readProcessUsage(): ProcessUsage {
-  const { user, system } = process.cpuUsage();
-  const { rss, heapUsed, heapTotal, external } = process.memoryUsage();
+  const { user, system } = readCpuUsage();
+  const { rss, heapUsed, heapTotal, external } = readMemoryUsage();
   const { active, idle } = performance.eventLoopUtilization();
   return {
     commandLine: process.argv.slice(1),
@@ -52,6 +56,30 @@ export function readProcessUsage(): ProcessUsage {
     loopIdleSeconds: idle / 1000,
     system: readSystemUsage(),
   };
+}
+
+function readCpuUsage(): NodeJS.CpuUsage {
+  try {
+    return process.cpuUsage();
+  } catch {
+    // A seccomp filter may deny getrusage.
+    return { user: 0, system: 0 };
+  }
+}
+
+function readMemoryUsage(): Omit<NodeJS.MemoryUsage, "arrayBuffers"> {
+  try {
+    return process.memoryUsage();
+  } catch {
+    // The resident size needs /proc and a free file descriptor. V8's own share is the best estimate without them.
+    const heap = (createRequire(import.meta.url)("node:v8") as typeof V8).getHeapStatistics();
+    return {
+      rss: heap.total_physical_size + heap.external_memory,
+      heapUsed: heap.used_heap_size,
+      heapTotal: heap.total_heap_size,
+      external: heap.external_memory,
+    };
+  }
 }
 
 function readSystemUsage(): SystemUsage | undefined {
@@ -76,5 +104,5 @@ function readSystemUsage(): SystemUsage | undefined {
 export function memoryBytesMax(): number {
   // Without a limit, Node.js answers 0 or a number beyond all memory.
   const allowed = process.constrainedMemory() || Infinity;
-  return Math.min(allowed, totalmem());
+  return Math.min(allowed, totalmem() || ASSUMED_MEMORY_BYTES);
 }

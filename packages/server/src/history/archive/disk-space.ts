@@ -10,7 +10,8 @@ const RESERVE_SHARE = 1 / 20;
 
 /** Bytes that the history has to free; 0 if the disk has room, or its room is unknown. */
 export async function missingBytes({ fs, directory }: SegmentFiles): Promise<number> {
-  const space = await fs.space?.(directory);
+  // `DiskRoom` measures the same disk and logs the failure.
+  const space = await fs.space?.(directory).catch(() => undefined);
   if (space === undefined) return 0;
   const share = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_SHARE);
   const reserve = Math.max(share, ampleBytes(space));

@@ -1,0 +1,65 @@
+/** The seccomp filter of deploy/kvorum.service: systemd expands its groups, and the kernel enforces it. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { runCommand } from "../harness/run-command.ts";
+import { deployFolder } from "./dockerfile.ts";
+
+/** The values of all assignments of a setting, in order. */
+function unitSetting(name: string): string[] {
+  const unit = readFileSync(join(deployFolder, "kvorum.service"), "utf8");
+  return unit.match(new RegExp(`(?<=^${name}=).*`, "gm")) ?? [];
+}
+
+async function allowedCalls(): Promise<string[]> {
+  const { stdout } = await runCommand("systemd-analyze", ["syscall-filter"]);
+  const groups = stdout
+    .split(/^(?=[@#])/m)
+    .map((group) => group.replaceAll(/#.*/g, "").trim().split(/\s+/));
+  const expand = (word: string): string[] => {
+    if (!word.startsWith("@")) return [word];
+    const group = groups.find(([name]) => name === word);
+    if (group === undefined) throw new Error(`systemd has no system call group ${word}`);
+    return group.slice(1).flatMap(expand);
+  };
+  const allowed = new Set(expand("@default"));
+  for (const value of unitSetting("SystemCallFilter")) {
+    for (const call of value.replace("~", "").split(" ").flatMap(expand)) {
+      if (value.startsWith("~")) allowed.delete(call);
+      else allowed.add(call);
+    }
+  }
+  return [...allowed];
+}
+
+/** The prefix of a command line that runs under the unit's filter, with the calls in `denied` failing as well. */
+export async function underUnitFilter(denied: readonly string[] = []): Promise<string[]> {
+  const policy = {
+    calls: (await allowedCalls()).filter((call) => !denied.includes(call)),
+    families: unitSetting("RestrictAddressFamilies").flatMap((value) => value.split(" ")),
+    error: unitSetting("SystemCallErrorNumber").at(-1),
+  };
+  return ["python3", join(import.meta.dirname, "seccomp-exec.py"), JSON.stringify(policy)];
+}
+
+const LOAD_EMPTY_FILTER = `
+import ctypes
+lib = ctypes.CDLL("libseccomp.so.2")
+lib.seccomp_init.restype = ctypes.c_void_p
+assert lib.seccomp_load(ctypes.c_void_p(lib.seccomp_init(0x7FFF0000))) == 0
+`;
+
+/** The reason why the filter cannot be applied here, or false. */
+export async function noSeccomp(): Promise<string | false> {
+  const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
+    runCommand(program, args).then(
+      ({ code }) => code === 0,
+      () => false,
+    );
+  if (!(await succeeds("systemd-analyze", "syscall-filter"))) {
+    return "needs systemd-analyze, of Debian's package systemd";
+  }
+  return (
+    !(await succeeds("python3", "-c", LOAD_EMPTY_FILTER)) &&
+    "needs python3, libseccomp and a kernel with seccomp"
+  );
+}
