@@ -133,6 +133,7 @@ export class Member {
       host: new PeerService({
         member: () => this,
         state,
+        stableLog: opened.stableLog,
         clock: world.env.clock,
         log: world.env.log,
         measurements,

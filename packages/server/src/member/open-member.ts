@@ -18,6 +18,7 @@ import { forceNewCluster } from "./founding/force-new-cluster.ts";
 import { forceOnce, type ForceOptions } from "./founding/force-once.ts";
 import { found, StartError } from "./founding/founding.ts";
 import { refuseLeftBehind } from "./founding/left-behind.ts";
+import { refuseUnfinishedRestore } from "./founding/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
 import { flagsOf } from "./settings/flags-of.ts";
@@ -49,6 +50,8 @@ export async function openMember(
   world: MemberWorld,
   onFatal: (error: unknown) => void,
 ): Promise<OpenedMember> {
+  const { dataDirectory } = world.founding;
+  if (dataDirectory !== undefined) await refuseUnfinishedRestore(world.env.fs, dataDirectory);
   // Open the store first: this takes the lock of the data directory.
   const store = await world.openStore();
   const measurements = new Measurements();

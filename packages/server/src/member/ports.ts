@@ -298,8 +298,8 @@ export interface PeerHost extends PeerRequests, TransportReceiver {
 
 /** Receives what arrives from the network. */
 export interface TransportReceiver {
-  /** Raft messages of one peer, in the order sent. */
-  receive(messages: Message[]): void;
+  /** Raft messages of one peer, in the order sent, and the origin id that the peer has stated. */
+  receive(messages: Message[], originId?: bigint): void;
   /**
    * Receives a peer's snapshot, in chunks that must not change afterwards. Resolves once the snapshot is
    * durable here and handed to Raft.

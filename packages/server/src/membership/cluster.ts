@@ -99,7 +99,7 @@ export class Cluster {
   /**
    * Distinguishes this cluster from another one that the same members founded with the same token, because
    * all other ids are then the same. Undefined until the version is decided for the first time, and always
-   * undefined in a cluster that began without it (founded by an earlier build, or restored).
+   * undefined in a cluster that began without it (bootstrapped by 0.1.0, or restored by 0.2.0 or older).
    */
   get originId(): bigint | undefined {
     return this.#originId;

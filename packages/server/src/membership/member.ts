@@ -45,6 +45,18 @@ export function computeClusterId(memberIds: readonly bigint[]): bigint {
   return idOfDigest([bytes]);
 }
 
+/**
+ * The id of a restored cluster. etcd keeps `clusterId`, the id of an empty cluster of the same members, and so cannot
+ * tell members with different data apart.
+ */
+export function computeRestoredClusterId(
+  clusterId: bigint,
+  contentDigest: Uint8Array,
+  revisionBump: bigint,
+): bigint {
+  return idOfDigest([contentDigest, `${formatId(clusterId)} ${revisionBump}`]);
+}
+
 /** Member ids as etcd prints and stores them: hexadecimal without leading zeros. */
 export function formatId(id: bigint): string {
   return id.toString(16);

@@ -59,9 +59,10 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
   const { StoreImport } = await import("./store-import.ts");
   const { LevelFill } = await import("../storage/level/level-fill.ts");
+  const { tryLock } = await import("../storage/level/level-lock.ts");
   const { env, engines } = await openWorld("warn");
   const startImport = (directory: string) => new StoreImport(new LevelFill(env.fs, directory));
-  return restoreInto({ env, engines, startImport }, options);
+  return restoreInto({ env, engines, tryLock, startImport }, options);
 }
 
 /**

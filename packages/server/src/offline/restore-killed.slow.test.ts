@@ -1,40 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KeyValue } from "@kvorum/proto";
-import { memoryBucket } from "../backup/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { openSnapshotStream } from "../backup/snapshot-stream.ts";
-import { collect } from "../backup/testing/images.ts";
 import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
-import { buckets } from "../storage/buckets.ts";
+import { Prng } from "../lib/prng.ts";
+import { refuseUnfinishedRestore } from "../member/founding/unfinished-restore.ts";
 import { MemoryEngines } from "../storage/memory.ts";
-import { openStoreDir } from "../storage/store-dir.ts";
-import { hasWal } from "../wal/open-wal.ts";
-import { Machine, worldOf } from "./testing/restore-machine.ts";
+import { hasWal, openWal } from "../wal/open-wal.ts";
+import { etcdSnapshot, Machine, worldOf } from "./testing/restore-machine.ts";
 
-function largeSnapshot(): Promise<Buffer> {
-  const entries = Array.from({ length: 24 }, (_none, at) => ({
-    key: encodeRevisionKey({ main: 2 + at, sub: 0, isTombstone: false }),
-    value: KeyValue.encode(
-      KeyValue.create({
-        key: Buffer.from(`k${at}`),
-        value: Buffer.alloc(64 * 1024),
-        createRevision: 2 + at,
-        modRevision: 2 + at,
-        version: 1,
-      }),
-    ),
-  }));
-  return openSnapshotStream([memoryBucket("key", entries)]).then(({ chunks }) => collect(chunks));
-}
-
-test("a store whose restore was killed is empty, or says that it lacks its log", async () => {
-  const snapshot = await largeSnapshot();
-  const found = new Set<string>();
-  let isDone = false;
-  for (let n = 0; !isDone; n++) {
-    const machine = await Machine.with(snapshot);
+/** Yields a machine for each file system change at which a restore can be killed. */
+async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
+  for (let n = 0, isDone = false; !isDone; n++) {
+    const machine = await Machine.with(etcdSnapshot());
     const { fs } = machine.env;
+    fs.crash("kept", new Prng(0));
     let changes = 0;
     isDone = await new Promise<boolean>((resolve, reject) => {
       const dying = new FaultFileSystem(fs, ({ kind }) => {
@@ -42,21 +20,52 @@ test("a store whose restore was killed is empty, or says that it lacks its log",
         return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
       });
       const world = worldOf({ ...machine.env, fs: dying }, new MemoryEngines(dying));
-      machine.restore({}, world).then(() => resolve(true), reject);
+      machine.restore({ walDir }, world).then(() => resolve(true), reject);
     });
-    const { env, engines } = machine;
-    const isWhole = await hasWal(fs, "/data/member/wal");
-    const { backend } = await openStoreDir({ env, dataDir: "/data", engines });
-    const records = await backend.iterate(buckets.keyValue).next(1);
-    const applied = backend.loadApplied();
-    assert.ok(!isWhole || applied?.index === 2, `a log without its store after ${n} changes`);
-    assert.ok(
-      applied !== undefined || records.length === 0,
-      `records of nobody after ${n} changes`,
-    );
-    assert.equal(applied?.index === 2, records.length > 0, `a part of a store after ${n} changes`);
-    found.add(isWhole ? "whole" : applied === undefined ? "empty" : "refused");
-    await backend.close();
+    fs.kill();
+    yield machine;
   }
-  assert.deepEqual([...found].sort(), ["empty", "refused", "whole"]);
+}
+
+for (const walDir of ["/data/member/wal", "/wal"]) {
+  for (const outcome of ["kept", "lost", "random"] as const) {
+    test(`a killed restore is complete or can be rerun (log in ${walDir}, unsynced writes ${outcome})`, async () => {
+      const prng = new Prng(1);
+      const states = new Set<string>();
+      for await (const machine of killedRestores(walDir)) {
+        const { fs } = machine.env;
+        fs.crash(outcome, prng);
+        const names = await fs.readdir("/data").catch((): string[] => []);
+        const state = names.includes("member")
+          ? "complete"
+          : names.length > 0
+            ? "unfinished"
+            : "untouched";
+        states.add(state);
+        if (state === "unfinished") {
+          await assert.rejects(machine.restore({ walDir, snapshotPath: "/none" }), /ENOENT/);
+          await assert.rejects(refuseUnfinishedRestore(fs, "/data"), /run it again/);
+        }
+        if (state === "complete") await assert.rejects(machine.restore({ walDir }), /not empty/);
+        else await machine.restore({ walDir });
+        await refuseUnfinishedRestore(fs, "/data");
+        const { store, log, applied } = await machine.load(walDir);
+        assert.deepEqual([store.keysTotal, log.previous.index, applied.index], [3, 2, 2]);
+      }
+      assert.ok(states.has("unfinished") && states.has("complete"));
+    });
+  }
+}
+
+test("a rerun keeps a log that a member has written to", async () => {
+  for await (const machine of killedRestores("/wal")) {
+    if (!(await hasWal(machine.env.fs, "/wal"))) continue;
+    const { wal } = await openWal(machine.env, "/wal");
+    await wal.append({ hardState: { term: 2, vote: 0n, commit: 2 } }, { sync: true });
+    await wal.close();
+    await assert.rejects(machine.restore({ walDir: "/wal" }), /wal-dir "\/wal" exists/);
+    assert.ok(await hasWal(machine.env.fs, "/wal"));
+    return;
+  }
+  assert.fail("no restore wrote a log");
 });

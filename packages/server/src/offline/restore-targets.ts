@@ -1,38 +1,183 @@
-import { tryStat } from "../env/file-io.ts";
+/**
+ * Makes a restore atomic. It locks the data directory, builds `member` in a staging directory, and commits with one
+ * rename. Staging is inside the data directory, which may be a mount point. A separate WAL directory cannot be part
+ * of that rename, so its log is written first, and the next run removes it if the commit did not follow.
+ */
+import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
+import { pathWithin } from "../env/path-within.ts";
+import { createPrivateDirectory } from "../env/private-directory.ts";
+import { errorCode } from "../lib/error-code.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
+import { FOUNDING_TERM } from "../member/founding/founding.ts";
+import {
+  hasUnfinishedRestore,
+  RESTORE_LOCK,
+  RESTORE_STAGING,
+} from "../member/founding/unfinished-restore.ts";
+import { hasWal } from "../wal/open-wal.ts";
+import { preparedName } from "../wal/segment-allocator.ts";
+import { listSegments } from "../wal/segment-files.ts";
+import { readWal } from "../wal/wal-reader.ts";
 
-export interface RestoreTargets {
+/** Creates the directory `path` and locks it; undefined if the lock is held. The result unlocks and removes it. */
+export type TryLock = (path: string) => Promise<(() => Promise<void>) | undefined>;
+
+export interface Directories {
+  readonly dataDir: string;
   readonly walDir: string;
-  /** Removes what a failed restore has written. */
-  remove(): Promise<void>;
 }
 
-/** Throws `ValueError` with etcdutl's texts unless a new member can be created there. Creates nothing. */
-export async function claimTargets(
+/** A file in the staging directory with the path of the separate WAL directory that the restore writes to. */
+const WAL_RECORD = "WAL-DIR";
+/** A directory with only these counts as empty. A new ext4 volume has `lost+found`. */
+const IGNORED: ReadonlySet<string> = new Set(["lost+found", RESTORE_LOCK, RESTORE_STAGING]);
+
+export class RestoreTargets {
+  readonly #fs: FileSystem;
+  readonly #tryLock: TryLock;
+  readonly #dataDir: string;
+  readonly #staged: Directories;
+  /** Undefined if the log is inside `member`. */
+  readonly #separateWal: string | undefined;
+  /** Steps that release what was acquired, in order of acquisition. */
+  readonly #releases: (() => Promise<void>)[] = [];
+
+  constructor(fs: FileSystem, tryLock: TryLock, { dataDir, walDir }: Directories) {
+    this.#fs = fs;
+    this.#tryLock = tryLock;
+    this.#dataDir = dataDir;
+    const staging = `${dataDir}/${RESTORE_STAGING}`;
+    const inMember = pathWithin(`${dataDir}/member`, walDir);
+    this.#separateWal = inMember === undefined ? walDir : undefined;
+    this.#staged = {
+      dataDir: staging,
+      walDir: inMember === undefined ? walDir : [staging, "member", ...inMember].join("/"),
+    };
+  }
+
+  /** Commits what `write` has durably written. Rejects with `ValueError` if a target is locked or not empty. */
+  async fill(write: (staged: Directories) => Promise<void>): Promise<void> {
+    const [dataDir, walDir] = [this.#dataDir, this.#separateWal];
+    const isRerun = await hasUnfinishedRestore(this.#fs, dataDir).catch(() => false);
+    // Directories of a member are refused before a lock is created in them.
+    if (!isRerun) await this.#requireEmpty(false);
+    try {
+      await this.#lock(dataDir);
+      if (walDir !== undefined && !isSamePath(dataDir, walDir)) await this.#lock(walDir);
+      await this.#rollBack();
+      await this.#requireEmpty(isRerun);
+      await this.#stageAndCommit(write, isRerun);
+    } finally {
+      for (const release of this.#releases.splice(0).reverse()) await release();
+    }
+  }
+
+  async #stageAndCommit(
+    write: (staged: Directories) => Promise<void>,
+    isRerun: boolean,
+  ): Promise<void> {
+    const fs = this.#fs;
+    const staging = this.#staged.dataDir;
+    try {
+      await createPrivateDirectory(fs, staging);
+      if (this.#separateWal !== undefined) {
+        await replaceFile(fs, staging, WAL_RECORD, Buffer.from(this.#separateWal));
+      }
+      await write(this.#staged);
+      await fs.rename(`${staging}/member`, `${this.#dataDir}/member`);
+    } catch (error) {
+      await this.#rollBack();
+      // A directory in which a member refused to start stays so until a restore succeeds.
+      if (!isRerun) await fs.remove(staging);
+      throw error;
+    }
+    await fs.syncDirectory(this.#dataDir);
+    await fs.remove(staging);
+  }
+
+  async #lock(directory: string): Promise<void> {
+    const fs = this.#fs;
+    const isCreated = await createConcurrently(fs, directory);
+    const path = `${directory}/${RESTORE_LOCK}`;
+    const unlock = await this.#tryLock(path);
+    if (unlock === undefined) {
+      throw new ValueError(
+        `another restore into ${quote(directory)} is running: wait for it to end`,
+      );
+    }
+    this.#releases.push(async () => {
+      await unlock();
+      if (isCreated && (await fs.readdir(directory)).length === 0) await fs.remove(directory);
+    });
+    await fs.handOver?.(path, directory);
+  }
+
+  /** The messages are etcdutl's. */
+  async #requireEmpty(isRerun: boolean): Promise<void> {
+    const [fs, dataDir, walDir] = [this.#fs, this.#dataDir, this.#separateWal];
+    // A start that was refused since the first run may have added files, such as the certificates of --auto-tls.
+    const isUsable = isRerun
+      ? await hasUnfinishedRestore(fs, dataDir)
+      : await isEmpty(fs, dataDir, walDir);
+    if (!isUsable)
+      throw new ValueError(`data-dir ${quote(dataDir)} not empty or could not be read`);
+    if (walDir !== undefined && !(await isEmpty(fs, walDir, dataDir))) {
+      throw new ValueError(`wal-dir ${quote(walDir)} exists`);
+    }
+  }
+
+  /** Removes what this run or an earlier one has written and not committed. */
+  async #rollBack(): Promise<void> {
+    const [fs, staging, walDir] = [this.#fs, this.#staged.dataDir, this.#separateWal];
+    if ((await tryStat(fs, `${staging}/member`)) === undefined) return;
+    const record = `${staging}/${WAL_RECORD}`;
+    if (walDir !== undefined && (await tryStat(fs, record)) !== undefined) {
+      const recorded = Buffer.from(await readFile(fs, record)).toString();
+      if (isSamePath(recorded, walDir)) await removeUnusedWal(fs, walDir);
+    }
+    await fs.remove(`${staging}/member`);
+    await fs.remove(record);
+  }
+}
+
+function isSamePath(a: string, b: string): boolean {
+  return pathWithin(a, b)?.length === 0;
+}
+
+/** Like `createPrivateDirectory`, while other restores may be creating the directory or its parents. */
+async function createConcurrently(fs: FileSystem, directory: string): Promise<boolean> {
+  // Each lost race leaves one component fewer to create.
+  for (let retries = directory.split(/[/\\]/).length; ; retries--) {
+    try {
+      return await createPrivateDirectory(fs, directory);
+    } catch (error) {
+      if (errorCode(error) !== "EEXIST" || retries === 0) throw error;
+    }
+  }
+}
+
+/** A missing directory is empty. `other`, the restore's other target, may be inside it. */
+async function isEmpty(
   fs: FileSystem,
-  { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string },
-): Promise<RestoreTargets> {
-  const dataDirStat = await tryStat(fs, dataDir);
-  if (dataDirStat !== undefined && !(await isEmptyDirectory(fs, dataDir))) {
-    throw new ValueError(`data-dir ${quote(dataDir)} not empty or could not be read`);
+  directory: string,
+  other: string = directory,
+): Promise<boolean> {
+  const nested = pathWithin(directory, other)?.[0];
+  try {
+    return (await fs.readdir(directory)).every((name) => IGNORED.has(name) || name === nested);
+  } catch (error) {
+    return errorCode(error) === "ENOENT";
   }
-  if (walDir !== "" && (await tryStat(fs, walDir)) !== undefined) {
-    throw new ValueError(`wal-dir ${quote(walDir)} exists`);
-  }
-  return {
-    walDir: walDir === "" ? `${dataDir}/member/wal` : walDir,
-    remove: async () => {
-      await fs.remove(dataDirStat === undefined ? dataDir : `${dataDir}/member`);
-      if (walDir !== "") await fs.remove(walDir);
-    },
-  };
 }
 
-async function isEmptyDirectory(fs: FileSystem, path: string): Promise<boolean> {
-  try {
-    return (await fs.readdir(path)).length === 0;
-  } catch {
-    return false;
+/** Keeps a log that a member has written to: the directory may have been reused since the interrupted restore. */
+async function removeUnusedWal(fs: FileSystem, walDir: string): Promise<void> {
+  if (await hasWal(fs, walDir)) {
+    const { entries, hardState } = (await readWal(fs, walDir)).content;
+    if (entries.length > 0 || hardState.term !== FOUNDING_TERM) return;
   }
+  for (const { path } of await listSegments(fs, walDir)) await fs.remove(path);
+  await fs.remove(`${walDir}/${preparedName}`);
+  await fs.syncDirectory(walDir);
 }

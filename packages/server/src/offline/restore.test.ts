@@ -5,13 +5,15 @@ import { type BucketSource, memoryBucket } from "../backup/bolt/bucket-source.ts
 import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
 import { openSnapshotStream } from "../backup/snapshot-stream.ts";
 import { collect } from "../backup/testing/images.ts";
+import { createPrivateDirectory } from "../env/private-directory.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { ClusterSettings } from "../member/settings/cluster-settings.ts";
+import { computeClusterId } from "../membership/member.ts";
 import { type HashAnswer } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
-import { etcdSnapshot, Machine, type Restored } from "./testing/restore-machine.ts";
+import { etcdSnapshot, Machine, type Restored, worldOf } from "./testing/restore-machine.ts";
 
 function range(state: Restored, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };
@@ -38,7 +40,6 @@ test("a file of etcd becomes the state of a member of a new cluster", async () =
   assert.equal(state.store.compactRevision, 3);
   assert.equal(state.lessor.get(LEASE_ID)?.ttlSeconds, 1000);
   assert.equal(range(state, "l").kvs[0]?.lease, LEASE_ID);
-  assert.equal(state.cluster.version, "3.7.0");
 
   const members = state.cluster.members();
   assert.deepEqual(
@@ -134,7 +135,7 @@ test("the record that etcdutl leaves for a bump is no key, but counts for hashes
   assert.deepEqual(await both(), before);
 });
 
-test("a new cluster has the version of this release, whatever downgrade the file had planned", async () => {
+test("a new cluster decides its own version, whatever downgrade the file had planned", async () => {
   const downgrade = Buffer.from('{"target-version":"3.6.0","enabled":true}');
   const ofCluster = memoryBucket("cluster", [
     { key: Buffer.from("clusterVersion"), value: Buffer.from("3.6.0") },
@@ -143,7 +144,7 @@ test("a new cluster has the version of this release, whatever downgrade the file
   const machine = await Machine.with(await bumpedSnapshot([ofCluster]));
   await machine.restore();
   const { cluster, backend } = await machine.load();
-  assert.equal(cluster.version, "3.7.0");
+  assert.equal(cluster.version, undefined);
   assert.equal(backend.get(buckets.cluster, Buffer.from("downgrade")), undefined);
 });
 
@@ -230,7 +231,62 @@ test("a data directory is not restored into twice", async () => {
   assert.equal((await machine.load()).store.keysTotal, 3);
 });
 
-/** More than one batch of records. */
+test("the cluster id depends on the restored data and the revision bump, and on nothing else in the file", async () => {
+  const idOf = async (snapshot: Buffer, options: Partial<RestoreOptions> = {}) => {
+    const machine = await Machine.with(snapshot);
+    await machine.restore(options);
+    const { log, applied } = await machine.load();
+    assert.notEqual(log.metadata.clusterId, computeClusterId(applied.confState.voters));
+    return log.metadata.clusterId;
+  };
+  const withEntry = (bucket: string, key: string, value: string) =>
+    bumpedSnapshot([memoryBucket(bucket, [{ key: Buffer.from(key), value: Buffer.from(value) }])]);
+  const ids = [
+    await idOf(etcdSnapshot()),
+    await idOf(await bumpedSnapshot()),
+    await idOf(etcdSnapshot(), { bumpRevision: 1n, markCompacted: true }),
+    await idOf(etcdSnapshot(), { bumpRevision: 2n, markCompacted: true }),
+    await idOf(await withEntry("authUsers", "ab", "c")),
+    await idOf(await withEntry("authUsers", "ab", "d")),
+    await idOf(await withEntry("authUsers", "a", "bc")),
+    await idOf(await withEntry("authRoles", "a", "bc")),
+  ];
+  assert.equal(new Set(ids).size, ids.length);
+  assert.equal(await idOf(etcdSnapshot().subarray(0, -32), { skipHashCheck: true }), ids[0]);
+  assert.equal(await idOf(await withEntry("cluster", "clusterVersion", "3.6.0")), ids[1]);
+});
+
+test("directories with only lost+found count as empty, and keep it", async () => {
+  const machine = await Machine.with(etcdSnapshot());
+  const { fs } = machine.env;
+  for (const volume of ["/data", "/wal"]) await createPrivateDirectory(fs, `${volume}/lost+found`);
+  await assert.rejects(machine.restore({ walDir: "/wal", snapshotPath: "/none" }), /ENOENT/);
+  assert.deepEqual(await fs.readdir("/wal"), ["lost+found"]);
+  await machine.restore({ walDir: "/wal" });
+  assert.deepEqual(await fs.readdir("/data"), ["lost+found", "member"]);
+  assert.equal((await machine.load("/wal")).store.keysTotal, 3);
+});
+
+for (const walDir of ["/data", "/data/wal", "/data/member/wal", "/data/member/logs/wal"]) {
+  test(`the log can be restored into ${walDir}`, async () => {
+    const machine = await Machine.with(etcdSnapshot());
+    await machine.restore({ walDir });
+    assert.equal((await machine.load(walDir)).log.previous.index, 2);
+  });
+}
+
+for (const dataDir of ["/data", "/other"]) {
+  test(`a concurrent restore into ${dataDir} and the same WAL directory leaves the first one intact`, async () => {
+    const machine = await Machine.with(etcdSnapshot());
+    const world = worldOf(machine.env, machine.engines);
+    await Promise.all([
+      machine.restore({ walDir: "/wal" }, world),
+      assert.rejects(machine.restore({ dataDir, walDir: "/wal" }, world), /another restore/),
+    ]);
+    assert.deepEqual(await machine.env.fs.readdir("/"), ["data", "file.db", "wal"]);
+    assert.equal((await machine.load("/wal")).store.keysTotal, 3);
+  });
+}
 
 test("the status of a snapshot file can be read", async () => {
   const { env } = await Machine.with(etcdSnapshot());

@@ -5,38 +5,39 @@
  * does not hold those entries, so a member that joins later cannot be built from the log alone, without the
  * restored data.
  *
- * The store is written first and the log last. The daemon refuses a store that has a checkpoint but no log, so
- * that a restore that was killed cannot pass for a finished one.
+ * The cluster id depends on the restored data, so that members with other data, or with none, are refused as members
+ * of another cluster.
  */
 import { DigestSource } from "../backup/digest.ts";
 import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
 import type { Env } from "../env/env.ts";
+import { createPrivateDirectory } from "../env/private-directory.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
-import { CLUSTER_VERSION } from "../lib/version.ts";
 import { encodeApplied } from "../member/apply/applied.ts";
 import { found, type Founding } from "../member/founding/founding.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
-import { formatId } from "../membership/member.ts";
+import { computeRestoredClusterId, formatId } from "../membership/member.ts";
 import { scheduledCompactKey, skippedToKey, writeCompactRevision } from "../mvcc/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
-import type { AppliedState, Backend } from "../storage/backend.ts";
+import type { Backend } from "../storage/backend.ts";
 import type { Engines } from "../storage/engine.ts";
-import { openStoreDir } from "../storage/store-dir.ts";
+import { openBackend } from "../storage/open-backend.ts";
+import { storeName, writePointer } from "../storage/store-pointer.ts";
 import { createWal } from "../wal/open-wal.ts";
 import { importBuckets } from "./import-buckets.ts";
-import { claimTargets } from "./restore-targets.ts";
-import type { BucketImport } from "./store-import.ts";
+import { RestoreTargets, type TryLock } from "./restore-targets.ts";
+import type { BucketImport, Imported } from "./store-import.ts";
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
   readonly name: string;
   /** Must be empty or missing. */
   readonly dataDir: string;
-  /** Must be missing. Empty: inside `dataDir`. */
+  /** Must be empty or missing. Empty: inside `dataDir`. */
   readonly walDir: string;
   /** `name=url,name=url,…`, as the daemon's `--initial-cluster`. */
   readonly initialCluster: string;
@@ -54,30 +55,32 @@ export interface RestoreOptions {
 export interface RestoreWorld {
   readonly env: Env;
   readonly engines: Engines;
+  readonly tryLock: TryLock;
   /** Creates the files of an engine in a directory, which exists and is empty. */
   readonly startImport: (directory: string) => BucketImport;
 }
 
 export async function restoreInto(world: RestoreWorld, options: RestoreOptions): Promise<void> {
   const founding = await foundingOf(options);
-  const targets = await claimTargets(world.env.fs, options);
-  const fields = {
-    path: options.snapshotPath,
-    "wal-dir": targets.walDir,
-    "data-dir": options.dataDir,
-  };
-  options.log("restoring snapshot", fields);
-  const source = await FileSource.open(world.env.fs, options.snapshotPath);
-  try {
-    await writeVerifiedStore(world, options, { source, founding });
-    await writeWal(world, targets.walDir, founding);
-    await world.env.fs.handOver?.(targets.walDir, options.dataDir);
-  } catch (error) {
-    await targets.remove();
-    throw error;
-  } finally {
-    await source.close();
-  }
+  const { fs } = world.env;
+  const { dataDir, snapshotPath } = options;
+  const walDir = options.walDir || `${dataDir}/member/wal`;
+  const fields = { path: snapshotPath, "wal-dir": walDir, "data-dir": dataDir };
+  await new RestoreTargets(fs, world.tryLock, { dataDir, walDir }).fill(async (staged) => {
+    options.log("restoring snapshot", fields);
+    const source = await FileSource.open(fs, snapshotPath);
+    try {
+      const restored = await writeVerifiedStore(
+        world,
+        { ...options, ...staged },
+        { source, founding },
+      );
+      await writeWal(world, staged.walDir, restored);
+      await fs.handOver?.(staged.walDir, dataDir);
+    } finally {
+      await source.close();
+    }
+  });
   options.log("restored snapshot", fields);
 }
 
@@ -102,13 +105,13 @@ async function writeVerifiedStore(
   world: RestoreWorld,
   options: RestoreOptions,
   { source, founding }: StoreContent,
-): Promise<void> {
+): Promise<Founding> {
   if (options.skipHashCheck) return writeStore(world, options, { source, founding });
   const digest = new DigestSource(source);
   const writing = writeStore(world, options, { source: digest, founding });
   await writing.catch(() => undefined);
   await digest.verify();
-  await writing;
+  return writing;
 }
 
 interface StoreContent {
@@ -116,45 +119,32 @@ interface StoreContent {
   readonly founding: Founding;
 }
 
-/**
- * The live store gets a checkpoint with nothing applied. The restored data go into a second store beside it,
- * which replaces the live one when it is complete.
- */
+/** Resolves to `founding` with the id of the restored cluster. */
 async function writeStore(
   world: RestoreWorld,
   options: RestoreOptions,
   { source, founding }: StoreContent,
-): Promise<void> {
+): Promise<Founding> {
   const { env, engines } = world;
-  const store = await openStoreDir({ env, dataDir: options.dataDir, engines });
+  const memberDir = `${options.dataDir}/member`;
+  const directory = `${memberDir}/${storeName(1)}`;
+  await createPrivateDirectory(env.fs, directory);
+  const { revision, digest } = await importFile(source, world.startImport(directory));
+  const bump = options.markCompacted ? options.bumpRevision : 0n;
+  const clusterId = computeRestoredClusterId(founding.clusterId, digest, bump);
+  const restored = { ...founding, clusterId };
+  const backend = await openBackend(await engines.open(directory));
   try {
-    await store.accept();
-    await store.backend.checkpoint(() => nothingApplied);
-    let revision = 0;
-    const staged = await store.stageStore(async (directory) => {
-      revision = await importFile(source, world.startImport(directory));
-    });
-    try {
-      await foundCluster(staged.backend, options, { founding, revision });
-    } catch (error) {
-      await staged.discard();
-      throw error;
-    }
-    await staged.activate();
+    await foundCluster(backend, options, { founding: restored, revision });
   } finally {
-    await store.close();
+    await backend.close();
+    await env.fs.handOver?.(directory);
   }
-  await env.fs.handOver?.(store.directory);
+  await writePointer(env.fs, memberDir, 1);
+  return restored;
 }
 
-const nothingApplied: AppliedState = encodeApplied({
-  index: 0,
-  term: 0,
-  confState: createConfState(),
-});
-
-/** Resolves to the revision of the last write in the file. */
-async function importFile(source: RandomAccessSource, into: BucketImport): Promise<number> {
+async function importFile(source: RandomAccessSource, into: BucketImport): Promise<Imported> {
   try {
     await importBuckets(source, into);
     return await into.finish();
@@ -172,8 +162,8 @@ async function foundCluster(
   const changes = founding.entries.map((entry) =>
     decodeMemberChange(decodeConfChangeV1(entry.data).context),
   );
+  // The cluster version is left to the first leader, whose request gives the cluster its origin id.
   const cluster = await Cluster.load(backend);
-  cluster.setVersion(CLUSTER_VERSION);
   bumpRevision(backend, options, revision);
   for (const change of changes) {
     cluster.apply("add", change);

@@ -7,6 +7,7 @@
  * too.
  */
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
+import { ContentDigest } from "../backup/content-digest.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
 import { finishedCompactKey, scheduledCompactKey, skippedToKey } from "../mvcc/compact-marks.ts";
@@ -32,6 +33,13 @@ const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 
+export interface Imported {
+  /** The main revision of the last write, or 0 if there was none. */
+  readonly revision: number;
+  /** Covers the entries that were imported, and none of those left out. */
+  readonly digest: Uint8Array;
+}
+
 /** Takes a snapshot file's entries. */
 export interface BucketImport {
   /**
@@ -39,8 +47,8 @@ export interface BucketImport {
    * these. Rejects with `CorruptionError` or `DecodeError`, or when an earlier write has failed.
    */
   write(bucket: string, entries: readonly EntrySlice[]): Promise<void>;
-  /** Resolves when everything is durable, with the main revision of the last write, or 0 if there was none. */
-  finish(): Promise<number>;
+  /** Resolves when everything is durable. */
+  finish(): Promise<Imported>;
   /** To be called at the end, also after a failure. */
   close(): Promise<void>;
 }
@@ -48,6 +56,7 @@ export interface BucketImport {
 export class StoreImport implements BucketImport {
   readonly #engine: EngineFill;
   readonly #store: StoreFill;
+  readonly #digest = new ContentDigest();
   /** Bytes of entries that the engine does not have yet. */
   #collected = 0;
   #revision = 0;
@@ -67,12 +76,12 @@ export class StoreImport implements BucketImport {
     if (this.#collected >= BATCH_BYTES) await this.#flush();
   }
 
-  async finish(): Promise<number> {
+  async finish(): Promise<Imported> {
     const skippedTo = this.#skippedTo;
     if (skippedTo !== undefined) this.#store.put(buckets.meta, skippedToKey, skippedTo);
     await this.#flush();
     await this.#engine.finish();
-    return this.#revision;
+    return { revision: this.#revision, digest: this.#digest.finish() };
   }
 
   close(): Promise<void> {
@@ -96,22 +105,28 @@ export class StoreImport implements BucketImport {
         this.#skippedTo = Buffer.from(entry.key);
       }
     }
+    this.#digest.add(BUCKET_NAME.key, entries);
     const last = entries.at(-1);
     if (last !== undefined) this.#revision = revisionMain(last.key);
   }
 
   #importPlain(name: string, entries: readonly EntrySlice[]): void {
-    const bucket = COPIED[name];
-    for (const { key, value } of entries) {
+    for (const entry of entries) {
+      const { key, value } = entry;
+      const bucket = destinationOf(name, key);
+      if (bucket === undefined) continue;
+      if (bucket === buckets.meta) checkRevisionKey(value);
       this.#collected += key.length + value.length;
-      if (bucket !== undefined) {
-        this.#store.put(bucket, key, value);
-      } else if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) {
-        this.#store.put(buckets.cluster, key, value);
-      } else if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
-        checkRevisionKey(value);
-        this.#store.put(buckets.meta, key, value);
-      }
+      this.#store.put(bucket, key, value);
+      this.#digest.add(name, [entry]);
     }
   }
+}
+
+/** The store's bucket for an entry of the file's bucket `name`; undefined if the entry is left out. */
+function destinationOf(name: string, key: Uint8Array): Bucket | undefined {
+  if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) return buckets.cluster;
+  if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString()))
+    return buckets.meta;
+  return COPIED[name];
 }

@@ -55,6 +55,8 @@ export interface Config {
   checkQuorum?: boolean;
   /** Ask for votes before raising the term (thesis §9.6). */
   preVote?: boolean;
+  /** A candidate skips the terms below this one. */
+  campaignTermMin?: number;
   readOnlyOption?: ReadOnlyOption;
   /** Followers refuse proposals instead of forwarding them to the leader. */
   disableProposalForwarding?: boolean;
@@ -86,6 +88,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     maxPendingReads: PENDING_READS_MAX,
     checkQuorum: false,
     preVote: false,
+    campaignTermMin: 0,
     readOnlyOption: "ReadOnlySafe",
     disableProposalForwarding: false,
     disableConfChangeValidation: false,

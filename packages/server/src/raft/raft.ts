@@ -202,7 +202,7 @@ export class Raft {
   /** Enters the next term and votes for itself. */
   becomeCandidate(): void {
     assert(this.state !== "StateLeader", "invalid transition [leader -> candidate]");
-    this.#reset(this.term + 1);
+    this.#reset(Math.max(this.term + 1, this.config.campaignTermMin));
     this.vote = this.id;
     this.state = "StateCandidate";
     this.config.logger.info(`${hex(this.id)} became candidate at term ${this.term}`);

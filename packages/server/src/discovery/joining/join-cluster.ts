@@ -10,6 +10,7 @@ import { tryStat } from "../../env/file-io.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { isJoinToken, type JoinToken, parseJoinToken } from "../../lib/join-token.ts";
 import { StartError } from "../../member/founding/founding.ts";
+import { refuseUnfinishedRestore } from "../../member/founding/unfinished-restore.ts";
 import { formatId } from "../../membership/member.ts";
 import { askCluster } from "./ask-cluster.ts";
 import { findWay } from "./find-way.ts";
@@ -22,6 +23,7 @@ import { trustedTls } from "./trust.ts";
 export async function joinCluster(config: Config, join: JoinSettings, env: Env): Promise<void> {
   const { dataDir, name } = config;
   await refuseUsedDirectory(dataDir, env);
+  await refuseUnfinishedRestore(env.fs, dataDir);
   const token = tokenOf(join.from);
   const address = await findWay(token.endpoints);
   const own = await chooseUrls(config, join.given, address);

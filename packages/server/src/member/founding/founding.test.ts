@@ -62,6 +62,14 @@ test("a member that has lost its disk does not found its cluster a second time",
   await found(options({ fetchMembership: neverStarted }));
 });
 
+test("an empty member does not bootstrap a cluster beside its restored peers", async () => {
+  const fetchMembership = answering(
+    cluster.map(({ name }) => known(name)),
+    ["http://c:2380"],
+  );
+  await refuses({ fetchMembership }, /restored from a snapshot.*--initial-cluster-state=existing/);
+});
+
 test("a member that was added to a running cluster does not found another", async () => {
   const own = { ...known("a"), id: 99n, name: "" };
   const members = [own, known("b", ["http://b:2379"]), known("c", ["http://c:2379"])];

@@ -14,7 +14,7 @@ import {
 } from "../../membership/member.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry, HardState } from "../../raft/messages.ts";
-import { howToReplace } from "./rejoin.ts";
+import { HOW_TO_RESTORE, howToReplace } from "./rejoin.ts";
 
 /** The member cannot start until its operator acts. The message says what is wrong and what to do. */
 export class StartError extends Error {
@@ -41,7 +41,7 @@ export interface FoundingOptions {
   readonly initialClusterToken: string;
   /** The id that the cluster has given this member; undefined if the peer URLs tell. */
   readonly memberId?: bigint | undefined;
-  /** Used in messages only. */
+  /** Named in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
   /** Discovers the members if `initialCluster` does not name them. Rejects with StartError. */
   readonly discover?: (() => Promise<Founders>) | undefined;
@@ -67,7 +67,7 @@ export interface Founding {
 
 const PROBE_TIMEOUT_MS = 1_000;
 const JOIN_TIMEOUT_MS = 10_000;
-const FOUNDING_TERM = 1;
+export const FOUNDING_TERM = 1;
 
 /**
  * Changes nothing on disk. Rejects with StartError. `hasLog`: the member has a log, even if an empty one,
@@ -127,13 +127,25 @@ async function foundNewCluster(options: FoundingOptions, founders: Founders): Pr
         `member ${formatId(known.id)} has already been bootstrapped${lostData(known, options)}`,
       );
     }
-    if (answer !== undefined) refuseExpected(founders.own, founding, answer);
+    if (answer === undefined) continue;
+    refuseRestored(founding, answer);
+    refuseExpected(founders.own, founding, answer);
   }
   return founding;
 }
 
 function hasStarted(member: Member): boolean {
   return member.clientURLs.length > 0;
+}
+
+/** Only a restore gives the same initial members another cluster id. */
+function refuseRestored({ clusterId, memberId }: Founding, remote: RemoteMembership): void {
+  const hasSameMembers = computeClusterId(remote.members.map(({ id }) => id)) === clusterId;
+  if (!hasSameMembers || remote.clusterId === clusterId) return;
+  throw new StartError(
+    `member ${formatId(memberId)} has no data, but its cluster was restored from a snapshot: ` +
+      `start it with --initial-cluster-state=existing to receive the data, or ${HOW_TO_RESTORE}`,
+  );
 }
 
 /** Refuses to found a cluster if a running one has added this member and waits for it. */

@@ -49,6 +49,8 @@ export class Publisher {
     proposals.submit("clusterMemberAttrSet", own, MEMBER).then(
       () => {
         this.#isPublished = true;
+        // The version request gives the cluster its origin id, which should precede the writes of clients.
+        this.tick();
         this.#published.resolve();
       },
       (error: unknown) => {

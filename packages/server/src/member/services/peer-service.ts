@@ -10,7 +10,9 @@ import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import { howToReplace } from "../founding/rejoin.ts";
+import { HOW_TO_RESTORE, howToReplace } from "../founding/rejoin.ts";
+import { isOtherOrigin } from "../founding/repeated-restore.ts";
+import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
@@ -36,6 +38,7 @@ export interface PeerServiceOptions {
   /** A function, because this service is created before the member is complete. */
   readonly member: () => ReachedMember;
   readonly state: StateMachine;
+  readonly stableLog: StableLog;
   readonly clock: Clock;
   readonly log: Log;
   readonly measurements: Measurements;
@@ -60,6 +63,13 @@ function describeForeign(
     return {
       msg: "a member belongs to another cluster now; this one keeps its data and goes on",
       remedy: `if that is a mistake, ${howToReplace(peer)}`,
+    };
+  }
+  // A member that was added at run time has no name until it starts.
+  if (peer.name !== "") {
+    return {
+      msg: "an initial member was bootstrapped or restored differently, and belongs to another cluster",
+      remedy: "give all members the same --initial-cluster and --initial-cluster-token",
     };
   }
   return {
@@ -138,13 +148,17 @@ export class PeerService implements PeerHost {
       "remote-peer-cluster-id": formatId(clusterId),
       "local-member-cluster-id": formatId(own),
       remedy: `${remedy}; if no majority is left, start this member once with --force-new-cluster`,
+      "remedy-after-restore": HOW_TO_RESTORE,
     });
   }
 
   /** Ignores snapshot messages without content; `receiveSnapshot` takes those with content. */
-  receive(messages: Message[]): void {
-    const { driver } = this.#options.member().core;
-    driver.receive(messages.filter(({ type }) => type !== "MsgSnap"));
+  receive(messages: Message[], originId?: bigint): void {
+    const { core, isLeader } = this.#options.member();
+    const { state, stableLog: log } = this.#options;
+    const local = { cluster: state.cluster, isLeader, log };
+    if (originId !== undefined && isOtherOrigin(originId, local)) return;
+    core.driver.receive(messages.filter(({ type }) => type !== "MsgSnap"));
   }
 
   /** Refuses a snapshot that Raft would refuse anyway, and any snapshot while another is being installed. */

@@ -6,6 +6,7 @@ import type { Env } from "../../env/env.ts";
 import { writeFully } from "../../env/file-io.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../../env/node-env.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { Lessor } from "../../lease/lessor.ts";
 import { decodeApplied } from "../../member/apply/applied.ts";
 import { Cluster } from "../../membership/cluster.ts";
@@ -22,7 +23,7 @@ import { StoreImport } from "../store-import.ts";
 
 /** A machine with one snapshot file on it. */
 export class Machine {
-  readonly env: Env = {
+  readonly env: Env & { readonly fs: MemoryFileSystem } = {
     ...createNodeEnv({ logLevel: "error" }),
     fs: new MemoryFileSystem({ clock: nodeClock }),
   };
@@ -83,7 +84,17 @@ export class Machine {
 export function worldOf(env: Env, engines: MemoryEngines): RestoreWorld {
   const startImport = (directory: string) =>
     new StoreImport(new OpenedFill(engines.open, directory));
-  return { env, engines, startImport };
+  const held = new Set<string>();
+  const tryLock: RestoreWorld["tryLock"] = async (path) => {
+    if (held.has(path)) return undefined;
+    held.add(path);
+    await createPrivateDirectory(env.fs, path);
+    return async () => {
+      await env.fs.remove(path);
+      held.delete(path);
+    };
+  };
+  return { env, engines, tryLock, startImport };
 }
 
 /** The state that a member would load. */

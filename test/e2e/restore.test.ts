@@ -1,0 +1,95 @@
+/** Members that were not restored together never form one cluster with different data. */
+import assert from "node:assert/strict";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { before, test, type TestContext } from "node:test";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import type { Member } from "../harness/member.ts";
+
+const folder = temporaryFolder("restore");
+const REMEDY = "restore every member into an empty data directory from the same snapshot";
+const FLAGS = /^(name|data-dir|initial-(cluster|cluster-token|advertise-peer-urls))$/;
+
+before(async () => {
+  const source = await Cluster.start({ size: 1, kind: "kvorum" });
+  try {
+    for (const value of ["early", "late"]) {
+      await source.clientOf(source.member(0)).put("a").value(value);
+      await kvorumctl(source.endpoints).out("snapshot", "save", join(folder, value));
+    }
+  } finally {
+    await source.dispose();
+  }
+});
+
+async function createCluster(t: TestContext, size: number): Promise<Cluster> {
+  const cluster = await Cluster.create({ size, kind: "kvorum" });
+  t.after(() => cluster.dispose());
+  return cluster;
+}
+
+function restore(file: string, member: Member): Promise<string> {
+  const flags = Object.entries(member.flags).filter(([name]) => FLAGS.test(name));
+  const args = flags.map(([name, value]) => `--${name}=${value}`);
+  return kvorumctl("").out("snapshot", "restore", join(folder, file), ...args);
+}
+
+async function restoreAndStart(file: string, members: readonly Member[]): Promise<void> {
+  for (const member of members) member.wipe();
+  await Promise.all(members.map((member) => restore(file, member)));
+  await Promise.all(members.map((member) => member.start()));
+}
+
+async function assertStartRefused(member: Member, reason: string): Promise<void> {
+  member.spawn();
+  assert.equal((await member.exited(50_000)).code, 1);
+  assert.ok(member.hasLogged(reason), member.logTail());
+}
+
+test("a member with another snapshot is refused, and receives the data once it is empty", async (t) => {
+  const cluster = await createCluster(t, 3);
+  const odd = cluster.member(0);
+  await restore("early", odd);
+  odd.spawn();
+  await restoreAndStart("late", cluster.members.slice(1));
+  await odd.waitForLog(REMEDY);
+  await odd.kill();
+  odd.wipe();
+  odd.flags["initial-cluster-state"] = "existing";
+  await odd.start();
+  assert.equal(await cluster.clientOf(odd).get("a").string(), "late");
+});
+
+test("a second restore of a snapshot has a higher term, and refuses members of the first", async (t) => {
+  const cluster = await createCluster(t, 3);
+  const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await restoreAndStart("late", [old, kept]);
+  const first = await cluster.clientOf(old).put("a").value("first");
+  await old.stop();
+  await kept.kill();
+  await restoreAndStart("late", [kept, added]);
+  const second = await cluster.clientOf(added).put("b").value("second");
+  assert.ok(Number(second.header.raft_term) > Number(first.header.raft_term));
+  old.spawn();
+  await old.waitForLog(REMEDY);
+  assert.equal(await cluster.clientOf(added).get("a").string(), "late");
+});
+
+test("an interrupted restore prevents a start, and exactly one of concurrent reruns succeeds", async (t) => {
+  const cluster = await createCluster(t, 1);
+  const member = cluster.member(0);
+  // This remains of a restore that was killed while it removed its lock.
+  mkdirSync(join(member.dataDir, "restore.lock"), { recursive: true, mode: 0o700 });
+  writeFileSync(join(member.dataDir, "restore.lock", "CURRENT"), "MANIFEST-000002\n");
+  await assertStartRefused(member, "has not finished");
+  const files = ["early", "late"];
+  const results = await Promise.allSettled(files.map((file) => restore(file, member)));
+  assert.deepEqual(readdirSync(member.dataDir), ["member"]);
+  await member.start();
+  assert.deepEqual(
+    files.filter((_file, at) => results[at]?.status === "fulfilled"),
+    [await cluster.clientOf(member).get("a").string()],
+  );
+});
