@@ -1,6 +1,7 @@
 /** `kvorumctl doctor` against members whose data has a fault. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
@@ -8,6 +9,7 @@ import { startCluster } from "../client/connect.ts";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { damageValue } from "../harness/damage.ts";
+import type { Member } from "../harness/member.ts";
 import { found, report, restartWith } from "./doctor-bench.ts";
 
 async function start(
@@ -33,23 +35,29 @@ test("a damaged record that nobody has read", async (t) => {
 test("members whose data differs", async (t) => {
   const cluster = await Cluster.create({ size: 3, kind: "kvorum" });
   t.after(() => cluster.dispose());
-  const files = await Promise.all(
+  await Promise.all(
     ["right", "wrong"].map(async (value) => {
       const { ctl } = await start(t);
       await ctl.out("put", "key", value);
       await ctl.out("snapshot", "save", join(cluster.folder, value));
-      return { ctl, file: join(cluster.folder, value) };
     }),
   );
-  for (const [i, { name, dataDir, peerUrl, flags }] of cluster.members.entries()) {
-    const { ctl, file } = files[i === 2 ? 1 : 0]!;
-    await ctl.out(
-      ...["snapshot", "restore", file, `--data-dir=${dataDir}`, `--name=${name}`],
+  const restore = (file: string, { name, peerUrl, flags }: Member, dataDir: string) =>
+    kvorumctl("").out(
+      ...["snapshot", "restore", join(cluster.folder, file), `--data-dir=${dataDir}`],
+      `--name=${name}`,
       `--initial-cluster=${flags["initial-cluster"]}`,
       `--initial-cluster-token=${flags["initial-cluster-token"]}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
     );
+  const odd = cluster.member(2);
+  for (const member of cluster.members) {
+    await restore(member === odd ? "wrong" : "right", member, member.dataDir);
   }
+  // The log holds the cluster id, so the log of the right restore gets the wrong store admitted.
+  const donor = join(cluster.folder, "donor");
+  await restore("right", odd, donor);
+  cpSync(join(donor, "member/wal"), join(odd.dataDir, "member/wal"), { recursive: true });
   await cluster.startAll();
   await cluster.leader();
   assert.deepEqual(await found(cluster.endpoints), ["m2 hashes"]);

@@ -67,9 +67,12 @@ test("a second restore of a snapshot has a higher term, and refuses members of t
   const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   await restoreAndStart("late", [old, kept]);
   const first = await cluster.clientOf(old).put("a").value("first");
-  await old.stop();
   await kept.kill();
-  await restoreAndStart("late", [kept, added]);
+  kept.wipe();
+  await Promise.all([restore("late", kept), restore("late", added)]);
+  await assertStartRefused(kept, "still runs an earlier restore");
+  await old.stop();
+  await Promise.all([kept.start(), added.start()]);
   const second = await cluster.clientOf(added).put("b").value("second");
   assert.ok(Number(second.header.raft_term) > Number(first.header.raft_term));
   old.spawn();

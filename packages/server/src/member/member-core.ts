@@ -10,6 +10,7 @@ import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply, thenFinish } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
+import { campaignTermMin } from "./founding/repeated-restore.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -82,6 +83,7 @@ export class MemberCore {
       settings,
       stableLog,
       applied: state.applied.index,
+      campaignTermMin: campaignTermMin(stableLog, clock.wallMs()),
       env: world.env,
     });
     this.transport = world.connect(identity, context.host);

@@ -18,6 +18,7 @@ import { forceNewCluster } from "./founding/force-new-cluster.ts";
 import { forceOnce, type ForceOptions } from "./founding/force-once.ts";
 import { found, StartError } from "./founding/founding.ts";
 import { refuseLeftBehind } from "./founding/left-behind.ts";
+import { refuseEarlierRestore } from "./founding/repeated-restore.ts";
 import { refuseUnfinishedRestore } from "./founding/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
@@ -195,13 +196,14 @@ async function restart(
   const { nodeId: memberId, clusterId } = content.metadata;
   const stableLog = await continueLog(wal, content, loaded.state.applied);
   const identity = { memberId, clusterId };
+  const { fetchMembership } = world.founding;
+  await refuseEarlierRestore(identity, stableLog, loaded.state.cluster.members(), fetchMembership);
   const unfounded = stableLog.lastIndex() === 0;
   const remotes = unfounded ? await foundAgain(world, identity, { wal, stableLog }) : [];
   await forceOnce({
     ...forceOptions(settings, world, loaded),
     force: async () => {
       if (unfounded) return;
-      const { fetchMembership } = world.founding;
       const log = { wal, stableLog };
       await forceNewCluster({
         identity,

@@ -120,8 +120,9 @@ export class RestoreTargets {
     const isUsable = isRerun
       ? await hasUnfinishedRestore(fs, dataDir)
       : await isEmpty(fs, dataDir, walDir);
-    if (!isUsable)
+    if (!isUsable) {
       throw new ValueError(`data-dir ${quote(dataDir)} not empty or could not be read`);
+    }
     if (walDir !== undefined && !(await isEmpty(fs, walDir, dataDir))) {
       throw new ValueError(`wal-dir ${quote(walDir)} exists`);
     }

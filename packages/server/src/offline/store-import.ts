@@ -126,7 +126,8 @@ export class StoreImport implements BucketImport {
 /** The store's bucket for an entry of the file's bucket `name`; undefined if the entry is left out. */
 function destinationOf(name: string, key: Uint8Array): Bucket | undefined {
   if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) return buckets.cluster;
-  if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString()))
+  if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
     return buckets.meta;
+  }
   return COPIED[name];
 }

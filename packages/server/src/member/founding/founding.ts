@@ -65,7 +65,7 @@ export interface Founding {
   readonly remotes: readonly Member[];
 }
 
-const PROBE_TIMEOUT_MS = 1_000;
+export const PROBE_TIMEOUT_MS = 1_000;
 const JOIN_TIMEOUT_MS = 10_000;
 export const FOUNDING_TERM = 1;
 
@@ -134,7 +134,7 @@ async function foundNewCluster(options: FoundingOptions, founders: Founders): Pr
   return founding;
 }
 
-function hasStarted(member: Member): boolean {
+export function hasStarted(member: Member): boolean {
   return member.clientURLs.length > 0;
 }
 

@@ -1,7 +1,6 @@
 /** Creates the Raft core of a member. */
 import type { Env } from "../../env/env.ts";
 import { RawNode } from "../../raft/raw-node.ts";
-import { campaignTermMin } from "../founding/repeated-restore.ts";
 import type { MemberSettings } from "../member-options.ts";
 import type { StableLog } from "./stable-log.ts";
 
@@ -11,7 +10,8 @@ export interface RaftNodeOptions {
   readonly stableLog: StableLog;
   /** Index of the last entry that the state machine contains. */
   readonly applied: number;
-  readonly env: Pick<Env, "clock" | "random" | "log">;
+  readonly campaignTermMin?: number;
+  readonly env: Pick<Env, "random" | "log">;
 }
 
 /** Limit on the payload of one message; a single longer entry is sent alone. */
@@ -41,6 +41,6 @@ export function createRaftNode(options: RaftNodeOptions): RawNode {
     checkQuorum: true,
     stepDownOnRemoval: true,
     preVote: settings.preVote,
-    campaignTermMin: campaignTermMin(stableLog, env.clock.wallMs()),
+    campaignTermMin: options.campaignTermMin ?? 0,
   });
 }
