@@ -2,12 +2,9 @@
 import type { Socket } from "node:net";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 
-/** Connections that may wait for the member to become ready; more are closed. */
-const WAITING_MAX = 1024;
-
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
-  #waiting: Socket[] = [];
+  readonly #waiting = new Set<Socket>();
   #serve: ((socket: Socket) => void) | undefined;
 
   /** Rejects with `ListenError`. */
@@ -20,24 +17,20 @@ export class ClientPorts {
   /** Passes every connection to `handler`, beginning with those that have waited. */
   serve(handler: (socket: Socket) => void): void {
     this.#serve = handler;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const socket of waiting) handler(socket);
+    for (const socket of this.#waiting) if (!socket.destroyed) handler(socket);
+    this.#waiting.clear();
   }
 
   /** Takes no more connections; those that wait are closed. */
   async close(): Promise<void> {
     for (const socket of this.#waiting) socket.destroy();
-    this.#waiting = [];
+    this.#waiting.clear();
     await Promise.all(this.#listeners.map((listener) => listener.close()));
   }
 
   #accept(socket: Socket): void {
     if (this.#serve !== undefined) return this.#serve(socket);
-    if (this.#waiting.length >= WAITING_MAX) {
-      socket.destroy();
-      return;
-    }
-    this.#waiting.push(socket);
+    this.#waiting.add(socket);
+    socket.once("close", () => this.#waiting.delete(socket));
   }
 }

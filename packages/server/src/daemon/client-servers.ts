@@ -10,6 +10,7 @@ import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
+import type { Overload } from "./overload.ts";
 
 /** Ports that serve the same protocols. */
 interface Entrance {
@@ -30,11 +31,13 @@ function entrancesOf({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }:
 export class ClientServers {
   readonly #config: Config;
   readonly #env: Env;
+  readonly #overload: Overload;
   readonly #entrances: readonly Entrance[];
   #servers: RpcServer[] = [];
   #owners: readonly PathOwner[] = [];
 
-  constructor({ config, env }: { readonly config: Config; readonly env: Env }) {
+  constructor({ config, env }: { readonly config: Config; readonly env: Env }, overload: Overload) {
+    this.#overload = overload;
     this.#config = config;
     this.#env = env;
     this.#entrances = entrancesOf(config);
@@ -45,7 +48,7 @@ export class ClientServers {
     for (const { traffic, urls, ports } of this.#entrances) {
       const protocols = traffic === "grpc" ? ["h2"] : undefined;
       for (const address of listenAddresses(urls, { ...options, protocols })) {
-        await ports.listen(address);
+        await ports.listen(this.#overload.limited("client", address));
       }
     }
   }
@@ -88,6 +91,9 @@ export class ClientServers {
       keepaliveIntervalMs: this.#config.grpcKeepaliveIntervalMs,
       keepaliveTimeoutMs: this.#config.grpcKeepaliveTimeoutMs,
       keepaliveMinIntervalMs: this.#config.grpcKeepaliveMinTimeMs,
+      memoryBytesMax: this.#overload.budgets.connections,
+      reads: this.#overload.reads,
+      onRejection: this.#overload.onRejection,
     };
     return new RpcServer(traffic === "grpc" ? options : { ...options, onHttp1 });
   }

@@ -18,6 +18,7 @@ import type { PeerStatistics } from "../v2/http/stats-route.ts";
 import { aboutMetrics } from "./about-member.ts";
 import { createDebugging } from "./debugging.ts";
 import { featureMetrics } from "./feature-metrics.ts";
+import type { Overload } from "./overload.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
 
@@ -29,6 +30,7 @@ export interface ClientServiceOptions {
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly about: () => AboutMember;
   readonly newcomers: Newcomers;
+  readonly overload: Overload;
   /** Interceptors that see every call before the API does. */
   readonly interceptors: readonly Interceptor[];
 }
@@ -69,6 +71,7 @@ export async function createClientService(
         ...member.metrics(),
         ...peerMetrics(),
         ...rpc.read(),
+        ...options.overload.metrics(),
         ...health.metrics(),
         ...processMetrics(readProcessUsage()),
         featureMetrics(config.featureGates),
@@ -87,11 +90,16 @@ export async function createClientService(
   return { api, http, owners };
 }
 
-function createGateway(member: Member, api: Api, { config, env }: ClientServiceOptions): Gateway {
+function createGateway(
+  member: Member,
+  api: Api,
+  { config, env, overload }: ClientServiceOptions,
+): Gateway {
   return new Gateway({
     ...api,
     clock: env.clock,
     receiveBytesMax: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
+    reads: overload.reads,
     usesCertificates: () => config.clientTls.clientCertAuth && member.auth.isEnabled,
   });
 }

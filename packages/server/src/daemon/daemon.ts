@@ -28,6 +28,7 @@ import { memberDisks } from "./member-disks.ts";
 import { foundingOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./metrics-ports.ts";
 import { openNewcomers } from "./newcomers.ts";
+import { Overload } from "./overload.ts";
 import { openTlsSides, type TlsSides } from "./tls-sides.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 
@@ -46,6 +47,7 @@ const STOP_GRACE_MS = 1_000;
 
 export class Daemon {
   readonly #options: DaemonOptions;
+  readonly #overload: Overload;
   readonly #peers: PeerServer;
   /** Opens the connections to other members. */
   readonly #dialer: Dialer;
@@ -59,8 +61,9 @@ export class Daemon {
 
   constructor(options: DaemonOptions) {
     this.#options = options;
+    this.#overload = new Overload(options.env);
     this.#peers = new PeerServer({ clock: options.env.clock });
-    this.#clients = new ClientServers(options);
+    this.#clients = new ClientServers(options, this.#overload);
     this.#monitors = new MetricsPorts(options.env.clock);
     const { featureGates, advertisePeerUrls } = options.config;
     this.#dialer = new Dialer(
@@ -81,12 +84,15 @@ export class Daemon {
     const newcomers = await openNewcomers(config, env);
     const { clients, peers } = tls;
     const { fs } = env;
+    const overload = this.#overload;
     const http1 = { fs, protocols: ["http/1.1"] };
     const forPeers = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
-    for (const address of forPeers) await this.#peers.listen(address);
+    for (const address of forPeers) await this.#peers.listen(overload.limited("peer", address));
     await this.#clients.listen({ fs, secure: clients });
     const forMonitors = listenAddresses(config.listenMetricsUrls, { ...http1, secure: clients });
-    for (const address of forMonitors) await this.#monitors.listen(address);
+    for (const address of forMonitors) {
+      await this.#monitors.listen(overload.limited("metrics", address));
+    }
     if (config.tracing !== undefined) {
       const { Tracing } = await import("./tracing/tracing.ts");
       this.#tracing = await Tracing.open(config.tracing, env);
@@ -100,6 +106,7 @@ export class Daemon {
       peerTraffic: () => this.#transport?.traffic() ?? [],
       about: () => aboutMember(member, tls, this.#transport?.refused ?? []),
       newcomers,
+      overload,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
     this.#monitors.serve(createMonitoringHttp(service.http));

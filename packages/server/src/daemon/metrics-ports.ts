@@ -8,14 +8,10 @@ import { createHttp1Server } from "../rpc/http1-server.ts";
 import type { ListenAddress, Listener } from "../rpc/listener.ts";
 import { ClientPorts } from "./client-ports.ts";
 
-/** More connections are closed. A few monitors that ask every few seconds need far fewer. */
-const CONNECTIONS_MAX = 128;
-
 export class MetricsPorts {
   readonly #ports = new ClientPorts();
   readonly #clock: Clock;
   #server: Server | undefined;
-  #connections = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -29,17 +25,7 @@ export class MetricsPorts {
   serve(listener: RequestListener): void {
     const server = createHttp1Server(listener, { clock: this.#clock });
     this.#server = server;
-    this.#ports.serve((socket) => {
-      if (this.#connections >= CONNECTIONS_MAX) {
-        socket.destroy();
-        return;
-      }
-      this.#connections += 1;
-      socket.once("close", () => {
-        this.#connections -= 1;
-      });
-      server.emit("connection", socket);
-    });
+    this.#ports.serve((socket) => server.emit("connection", socket));
   }
 
   async close(): Promise<void> {

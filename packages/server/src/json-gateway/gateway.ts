@@ -9,6 +9,7 @@ import { ValueError } from "../lib/value-error.ts";
 import { clientOf } from "../rpc/client.ts";
 import { answerWhole } from "../rpc/http1-answer.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
+import type { ReadAdmission } from "../rpc/read-admission.ts";
 import type {
   BidiRegistration,
   MethodRegistration,
@@ -36,6 +37,7 @@ export interface GatewayOptions {
   /** The status that open-ended calls get when the server stops. */
   readonly stopStatus: RpcError;
   readonly clock: Clock;
+  readonly reads?: ReadAdmission;
   /** Largest request, as the size of its gRPC message. */
   readonly receiveBytesMax: number;
   /** True if client certificates currently identify gRPC clients. */
@@ -98,17 +100,29 @@ export class Gateway {
     request: IncomingMessage,
     response: ServerResponse,
   ): Exchange {
-    const { clock, interceptors } = this.#options;
+    const { clock, interceptors, reads } = this.#options;
     const onAbort = (status: RpcError): void => {
       if (registration.kind === "unary") sink.refuse(status);
       else sink.end(status);
     };
-    const call = new HttpCall({ registration, request, clock, interceptors, onAbort });
-    const sink = new JsonSink(response, method, (status) => call.ended(status));
+    const sink: JsonSink = new JsonSink(response, method, {
+      clock,
+      onMessage: (bytes) => call.sending(bytes),
+      onEnd: (status) => call.ended(status),
+    });
+    const call = new HttpCall({
+      registration,
+      request,
+      clock,
+      interceptors,
+      reads,
+      onAbort,
+      delivery: sink,
+    });
     this.#calls.add(call);
     response.on("close", () => {
       this.#calls.delete(call);
-      call.onCanceled();
+      call.responseClosed();
     });
     return { request, call, sink, method };
   }
@@ -140,7 +154,7 @@ export class Gateway {
       complete === undefined ? response : complete(response),
     );
     call.exchange = { request, response, responseBytes: answer.length };
-    sink.answer(answer);
+    if (call.isOpen) sink.answer(answer);
   }
 
   async #stream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {

@@ -37,6 +37,7 @@ function setUp(headers: Record<string, string>) {
   const call: HttpCall = new HttpCall({
     registration,
     request: { headers } as IncomingMessage,
+    delivery: { progress: () => sink.progress(), cancel: () => sink.cancel() },
     clock,
     interceptors: [{ end: (_call, code) => void ended.push(code) }],
     onAbort: (status: RpcError) => sink.end(status),
@@ -44,7 +45,7 @@ function setUp(headers: Record<string, string>) {
   const sink = new JsonSink(
     response as unknown as ServerResponse,
     Watch.watch as unknown as AnyMethod,
-    (status) => call.ended(status),
+    { clock, onMessage: (bytes) => call.sending(bytes), onEnd: (status) => call.ended(status) },
   );
   call.intercept();
   return { call, sink, clock, response, ended };

@@ -3,15 +3,19 @@ import type { IncomingMessage } from "node:http";
 import type { Timer } from "../env/env.ts";
 import { type CallSurroundings, CallLife } from "../rpc/call-life.ts";
 import { clientOf } from "../rpc/client.ts";
+import type { Delivery, ReadAdmission, Reservation } from "../rpc/read-admission.ts";
 import type { CallClient, Exchange, MethodRegistration } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { parseTimeoutMs } from "../rpc/timeout.ts";
 
 const METADATA = "grpc-metadata-";
+/** A response is kept as records, in wire form, and decoded. */
+const COPIES = 3;
 
 export interface HttpCallOptions extends CallSurroundings {
   readonly registration: MethodRegistration;
   readonly request: IncomingMessage;
+  readonly delivery: Delivery;
   /** Called when the call is ended from outside its handler. */
   readonly onAbort: (status: RpcError) => void;
 }
@@ -72,6 +76,25 @@ export class HttpCall extends CallLife {
 
   abort(status: RpcError): void {
     this.cancel(status, this.context.onAbort);
+  }
+
+  override reserve(bytes: number): void {
+    super.reserve(bytes * COPIES);
+  }
+
+  /** Called before a message of so many bytes in wire form is written. */
+  sending(bytes: number): void {
+    if (this.isOpen) this.reservation?.sending(bytes * COPIES);
+  }
+
+  /** Called when the response is complete or its connection has closed. */
+  responseClosed(): void {
+    this.onCanceled();
+    this.reservation?.release();
+  }
+
+  protected openReservation(reads: ReadAdmission): Reservation {
+    return reads.open(clientOf(this.context.request.socket), this.context.delivery);
   }
 
   protected closed(): void {

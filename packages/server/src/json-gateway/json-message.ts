@@ -20,15 +20,42 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   const json: Record<string, unknown> = {};
   for (const field of schemaOf(type)) {
     const value = fields[field.localName];
-    if (value === undefined) continue;
-    if (field.repeated) {
-      const values = value as readonly unknown[];
-      if (values.length > 0) json[field.name] = values.map((one) => valueToJson(field, one));
-    } else if (field.oneof !== undefined || !isDefault(value)) {
-      json[field.name] = valueToJson(field, value);
-    }
+    if (!isWritten(field, value)) continue;
+    json[field.name] = field.repeated
+      ? (value as readonly unknown[]).map((one) => valueToJson(field, one))
+      : valueToJson(field, value);
   }
   return json;
+}
+
+/** The text of `toJson` in pieces, with at most one key-value pair in each. */
+export function* jsonPieces(type: MessageType<unknown>, message: unknown): Generator<string> {
+  const schema = schemaOf(type);
+  if (schema.every(({ kind }) => kind !== "message")) {
+    yield JSON.stringify(toJson(type, message));
+    return;
+  }
+  let separator = "";
+  yield "{";
+  for (const field of schema) {
+    const value = (message as Fields)[field.localName];
+    if (!isWritten(field, value)) continue;
+    yield `${separator}"${field.name}":${field.repeated ? "[" : ""}`;
+    separator = ",";
+    for (const [index, one] of (field.repeated ? (value as unknown[]) : [value]).entries()) {
+      if (index > 0) yield ",";
+      if (field.kind === "message") yield* jsonPieces(field.messageType!, one);
+      else yield JSON.stringify(valueToJson(field, one));
+    }
+    if (field.repeated) yield "]";
+  }
+  yield "}";
+}
+
+function isWritten(field: FieldInfo, value: unknown): boolean {
+  if (value === undefined) return false;
+  if (field.repeated) return (value as readonly unknown[]).length > 0;
+  return field.oneof !== undefined || !isDefault(value);
 }
 
 function isDefault(value: unknown): boolean {

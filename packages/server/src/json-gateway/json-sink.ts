@@ -1,30 +1,41 @@
 import type { ServerResponse } from "node:http";
+import type { Clock } from "../env/env.ts";
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
 import { answerWhole } from "../rpc/http1-answer.ts";
+import type { Delivery } from "../rpc/read-admission.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, httpStatusOf } from "./http-status.ts";
-import { toJson } from "./json-message.ts";
+import { jsonPieces, toJson } from "./json-message.ts";
 import type { AnyMethod } from "./routes.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
 
+/** A longer message is converted while it is sent: its text at once would block the event loop and fill the heap. */
+const WHOLE_BYTES_MAX = 1024 * 1024;
+/** Text written in one turn of the event loop. */
+const SLICE_LENGTH = 128 * 1024;
+
+export interface JsonSinkOptions {
+  readonly clock: Pick<Clock, "defer">;
+  /** Called before an encoded message is written, with its length. */
+  readonly onMessage: (bytes: number) => void;
+  /** Called before the response ends. */
+  readonly onEnd: (status: RpcError | undefined) => void;
+}
+
 /** Sends the response to one request: a single message, or a stream with one message in each line. */
-export class JsonSink implements ResponseSink<unknown> {
+export class JsonSink implements ResponseSink<unknown>, Delivery {
   readonly #response: ServerResponse;
   readonly #method: AnyMethod;
-  readonly #onEnd: (status: RpcError | undefined) => void;
+  readonly #options: JsonSinkOptions;
+  #progress = 0;
   #drained: (() => void) | undefined = undefined;
 
-  /** `onEnd` is called once, before the response ends. */
-  constructor(
-    response: ServerResponse,
-    method: AnyMethod,
-    onEnd: (status: RpcError | undefined) => void,
-  ) {
+  constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
     this.#response = response;
     this.#method = method;
-    this.#onEnd = onEnd;
+    this.#options = options;
     response.on("drain", () => this.#drained?.());
   }
 
@@ -41,6 +52,7 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   writeEncoded(message: Uint8Array | LongMessage): boolean {
+    this.#options.onMessage(message.length);
     return this.write(this.#method.responseType.decode(bytesOf(message)));
   }
 
@@ -51,7 +63,7 @@ export class JsonSink implements ResponseSink<unknown> {
   /** Ends a stream. */
   end(status?: RpcError): void {
     if (this.#response.writableEnded) return;
-    this.#onEnd(status);
+    this.#options.onEnd(status);
     if (status !== undefined) {
       if (!this.#response.headersSent) this.#response.writeHead(httpStatusOf(status), JSON_TYPE);
       this.#writeLine({ error: errorBody(status) });
@@ -62,16 +74,51 @@ export class JsonSink implements ResponseSink<unknown> {
   /** Sends the response of a unary call, given in its wire form. */
   answer(message: Uint8Array | LongMessage): void {
     const { responseType } = this.#method;
-    this.#send(200, toJson(responseType, responseType.decode(bytesOf(message))), undefined);
+    const decoded = responseType.decode(bytesOf(message));
+    this.#options.onMessage(message.length);
+    if (message.length <= WHOLE_BYTES_MAX) {
+      this.#send(200, toJson(responseType, decoded), undefined);
+      return;
+    }
+    this.#options.onEnd(undefined);
+    this.#response.writeHead(200, JSON_TYPE);
+    this.#writeSlices(jsonPieces(responseType, decoded));
+  }
+
+  progress(): number {
+    const bytes = this.#progress;
+    this.#progress = 0;
+    return bytes;
+  }
+
+  cancel(): void {
+    this.#response.destroy();
   }
 
   refuse(status: RpcError): void {
     this.#send(httpStatusOf(status), errorBody(status), status);
   }
 
+  #writeSlices(pieces: Iterator<string>): void {
+    let text = "";
+    while (text.length < SLICE_LENGTH) {
+      const piece = pieces.next();
+      if (piece.done === true) {
+        this.#response.end(text);
+        return;
+      }
+      text += piece.value;
+    }
+    this.#response.write(text, (error) => {
+      if (error instanceof Error) return;
+      this.#progress += text.length;
+      this.#options.clock.defer(() => this.#writeSlices(pieces));
+    });
+  }
+
   #send(httpStatus: number, body: object, status: RpcError | undefined): void {
     if (this.#response.writableEnded) return;
-    this.#onEnd(status);
+    this.#options.onEnd(status);
     answerWhole(this.#response, httpStatus, JSON_TYPE, JSON.stringify(body));
   }
 

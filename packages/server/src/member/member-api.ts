@@ -36,6 +36,7 @@ import type {
   TxnResponse,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller, MEMBER, type Who } from "../auth/caller.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Later } from "../lib/reply.ts";
 import type { Member } from "./member.ts";
 import type {
@@ -189,24 +190,24 @@ export class MemberApi implements MemberPort {
     return this.#member.leaderLoss.onLost(listener);
   }
 
-  range(request: RangeRequest): Later<RangeResponse> | RangeResponse {
-    return this.#member.kv.range(request, this.#who);
+  range(request: RangeRequest, memory?: ReadMemory): Later<RangeResponse> | RangeResponse {
+    return this.#member.kv.range(request, this.#who, memory);
   }
 
-  rangeStream(request: RangeRequest): AsyncIterable<RangeResponse> {
-    return this.#member.kv.rangeStream(request, this.#who);
+  rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse> {
+    return this.#member.kv.rangeStream(request, this.#who, memory);
   }
 
   put(request: PutRequest): Later<PutResponse> {
     return this.#member.kv.put(request, this.#who);
   }
 
-  deleteRange(request: DeleteRangeRequest): Later<DeleteRangeResponse> {
-    return this.#member.kv.deleteRange(request, this.#who);
+  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): Later<DeleteRangeResponse> {
+    return this.#member.kv.deleteRange(request, this.#who, memory);
   }
 
-  txn(request: TxnRequest): Later<TxnResponse> {
-    return this.#member.kv.txn(request, this.#who);
+  txn(request: TxnRequest, memory?: ReadMemory): Later<TxnResponse> {
+    return this.#member.kv.txn(request, this.#who, memory);
   }
 
   compact(request: CompactionRequest): Promise<CompactionResponse> {

@@ -2,14 +2,15 @@
  * Runs a planned range: synchronously for apply, or in slices that leave the event loop free. A
  * sliced read pins its revision, so writes and compactions may go on between the slices.
  */
-import type { KeyValue, RangeResponse } from "@kvorum/proto";
+import type { KeyValue, RangeRequest, RangeResponse } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import { SlabArena } from "../lib/slab-arena.ts";
 import type { VersionName } from "./damaged-records.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyGroup } from "./index/packed-leaf.ts";
 import { encodeLongRange, finishLongRange } from "./long-range.ts";
-import { finishRange, type RangePlan, Selection } from "./range.ts";
+import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
 import { readOrder } from "./read-order.ts";
 import type { StoreState } from "./store-state.ts";
 import { type Foreground, TurnSlicer } from "./turn.ts";
@@ -22,7 +23,11 @@ const SLICE_KEYS = 512;
 const READ_BATCH = 256;
 const READ_BYTES = 2 * 1024 * 1024;
 /** The first batch is small, because nobody knows yet how long the records are. */
-const FIRST_BATCH = 32;
+const FIRST_BATCH = 2;
+const BATCH_GROWTH = 16;
+/** An estimate selects so many keys, and reads so many of their records. */
+const ESTIMATE_KEYS = 2048;
+const ESTIMATE_RECORDS = 16;
 /** Records decoded between looks at the clock. */
 const DECODE_KEYS = 128;
 /** Larger results do not enter the cache: one scan would empty it. */
@@ -43,17 +48,43 @@ export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse
   return finishRange(plan, selection, decodeAll(selection));
 }
 
-/** Returns a promise only if the range is long or a value is not in memory. */
+/** Estimates the memory for a result of `readRangeSync` from the number of keys and a sample of their records. */
+export function estimateRange(state: StoreState, request: RangeRequest): number {
+  const keysMax = request.limit > 0 ? request.limit : Infinity;
+  const whole = planRange(state, request, state.currentRevision, keysMax > ESTIMATE_KEYS);
+  const plan = { ...whole, limit: Math.min(keysMax, ESTIMATE_KEYS) };
+  const selection = new Selection(plan, state.cache);
+  selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  const { keys, mains, subs, records, total } = selection;
+  const samples = Math.min(records.length, ESTIMATE_RECORDS);
+  let meanBytes = 0;
+  for (let sample = 0; sample < samples; sample++) {
+    const i = Math.floor(((sample + 0.5) * records.length) / samples);
+    meanBytes += (records[i] ?? state.readRecord(keys[i]!, mains[i]!, subs[i]!)).length / samples;
+  }
+  const count = Math.min(total, keysMax);
+  return decodedBytes(count, count * meanBytes);
+}
+
+/** A read that did not end in its first slice. */
+interface BegunRead {
+  readonly selection: Selection;
+  readonly next: string | undefined;
+  readonly budget: ReadMemory | undefined;
+}
+
+/** Returns a promise only if the range is long or a value is not in memory. Passes on what `budget` throws. */
 export function readRange(
   state: StoreState,
   plan: RangePlan,
-  clock: Clock,
-  foreground?: Foreground,
+  { clock, foreground }: { readonly clock: Clock; readonly foreground?: Foreground },
+  budget?: ReadMemory,
 ): RangeResponse | Promise<RangeResponse> {
   const selection = new Selection(plan, state.cache, state.slabs);
   const next = selectSome(state, plan, selection, plan.range.start, SYNC_KEYS_MAX);
+  reserve(budget, selection);
   if (next !== undefined || selection.missing > 0) {
-    return readSliced(state, plan, { selection, next }, new TurnSlicer(clock, foreground));
+    return readSliced(state, plan, { selection, next, budget }, new TurnSlicer(clock, foreground));
   }
   return selection.long === undefined
     ? finishRange(plan, selection, decodeAll(selection))
@@ -63,18 +94,19 @@ export function readRange(
 async function readSliced(
   state: StoreState,
   plan: RangePlan,
-  begun: { readonly selection: Selection; readonly next: string | undefined },
+  begun: BegunRead,
   slicer: TurnSlicer,
 ): Promise<RangeResponse> {
-  const { selection } = begun;
+  const { selection, budget } = begun;
   state.pins.pin(plan.atRevision);
   try {
     let next = begun.next;
     while (next !== undefined) {
       await slicer.pause();
       next = selectSome(state, plan, selection, next, SLICE_KEYS);
+      reserve(budget, selection);
     }
-    await readMissing(state, plan, selection, slicer);
+    await readMissing(state, plan, begun, slicer);
   } finally {
     state.pins.unpin(plan.atRevision);
   }
@@ -89,6 +121,15 @@ async function readSliced(
   return response.kvs.length > SYNC_KEYS_MAX
     ? encodeLongRange(response, state.slabs, slicer)
     : response;
+}
+
+function reserve(budget: ReadMemory | undefined, selection: Selection, unreadBytes = 0): void {
+  try {
+    budget?.reserve(selection.memoryBytes(unreadBytes));
+  } catch (error) {
+    selection.long?.release();
+    throw error;
+  }
 }
 
 function decodeAll(selection: Selection): KeyValue[] {
@@ -129,7 +170,7 @@ function selectSome(
 async function readMissing(
   state: StoreState,
   plan: RangePlan,
-  selection: Selection,
+  { selection, budget }: BegunRead,
   slicer: TurnSlicer,
 ): Promise<void> {
   const missing = new Uint32Array(selection.missingPositions());
@@ -146,6 +187,7 @@ async function readMissing(
   const read = state.repeatedReads.begin();
   try {
     let count = FIRST_BATCH;
+    let readBytes = 0;
     for (let start = 0, end = 0; start < positions.length; start = end) {
       end = Math.min(start + count, positions.length);
       const batch = [...positions.subarray(start, end)];
@@ -160,7 +202,10 @@ async function readMissing(
       if (selection.long !== undefined) state.repeatedReads.note(read, mains, subs, records);
       selection.setRecords(batch, records, memory);
       memory?.release();
-      count = nextBatch(records);
+      const bytes = records.reduce((sum, { length }) => sum + length, 0);
+      readBytes += bytes;
+      reserve(budget, selection, (readBytes / end) * (positions.length - end));
+      count = nextBatch(records.length, bytes);
       await slicer.pause();
     }
   } finally {
@@ -169,10 +214,9 @@ async function readMissing(
 }
 
 /** Returns how many records to read next if they are as long as these. */
-function nextBatch(records: readonly Uint8Array[]): number {
-  const bytes = records.reduce((sum, { length }) => sum + length, 0);
-  const count = Math.floor((READ_BYTES * records.length) / Math.max(bytes, 1));
-  return Math.max(1, Math.min(count, READ_BATCH));
+function nextBatch(records: number, bytes: number): number {
+  const count = Math.floor((READ_BYTES * records) / Math.max(bytes, 1));
+  return Math.max(1, Math.min(count, records * BATCH_GROWTH, READ_BATCH));
 }
 
 /**

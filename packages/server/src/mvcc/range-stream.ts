@@ -1,5 +1,6 @@
 import { type RangeRequest, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
+import { type ReadMemory, whenAdmitted } from "../lib/read-memory.ts";
 import { LongRangeResponse } from "./long-range.ts";
 import type { Store } from "./store.ts";
 
@@ -14,6 +15,7 @@ export async function* rangeStream(
   store: Store,
   request: RangeRequest,
   chunkBytes: number,
+  memory?: ReadMemory,
 ): AsyncGenerator<RangeResponse> {
   if (request.countOnly) {
     const { header, count } = await store.range(request);
@@ -28,9 +30,10 @@ export async function* rangeStream(
     revision,
     limit: Math.min(FIRST_CHUNK_KEYS, keysMax),
   };
+  const readNext = () => store.range(next, { withTotal: false, memory });
   let sent = 0;
   for (;;) {
-    const chunk: RangeResponse = await store.range(next, { withTotal: false });
+    const chunk: RangeResponse = await whenAdmitted(readNext);
     sent += chunk instanceof LongRangeResponse ? chunk.size : chunk.kvs.length;
     const rest: RangeRequest | undefined = chunk.more ? restOf(next, chunk) : undefined;
     if (rest === undefined || sent === keysMax) {

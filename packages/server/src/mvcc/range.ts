@@ -107,6 +107,15 @@ function selectLimit(request: RangeRequest): number {
 /** A result with more keys is sent as it is stored, if it can be: that is cheaper than to decode and encode it. */
 const DECODED_KEYS_MAX = 8;
 
+/** Memory for each selected key besides its record: in the columns, and as a decoded message. */
+const STORED_KEY_BYTES = 32;
+const DECODED_KEY_BYTES = 256;
+
+/** Memory for a result that is decoded: its records, its messages, and its encoding. */
+export function decodedBytes(keys: number, recordBytes: number): number {
+  return Math.ceil(keys * DECODED_KEY_BYTES + 2 * recordBytes);
+}
+
 /** The versions that the index found, in columns, so that a large range needs no object per key. */
 export class Selection {
   keys: string[] = [];
@@ -127,6 +136,8 @@ export class Selection {
   hasMore = false;
   /** How many records are still to be read. */
   missing = 0;
+  /** Bytes of `records`. */
+  #recordBytes = 0;
 
   /** Without `slabs` the result is decoded, however long it is. */
   constructor(plan: RangePlan, cache: RecordCache, slabs?: SlabPool) {
@@ -138,6 +149,12 @@ export class Selection {
   /** Number of selected keys. */
   get size(): number {
     return this.mains.length;
+  }
+
+  /** Memory for the result, if the records that are still to be read have `unreadBytes`. */
+  memoryBytes(unreadBytes = 0): number {
+    if (this.long === undefined) return decodedBytes(this.size, this.#recordBytes + unreadBytes);
+    return Math.ceil(this.size * STORED_KEY_BYTES + this.long.fieldBytes + unreadBytes);
   }
 
   /** From here on keeps records in slabs of the pool, and no keys. */
@@ -194,6 +211,7 @@ export class Selection {
     const record = this.#cached(keyIndex, position);
     this.records.push(record);
     if (record === undefined) this.missing++;
+    else this.#recordBytes += record.length;
   }
 
   #cached(keyIndex: KeyIndex, position: number): Uint8Array | undefined {
@@ -220,6 +238,7 @@ export class Selection {
     for (const [at, place] of places.entries()) {
       // A view would keep its whole block in memory for as long as the result lives.
       this.records[place] = copyBytes(records[at]!);
+      this.#recordBytes += records[at]!.length;
     }
   }
 

@@ -13,6 +13,7 @@ import { assert } from "../lib/assert.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
 import type { Change } from "./change.ts";
 import {
@@ -77,6 +78,11 @@ export interface StoreOptions {
 
 /** Takes the changes of each write transaction at its end, in order. */
 export type ChangeListener = (revision: number, changes: readonly Change[]) => void;
+
+interface RangeOptions {
+  readonly withTotal?: boolean;
+  readonly memory?: ReadMemory | undefined;
+}
 
 export interface HashAnswer extends KeyValueHash {
   /** The store's revision when the answer was made. */
@@ -216,12 +222,11 @@ export class Store {
    */
   range(
     request: RangeRequest,
-    { withTotal = true }: { readonly withTotal?: boolean } = {},
+    { withTotal = true, memory }: RangeOptions = {},
   ): RangeResponse | Promise<RangeResponse> {
     this.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.#state.currentRevision, withTotal);
-    const { clock, foreground } = this.#options;
-    return readRange(this.#state, plan, clock, foreground);
+    return readRange(this.#state, plan, this.#options, memory);
   }
 
   /** Like `range`, for apply: answers in this turn. */

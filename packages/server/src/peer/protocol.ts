@@ -63,7 +63,7 @@ export const KEEP_ALIVE_MS = 5_000;
  * closing.
  */
 export const IDLE_CONNECTION_MS = 3_000;
-/** Limit of connections to the peer port; further ones are closed. */
+/** Limit of connections to the peer port, if the process has enough file descriptors. */
 export const CONNECTIONS_MAX = 1024;
 /** Limit for a request body on the peer port, except for snapshots. */
 export const REQUEST_BYTES_MAX: number = 1024 * 1024;

@@ -7,11 +7,11 @@ import type { Socket } from "node:net";
 import type { Clock, Log, Timer } from "../env/env.ts";
 import type { PeerHost } from "../member/ports.ts";
 import { isReleaseBefore } from "../lib/version.ts";
+import { trackRequest, usageOf } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { clusterHeaders, formatHex, isForeign, parseHex, type PeerIdentity } from "./identity.ts";
 import { readIncomingStream } from "./incoming-stream.ts";
 import {
-  CONNECTIONS_MAX,
   HEAD_TIMEOUT_MS,
   HEADERS,
   KEEP_ALIVE_MS,
@@ -90,6 +90,7 @@ function acceptStream(
   socket.write(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n\r\n`,
   );
+  usageOf(socket).isEssential = true;
   options.transport.incomingOpened(from, ownUrlsOf(request), socket);
   options.transport.noteRelease(from, releaseOf(request));
   options.transport.noteLeaderPriority(from, leaderPriorityOf(request));
@@ -189,6 +190,7 @@ export class PeerServer {
       socket.destroy();
       return;
     }
+    trackRequest(request, response, this.#env.clock.monotonicMs());
     response.once("close", () => {
       if (!socket.destroyed) this.#sockets.set(socket, this.#headTimer(socket));
     });
@@ -211,12 +213,9 @@ export class PeerServer {
     return this.#env.clock.setTimer(HEAD_TIMEOUT_MS, () => socket.destroy());
   }
 
-  /**
-   * Closes the connection and returns false if there are too many, or if the server was closed during its
-   * handshake.
-   */
+  /** Closes the connection and returns false if the server was closed during its handshake. */
   #track(socket: Socket): boolean {
-    if (this.#isClosed || this.#sockets.size >= CONNECTIONS_MAX) {
+    if (this.#isClosed) {
       socket.destroy();
       return false;
     }

@@ -2,6 +2,7 @@
 import type { Clock } from "../env/env.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { MethodCounts } from "./method-counts.ts";
+import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import type { Call, CallClient, Exchange } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
@@ -12,6 +13,8 @@ const EXPIRED = new RpcError(StatusCode.DeadlineExceeded, "context deadline exce
 export interface CallSurroundings {
   readonly clock: Clock;
   readonly interceptors: readonly Interceptor[];
+  /** Without it, every read runs at once. */
+  readonly reads?: ReadAdmission | undefined;
 }
 
 export abstract class CallLife implements Call {
@@ -29,6 +32,7 @@ export abstract class CallLife implements Call {
   /** Monotonic milliseconds. */
   protected abstract readonly startedMs: number;
   protected readonly counts: MethodCounts;
+  protected reservation: Reservation | undefined = undefined;
   #state: "open" | "canceled" | "ended" = "open";
   /** How many interceptors have accepted the call. Only these are notified of its end. */
   #passed = 0;
@@ -46,6 +50,8 @@ export abstract class CallLife implements Call {
   abstract abort(status: RpcError): void;
   /** Called at the end of the call, however it ends, to free what the call has kept. */
   protected abstract closed(tookMs: number): void;
+  /** The transport releases the reservation when it has sent or discarded the response. */
+  protected abstract openReservation(reads: ReadAdmission): Reservation;
 
   get isOpen(): boolean {
     return this.#state === "open";
@@ -72,6 +78,15 @@ export abstract class CallLife implements Call {
   onCancel(listener: () => void): void {
     if (this.#state === "canceled") listener();
     else if (this.#state === "open") (this.#listeners ??= []).push(listener);
+  }
+
+  reserve(bytes: number): void {
+    if (bytes <= SMALL_READ_BYTES && this.reservation === undefined) return;
+    const { reads } = this.context;
+    if (reads === undefined) return;
+    if (!this.isOpen) throw CANCELED;
+    this.reservation ??= this.openReservation(reads);
+    this.reservation.reserve(bytes);
   }
 
   /** Runs the interceptors. Throws the error of one that refuses the call. */
@@ -113,6 +128,7 @@ export abstract class CallLife implements Call {
     this.#listeners = undefined;
     const { clock, interceptors } = this.context;
     const tookMs = clock.monotonicMs() - this.startedMs;
+    this.reservation?.callEnded();
     this.closed(tookMs);
     this.counts.handled[code]! += 1;
     this.counts.onHandled?.(tookMs / 1000);

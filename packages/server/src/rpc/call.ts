@@ -16,6 +16,7 @@ import {
   trailersOnly,
 } from "./metadata.ts";
 import type { MethodCounts } from "./method-counts.ts";
+import type { ReadAdmission, Reservation } from "./read-admission.ts";
 import type { GrpcRequest } from "./request.ts";
 import type { CallClient } from "./service.ts";
 import type { RpcError } from "./status.ts";
@@ -149,9 +150,15 @@ export abstract class ServerCall extends CallLife implements Expiring {
     this.counts.responseBytes += message.length;
     if (this.request.isGzip && isWorthGzip(message)) {
       this.stream.host.sendBody(this.stream, gzipMessage(bytesOf(message)));
-      return;
+    } else {
+      this.stream.host.sendMessage(this.stream, message);
     }
-    this.stream.host.sendMessage(this.stream, message);
+    this.reservation?.sending(this.stream.keptBytes);
+  }
+
+  protected openReservation(reads: ReadAdmission): Reservation {
+    this.stream.reservation = reads.open(this.client, this.connection.deliveryOf(this.stream));
+    return this.stream.reservation;
   }
 
   /** Ends the call on its handler's behalf, with OK or an error. Idempotent. */

@@ -7,6 +7,7 @@ import type { Socket } from "node:net";
 import { type Duplex, duplexPair } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
+import { clientAddress } from "./client-address.ts";
 import { type Client, assignClient } from "./client.ts";
 import { createHttp1Server } from "./http1-server.ts";
 import {
@@ -20,12 +21,16 @@ import { outputSlabs } from "./http2/output.ts";
 import { readPreface } from "./http2/preface.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
+import type { ReadAdmission } from "./read-admission.ts";
+import type { OnRejection } from "./rejections.ts";
 
 export interface ConnectionsOptions {
   readonly clock: Clock;
   readonly connection: ConnectionOptions;
   /** Memory that may be kept for all connections together. Default `SERVER_BYTES_MAX`. */
   readonly memoryBytesMax?: number | undefined;
+  readonly reads?: ReadAdmission | undefined;
+  readonly onRejection?: OnRejection | undefined;
   /** Serves HTTP/1 connections; without it they are closed. */
   readonly onHttp1: RequestListener | undefined;
   readonly openStream: (
@@ -48,6 +53,8 @@ export class Connections implements ConnectionServer {
   readonly clock: Clock;
   readonly slabs: SlabPool = outputSlabs();
   readonly memory: MemoryBudget;
+  readonly reads: ReadAdmission | undefined;
+  readonly onRejection: OnRejection | undefined;
   readonly options: ConnectionOptions;
   readonly openStream: ConnectionsOptions["openStream"];
   readonly #http1: Server | undefined;
@@ -70,6 +77,8 @@ export class Connections implements ConnectionServer {
     this.clock = options.clock;
     this.options = options.connection;
     this.memory = new MemoryBudget(options.memoryBytesMax ?? SERVER_BYTES_MAX, options.clock);
+    this.reads = options.reads;
+    this.onRejection = options.onRejection;
     this.openStream = options.openStream;
     if (options.onHttp1 !== undefined) this.#http1 = createHttp1Server(options.onHttp1, options);
   }
@@ -79,10 +88,7 @@ export class Connections implements ConnectionServer {
     // The client left while the socket waited for its turn: `close` has already been emitted.
     if (socket.destroyed) return;
     socket.on("error", () => socket.destroy());
-    if (this.#pending.size >= PENDING_CONNECTIONS_MAX) {
-      socket.destroy();
-      return;
-    }
+    if (this.#pending.size >= PENDING_CONNECTIONS_MAX) this.#closeOldestPending();
     this.#sockets.add(socket);
     this.#pending.add(socket);
     const timer = this.clock.setTimer(PREFACE_TIMEOUT_MS, () => socket.destroy());
@@ -177,6 +183,15 @@ export class Connections implements ConnectionServer {
       const timer = this.clock.setTimer(CUT_TIMEOUT_MS, () => socket.destroy());
       socket.once("close", () => timer.cancel());
     }
+  }
+
+  #closeOldestPending(): void {
+    const oldest = this.#pending.values().next().value!;
+    const address =
+      oldest instanceof Http2Connection ? oldest.client.address : clientAddress(oldest);
+    this.onRejection?.("handshakes", address);
+    this.#pending.delete(oldest);
+    oldest.destroy();
   }
 
   #serveHttp2(socket: Socket, rest: Buffer): void {

@@ -12,6 +12,7 @@ import {
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
+import { trackRequest } from "./connection-limit.ts";
 import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "./http2/limits.ts";
 
 /**
@@ -100,6 +101,7 @@ export function createHttp1Server(
     connectionsCheckingInterval: headTimeoutMs / CHECKS,
   };
   const server = createServer(options, (request, response) => {
+    trackRequest(request, response, clock.monotonicMs());
     readAbsoluteForm(request);
     listener(request, response);
   });

@@ -1,6 +1,8 @@
 /** Listening sockets: TCP and unix, with errors that name the address. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
+import type { ConnectionLimit } from "./connection-limit.ts";
+import type { OnRejection } from "./rejections.ts";
 import { type SecurePort, TlsAcceptor } from "./tls.ts";
 
 export interface ListenAddress {
@@ -24,6 +26,8 @@ export interface ListenAddress {
   readonly protocols?: readonly string[] | undefined;
   /** Serves plain connections on the same port as well. */
   readonly isPlainToo?: boolean;
+  readonly limit?: ConnectionLimit;
+  readonly onRejection?: OnRejection;
 }
 
 /** Listening on an address failed; `message` is one line for the operator. */
@@ -114,10 +118,16 @@ function closeServer(server: Server): Promise<void> {
 }
 
 function secured(address: ListenAddress, onConnection: (socket: Socket) => void) {
-  const { secure: port, isPlainToo, protocols } = address;
+  const { secure: port, isPlainToo, protocols, onRejection } = address;
   if (port === undefined) return onConnection;
   const onPlain = isPlainToo === true ? onConnection : undefined;
-  const acceptor = new TlsAcceptor({ port, protocols, onSecure: onConnection, onPlain });
+  const acceptor = new TlsAcceptor({
+    port,
+    protocols,
+    onSecure: onConnection,
+    onPlain,
+    onRejection,
+  });
   return (socket: Socket): void => acceptor.accept(socket);
 }
 
@@ -133,9 +143,12 @@ export async function listen(
   const accept = secured(address, onConnection);
   const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, (socket) => {
     socket.on("error", () => undefined);
+    address.limit?.add(socket);
     accept(socket);
   });
   await startOverStaleSocket(server, address);
+  // A failed accept concerns one client; without a listener the error would end the process.
+  server.on("error", (error) => address.onRejection?.("accept", "unknown", error.message));
   const bound = server.address();
   return {
     url: address.url,

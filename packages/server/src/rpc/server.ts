@@ -15,6 +15,8 @@ import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import type { Interceptor } from "./interceptor.ts";
 import { listen, type ListenAddress, type Listener } from "./listener.ts";
 import { type Fields, trailersOnly } from "./metadata.ts";
+import type { ReadAdmission } from "./read-admission.ts";
+import type { OnRejection } from "./rejections.ts";
 import { isGrpc, MethodTable } from "./request.ts";
 import type { MethodRegistration } from "./service.ts";
 import { RpcError } from "./status.ts";
@@ -44,10 +46,13 @@ export interface RpcServerOptions {
   /** Bytes in one stream's sink above which its handler is asked to wait. Default 1 MiB. */
   readonly sinkBytesMax?: number;
   /**
-   * Limit for the requests and responses kept for all clients together. Above it the connections that
-   * keep the most are closed. Default 1 GiB.
+   * Limit for the requests and responses kept for all clients together. Above it unread streams are
+   * reset, and the connections that keep the most are closed. Default 1 GiB.
    */
   readonly memoryBytesMax?: number;
+  /** Admits the calls whose handlers reserve memory. Without it they run at once. */
+  readonly reads?: ReadAdmission;
+  readonly onRejection?: OnRejection;
   /** Serves connections that speak HTTP/1; without it they are closed. */
   readonly onHttp1?: RequestListener;
 }
@@ -92,6 +97,7 @@ export class RpcServer {
       errorToStatus: options.errorToStatus ?? ((error) => RpcError.from(error)),
       messageBytesMax: options.receiveBytesMax,
       sinkBytesMax: options.sinkBytesMax ?? SINK_BYTES_MAX,
+      reads: options.reads,
       openCalls: 0,
     };
     this.#connections = new Connections({
@@ -104,6 +110,8 @@ export class RpcServer {
         keepaliveTimeoutMs: options.keepaliveTimeoutMs,
       },
       memoryBytesMax: options.memoryBytesMax,
+      reads: options.reads,
+      onRejection: options.onRejection,
       onHttp1: options.onHttp1,
       openStream: (stream, head, connection) => this.#openCall(stream, head, connection),
     });

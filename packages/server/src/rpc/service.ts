@@ -6,6 +6,7 @@
  * A unary handler that can answer at once returns the response itself.
  */
 import type { LongMessage } from "../lib/long-message.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Later } from "../lib/reply.ts";
 import { MethodCounts } from "./method-counts.ts";
 import type { RpcError } from "./status.ts";
@@ -40,7 +41,7 @@ export interface CallClient {
 }
 
 /** The call, as its handler sees it. */
-export interface Call {
+export interface Call extends ReadMemory {
   readonly path: string;
   /** True if requests or responses of this call are streams. */
   readonly isStream: boolean;

@@ -311,22 +311,17 @@ test("half-open: a silent client is dropped when the time for the handshake is o
     { handshakeTimeout: 200 },
   ));
 
-test("half-open: handshakes under way are limited in number", () =>
+test("half-open: with too many handshakes under way, a new client displaces the oldest", () =>
   serve(async (port) => {
     const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(bystander), "hi");
-    const mute = Array.from({ length: PENDING_CONNECTIONS_MAX }, () => connect(port, "127.0.0.1"));
-    await Promise.all(mute.map((socket) => once(socket, "connect")));
-    const late = connect(port, "127.0.0.1");
-    await once(late.resume(), "close");
+    const mute: Socket[] = [];
+    while (mute.length < PENDING_CONNECTIONS_MAX) {
+      mute.push(connect(port, "127.0.0.1"));
+      await once(mute.at(-1)!, "connect");
+    }
+    await Promise.all([once(mute[0]!.resume(), "close"), askHttps(port)]);
     assert.equal(await echo(bystander), "hi");
     bystander.close();
     for (const socket of mute) socket.destroy();
-    // There is room again as soon as the server has seen them go.
-    for (let isServed = false; !isServed; ) {
-      isServed = await askHttps(port).then(
-        () => true,
-        () => false,
-      );
-    }
   }));

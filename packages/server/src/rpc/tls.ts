@@ -8,6 +8,7 @@ import { clientAddress, clientHost } from "./client-address.ts";
 import { ClientCertificates } from "./client-certificates.ts";
 import { HANDSHAKE_RECORD, isHelloWhole } from "./client-hello.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
+import type { OnRejection } from "./rejections.ts";
 
 /** A client that failed its handshake, or was refused. */
 export interface Rejection {
@@ -49,6 +50,7 @@ export interface TlsAcceptorOptions {
   readonly onSecure: (socket: Socket) => void;
   /** Takes connections that do not begin with a handshake; without it they are closed. */
   readonly onPlain?: ((socket: Socket) => void) | undefined;
+  readonly onRejection?: OnRejection | undefined;
 }
 
 interface ClientPlace {
@@ -66,8 +68,8 @@ function applyPartialTrust(server: Server, options: TlsOptions): void {
 }
 
 /**
- * Performs handshakes. Clients that fail or take too long are dropped, and so are new clients while too
- * many handshakes are pending.
+ * Performs handshakes. Clients that fail or take too long are dropped, and so is the oldest handshake when
+ * too many are pending.
  *
  * A ClientHello costs the server a signature and the client nothing: it may send the same bytes a
  * thousand times. Only one handshake therefore begins in each event-loop turn, and other clients are
@@ -78,14 +80,15 @@ export class TlsAcceptor {
   readonly #server: Server;
   readonly #certificates: ClientCertificates | undefined;
   #used: TlsOptions;
-  #pending = 0;
+  /** Raw sockets whose handshake is not complete, oldest first. */
+  readonly #pending = new Set<Socket>();
   /** Sockets whose ClientHello has arrived and whose handshake has not begun. */
   readonly #waiting: Socket[] = [];
   readonly #beginNext = (): void => {
     const socket = this.#waiting.shift();
     if (this.#waiting.length > 0) this.#options.port.clock.defer(this.#beginNext);
     if (socket?.destroyed === false) this.#shakeHands(socket);
-    else this.#settled();
+    else if (socket !== undefined) this.#settled(socket);
   };
   /**
    * Client addresses by raw socket, stored when the socket was accepted: a socket that the client has
@@ -109,18 +112,20 @@ export class TlsAcceptor {
   }
 
   accept(socket: Socket): void {
-    if (this.#pending >= PENDING_CONNECTIONS_MAX) {
-      socket.destroy();
-      return;
+    if (this.#pending.size >= PENDING_CONNECTIONS_MAX) {
+      const oldest = this.#pending.values().next().value!;
+      this.#options.onRejection?.("handshakes", clientAddress(oldest));
+      this.#settled(oldest);
+      oldest.destroy();
     }
-    this.#pending += 1;
+    this.#pending.add(socket);
     this.#places.set(socket, { host: clientHost(socket), address: clientAddress(socket) });
     this.#awaitHello(socket);
   }
 
   #awaitHello(socket: Socket): void {
     const { onPlain } = this.#options;
-    const onClose = (): void => this.#settled();
+    const onClose = (): void => this.#settled(socket);
     const onTimeout = (): void => void socket.destroy();
     let said: Buffer = Buffer.alloc(0);
     const onReadable = (): void => {
@@ -137,7 +142,7 @@ export class TlsAcceptor {
       socket.setTimeout(0, onTimeout);
       socket.unshift(said);
       if (said[0] === HANDSHAKE_RECORD || onPlain === undefined) return this.#waitForTurn(socket);
-      this.#settled();
+      this.#settled(socket);
       onPlain(socket);
     };
     socket.once("close", onClose);
@@ -165,7 +170,7 @@ export class TlsAcceptor {
     socket.on("error", () => undefined);
     const { port, onSecure } = this.#options;
     if (port.refusal === undefined) {
-      this.#settled();
+      this.#settled(socket);
       onSecure(socket);
       return;
     }
@@ -173,7 +178,7 @@ export class TlsAcceptor {
     port.refusal({ certificate, host: this.#placeOf(socket)?.host }).then(
       (reason) => {
         if (reason !== undefined) return this.#reject(socket, reason);
-        this.#settled();
+        this.#settled(socket);
         // The client may have left during the check.
         if (!socket.destroyed) onSecure(socket);
       },
@@ -182,19 +187,22 @@ export class TlsAcceptor {
   }
 
   #reject(socket: TLSSocket, reason: Error): void {
-    this.#settled();
+    this.#settled(socket);
     const address = this.#placeOf(socket)?.address ?? "unknown";
     this.#options.port.onRejected?.({ socket, address, reason });
     socket.destroy();
   }
 
   #placeOf(socket: TLSSocket): ClientPlace | undefined {
-    // Node offers no other way from a TLS socket to its raw socket.
-    const { _parent: raw } = socket as { _parent?: Socket };
-    return raw && this.#places.get(raw);
+    return this.#places.get(rawSocketOf(socket));
   }
 
-  #settled(): void {
-    this.#pending -= 1;
+  #settled(socket: Socket): void {
+    this.#pending.delete(rawSocketOf(socket));
   }
+}
+
+/** The accepted socket below a TLS socket, for which Node has only a private field; any other socket itself. */
+export function rawSocketOf(socket: Socket): Socket {
+  return (socket as { _parent?: Socket | null })._parent ?? socket;
 }

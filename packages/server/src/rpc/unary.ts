@@ -1,7 +1,6 @@
 import type { LongMessage } from "../lib/long-message.ts";
 import { isLater, type Later, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type CallParts, ServerCall } from "./call.ts";
-import type { DeferredRequest } from "./http2/connection.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { checkPrefix, MessageReader, type MessageSink, PREFIX_BYTES } from "./message-reader.ts";
 import type { Exchange, UnaryRegistration } from "./service.ts";
@@ -13,7 +12,7 @@ import { RpcError, StatusCode } from "./status.ts";
  */
 export class UnaryCall
   extends ServerCall
-  implements StreamOwner, MessageSink, DeferredRequest, ReplyListener<unknown>
+  implements StreamOwner, MessageSink, ReplyListener<unknown>
 {
   readonly isStream = false;
   readonly #registration: UnaryRegistration;
@@ -46,7 +45,7 @@ export class UnaryCall
     if (!this.isOpen) return;
     try {
       if (isLast && this.#reader === undefined && this.#isWhole(bytes, start, end)) {
-        this.#run(bytes.subarray(start + PREFIX_BYTES, end));
+        this.#call(bytes.subarray(start + PREFIX_BYTES, end));
         return;
       }
       if (this.#message === undefined) {
@@ -65,7 +64,7 @@ export class UnaryCall
   onEnd(): void {
     if (!this.isOpen) return;
     if (this.#message !== undefined) {
-      this.#run(this.#message);
+      this.#call(this.#message);
     } else {
       const isPartial = this.#reader?.isPartial === true;
       this.finish(new RpcError(StatusCode.Unknown, isPartial ? "unexpected EOF" : "EOF"));
@@ -85,15 +84,9 @@ export class UnaryCall
     return undefined;
   }
 
-  resume(): void {
-    if (this.isOpen && this.#message !== undefined) this.#call(this.#message);
-  }
-
   protected released(): void {
     this.#reader?.stop();
-    if (this.#message === undefined) return;
-    this.#letGo();
-    this.connection.forget(this);
+    if (this.#message !== undefined) this.#letGo();
   }
 
   #letGo(): void {
@@ -113,15 +106,6 @@ export class UnaryCall
     if (length !== end - start - PREFIX_BYTES) return false;
     checkPrefix(0, length, this.context.messageBytesMax, "");
     return true;
-  }
-
-  #run(message: Buffer): void {
-    if (!this.connection.load.isCongested) {
-      this.#call(message);
-      return;
-    }
-    if (this.#message === undefined) this.onMessage(message);
-    this.connection.defer(this);
   }
 
   #call(bytes: Buffer): void {

@@ -4,6 +4,7 @@ import {
   CompactionResponse,
   type DeleteRangeRequest,
   type DeleteRangeResponse,
+  EtcdError,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -13,6 +14,7 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { Who } from "../../auth/caller.ts";
+import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { Later, Reply } from "../../lib/reply.ts";
 import { applyTxn, checkTxnReadable } from "../../mvcc/apply-txn.ts";
 import { DamagedRecordError } from "../../mvcc/damaged-records.ts";
@@ -27,6 +29,7 @@ import {
   isReadOnlyTxn,
   isSerializableTxn,
 } from "../../mvcc/txn-check.ts";
+import { estimateTxn, mayReadMuch } from "../../mvcc/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
@@ -55,19 +58,27 @@ export class KvService {
     this.#options = options;
   }
 
-  range(request: RangeRequest, who: Who): Later<RangeResponse> | RangeResponse {
+  range(
+    request: RangeRequest,
+    who: Who,
+    memory?: ReadMemory,
+  ): Later<RangeResponse> | RangeResponse {
     checkRangeRequest(request);
-    if (request.serializable) return this.#range(request, who);
-    return this.#options.reads.after(() => this.#range(request, who));
+    if (request.serializable) return this.#range(request, who, memory);
+    return this.#options.reads.after(() => this.#range(request, who, memory));
   }
 
-  async *rangeStream(request: RangeRequest, who: Who): AsyncGenerator<RangeResponse> {
+  async *rangeStream(
+    request: RangeRequest,
+    who: Who,
+    memory?: ReadMemory,
+  ): AsyncGenerator<RangeResponse> {
     checkRangeStreamRequest(request);
     const { reads, state, requestBytesMax } = this.#options;
     if (!request.serializable) await reads.wait();
     if (state.auth.isEnabled) state.rights.range(who(), request);
     const chunkBytes = Math.min(requestBytesMax, STREAM_CHUNK_BYTES);
-    yield* rangeStream(state.store, request, chunkBytes);
+    yield* rangeStream(state.store, request, chunkBytes, memory);
   }
 
   put(request: PutRequest, who: Who): Reply<PutResponse> {
@@ -82,15 +93,38 @@ export class KvService {
     return this.#options.proposals.submit("put", request, who());
   }
 
-  deleteRange(request: DeleteRangeRequest, who: Who): Reply<DeleteRangeResponse> {
+  deleteRange(
+    request: DeleteRangeRequest,
+    who: Who,
+    memory?: ReadMemory,
+  ): Later<DeleteRangeResponse> {
     checkDeleteRangeRequest(request);
-    return this.#options.proposals.submit("deleteRange", request, who());
+    const { proposals } = this.#options;
+    if (!request.prevKv || request.rangeEnd.length === 0) {
+      return proposals.submit("deleteRange", request, who());
+    }
+    const asTxn = TxnRequest.create({
+      success: [RequestOp.create({ requestDeleteRange: request })],
+    });
+    return whenAdmitted(() => {
+      this.#reserve(asTxn, who, memory);
+      return proposals.submit("deleteRange", request, who());
+    });
   }
 
-  txn(request: TxnRequest, who: Who): Later<TxnResponse> {
-    const { proposals, space, state, txnOpsMax } = this.#options;
+  txn(request: TxnRequest, who: Who, memory?: ReadMemory): Later<TxnResponse> {
+    const { state, txnOpsMax } = this.#options;
     checkTxnRequest(request, state.settings.values.txnOpsMax ?? txnOpsMax);
-    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, who);
+    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, who, memory);
+    if (!mayReadMuch(request)) return this.#proposeTxn(request, who);
+    return whenAdmitted(() => {
+      this.#reserve(request, who, memory);
+      return this.#proposeTxn(request, who);
+    });
+  }
+
+  #proposeTxn(request: TxnRequest, who: Who): Reply<TxnResponse> {
+    const { proposals, space } = this.#options;
     if (hasPut(request)) space.check(txnCost(request));
     if (dependsOnValues(request)) this.#checkReadable(request, who);
     return proposals.submit("txn", request, who());
@@ -106,10 +140,28 @@ export class KvService {
     return CompactionResponse.create({ header });
   }
 
-  #range(request: RangeRequest, who: Who): Later<RangeResponse> | RangeResponse {
+  #range(
+    request: RangeRequest,
+    who: Who,
+    memory?: ReadMemory,
+  ): Later<RangeResponse> | RangeResponse {
     const { state } = this.#options;
-    if (state.auth.isEnabled) state.rights.range(who(), request);
-    return state.store.range(request);
+    return whenAdmitted(() => {
+      if (state.auth.isEnabled) state.rights.range(who(), request);
+      return state.store.range(request, { memory });
+    });
+  }
+
+  /** A caller without permission reserves nothing; its request is refused when it takes effect. */
+  #reserve(request: TxnRequest, who: Who, memory: ReadMemory | undefined): void {
+    const { state } = this.#options;
+    try {
+      if (state.auth.isEnabled) state.rights.txn(who(), request);
+    } catch (error) {
+      if (error instanceof EtcdError) return;
+      throw error;
+    }
+    memory?.reserve(estimateTxn(state.store, request));
   }
 
   /**
@@ -128,9 +180,10 @@ export class KvService {
     }
   }
 
-  async #readOnlyTxn(request: TxnRequest, who: Who): Promise<TxnResponse> {
+  async #readOnlyTxn(request: TxnRequest, who: Who, memory?: ReadMemory): Promise<TxnResponse> {
     const { reads, state } = this.#options;
     if (!isSerializableTxn(request)) await reads.wait();
+    if (mayReadMuch(request)) await whenAdmitted(() => this.#reserve(request, who, memory));
     while (state.store.longWrite !== undefined) await state.store.longWrite;
     if (state.auth.isEnabled) state.rights.txn(who(), request);
     return applyTxn(state.store, request, { leases: state.lessor });

@@ -1,8 +1,9 @@
 /**
  * Memory that a connection keeps for its client, and what follows from it: whether streams should hold
- * back their output, whether requests must wait, and whether new streams are refused. The sum is updated
+ * back their output, and whether new streams are refused. The sum is updated
  * after each received chunk, after each flush, and when the socket has drained.
  */
+import type { Reservation } from "../read-admission.ts";
 import type { ConnectionParts } from "./dispatcher.ts";
 import {
   ABANDONED_HANDLERS_MAX,
@@ -10,7 +11,6 @@ import {
   CROWDED_BYTES,
   OPEN_STREAMS_BYTES_MAX,
   STREAM_BYTES,
-  UNSENT_BYTES_MAX,
 } from "./limits.ts";
 import type { MemoryAccount } from "./memory-budget.ts";
 import type { Http2Stream } from "./stream.ts";
@@ -25,6 +25,9 @@ export class ConnectionLoad {
   readonly #keepers: readonly Keeper[];
   readonly #account: MemoryAccount;
   #streamBytes = 0;
+  readonly #reservedBytes: () => number;
+  /** Reservations of closed streams, whose memory the socket may still be sending from. */
+  #finished: Reservation[] = [];
   /** Size of all requests whose handlers are running, including those whose stream has closed. */
   #runningBytes = 0;
   #abandonedHandlers = 0;
@@ -34,7 +37,9 @@ export class ConnectionLoad {
     parts: Pick<ConnectionParts, "flow" | "sender" | "writer">,
     keepers: readonly Keeper[],
     account: MemoryAccount,
+    reservedBytes: () => number,
   ) {
+    this.#reservedBytes = reservedBytes;
     this.#parts = parts;
     this.#keepers = keepers;
     this.#account = account;
@@ -52,6 +57,9 @@ export class ConnectionLoad {
 
   streamClosed(stream: Http2Stream): void {
     this.#streamBytes -= STREAM_BYTES + stream.headBytes;
+    if (stream.reservation === undefined) return;
+    this.#finished.push(stream.reservation);
+    this.#parts.writer.requestFlush();
   }
 
   /** Called when a handler has started on a request of so many bytes. */
@@ -75,20 +83,17 @@ export class ConnectionLoad {
 
   get mayOpenStream(): boolean {
     return (
-      this.#abandonedHandlers < ABANDONED_HANDLERS_MAX &&
-      this.#streamBytes < OPEN_STREAMS_BYTES_MAX &&
-      !this.#account.isOverdrawn
+      this.#abandonedHandlers < ABANDONED_HANDLERS_MAX && this.#streamBytes < OPEN_STREAMS_BYTES_MAX
     );
+  }
+
+  get isOverdrawn(): boolean {
+    return this.#account.isOverdrawn;
   }
 
   /** Much output is unsent: streams should hold back more of it. */
   get isCrowded(): boolean {
     return this.#unsentBytes > CROWDED_BYTES;
-  }
-
-  /** The client does not read its responses: new requests must wait. */
-  get isCongested(): boolean {
-    return this.#unsentBytes > UNSENT_BYTES_MAX;
   }
 
   /** The client does not read, although its flow-control windows are open: stop reading from it. */
@@ -100,13 +105,21 @@ export class ConnectionLoad {
   recount(): void {
     const { flow, sender, writer } = this.#parts;
     let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
+    let responseBytes = 0;
+    if (this.#finished.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
+      for (const reservation of this.#finished) reservation.release();
+      this.#finished = [];
+    }
     if (!this.#isClosed) {
-      bytes += sender.keptBytes + writer.unsentBytes + writer.output.borrowedBytes;
+      bytes += writer.unsentBytes;
+      responseBytes = sender.keptBytes + writer.output.borrowedBytes;
+      // Admitted reads have a budget of their own.
+      if (responseBytes > 0) responseBytes = Math.max(0, responseBytes - this.#reservedBytes());
       for (let index = 0; index < this.#keepers.length; index++) {
         bytes += this.#keepers[index]!.keptBytes;
       }
     }
-    this.#account.set(bytes);
+    this.#account.set(bytes + responseBytes, responseBytes);
   }
 
   /** Called when the socket has closed. Running handlers continue, and their requests still count. */

@@ -13,6 +13,9 @@ import type { Clock, Timer } from "../../env/env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { Client } from "../client.ts";
+import { type ConnectionUsage, usageOf } from "../connection-limit.ts";
+import type { Delivery, ReadAdmission } from "../read-admission.ts";
+import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
 import { ConnectionLoad } from "./connection-load.ts";
 import { calm, ConnectionError, Http2Code } from "./error-codes.ts";
@@ -40,6 +43,7 @@ import type { RequestHead } from "./request-head.ts";
 import { Sender } from "./sender.ts";
 import { initialPeerSettings, Setting } from "./settings.ts";
 import { SocketWriter } from "./socket-writer.ts";
+import { cancelUnread, deliveryOf } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 
@@ -48,6 +52,8 @@ export interface ConnectionServer {
   readonly clock: Clock;
   readonly slabs: SlabPool;
   readonly memory: MemoryBudget;
+  readonly reads: ReadAdmission | undefined;
+  readonly onRejection: OnRejection | undefined;
   readonly options: ConnectionOptions;
   /** Returns the owner of a new stream, which may have been answered and closed by then. */
   openStream(stream: Http2Stream, head: RequestHead, connection: Http2Connection): StreamOwner;
@@ -70,11 +76,6 @@ export interface ConnectionOptions {
   readonly keepaliveTimeoutMs: number;
 }
 
-/** A request that waits until the client has read some of its responses. */
-export interface DeferredRequest {
-  resume(): void;
-}
-
 /** A request that is complete and is handled after the current chunk. */
 export interface EndedRequest {
   afterChunk(): void;
@@ -93,7 +94,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** Time limit of the preface, the drain or the close: only one runs at a time. */
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
-  readonly #deferred = new Set<DeferredRequest>();
+  readonly #usage: ConnectionUsage;
   #ended: EndedRequest[] = [];
   readonly client: Client;
   readonly load: ConnectionLoad;
@@ -102,6 +103,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   constructor(socket: Socket, server: ConnectionServer) {
     this.#socket = socket;
     this.client = new Client(socket);
+    this.#usage = usageOf(socket);
     this.#server = server;
     const { clock, options } = server;
     const peer = initialPeerSettings();
@@ -131,8 +133,16 @@ export class Http2Connection implements StreamHost, FrameEvents {
     };
     this.#dispatcher = new FrameDispatcher(this.#parts, this);
     this.#reader = new FrameReader(this.#dispatcher, FRAME_BYTES_MAX);
-    const account = server.memory.open(() => this.onError(calm("the server has no more memory")));
-    this.load = new ConnectionLoad(this.#parts, [this.#reader, this.#dispatcher], account);
+    const account = server.memory.open({
+      shed: (bytes) => this.#shed(bytes),
+      close: () => this.onError(calm("the server has no more memory")),
+    });
+    this.load = new ConnectionLoad(
+      this.#parts,
+      [this.#reader, this.#dispatcher],
+      account,
+      () => server.reads?.reservedFor(this.client) ?? 0,
+    );
   }
 
   /** Sends our SETTINGS and starts to serve; `bytes` followed the preface. */
@@ -166,14 +176,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#parts.flow.hold(bytes);
   }
 
-  /** Holds a request back until the client has read some of its responses. */
-  defer(request: DeferredRequest): void {
-    this.#deferred.add(request);
-  }
-
-  /** Removes a request that has ended and may have been deferred. */
-  forget(request: DeferredRequest): void {
-    this.#deferred.delete(request);
+  deliveryOf(stream: Http2Stream): Delivery {
+    return deliveryOf(stream, this.#parts.sender);
   }
 
   /**
@@ -206,7 +210,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (!writer.isBlocked) sender.flushed();
     sender.turnEnded();
     if (this.#isStuck) this.#watchStall();
-    this.#relieve();
     this.load.recount();
   }
 
@@ -268,11 +271,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
   onRequest(id: number, head: RequestHead, isLast: boolean): void {
     const { clock, peer, table, writer } = this.#parts;
     const { concurrentStreamsMax } = this.#server.options;
-    if (
-      this.#state !== "open" ||
-      table.open.size >= concurrentStreamsMax ||
-      !this.load.mayOpenStream
-    ) {
+    const isFull = table.open.size >= concurrentStreamsMax || !this.load.mayOpenStream;
+    if (this.#state !== "open" || isFull || this.load.isOverdrawn) {
+      const reason = isFull ? "streams" : "request_memory";
+      if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
       table.close(id, "us");
       writer.answer(encodeRstStream(id, Http2Code.REFUSED_STREAM));
       return;
@@ -287,6 +289,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
     stream.headBytes = head.bytes;
     this.load.streamOpened(stream);
     table.add(stream);
+    this.#usage.lastRequestMs = stream.openedMs;
+    this.#usage.openRequests += 1;
     stream.owner = this.#server.openStream(stream, head, this);
     if (isLast && !stream.isClosed) stream.owner.onEnd();
   }
@@ -311,14 +315,13 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (this.#state === "open" && DRAIN_PING.equals(payload)) this.#finishDrain();
   }
 
-  onWindow(): void {
-    this.#relieve();
-  }
-
   /** Ends the connection with a GOAWAY. */
   onError(error: ConnectionError): void {
     if (this.#state === "closing" || this.#state === "closed") return;
     const { table, writer } = this.#parts;
+    if (error.code === Http2Code.ENHANCE_YOUR_CALM) {
+      this.#server.onRejection?.("connection_limits", this.client.address, error.message);
+    }
     this.#cancelStreams();
     writer.control(encodeGoaway(table.lastId, error.code, error.message));
     this.#end();
@@ -350,9 +353,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #onDrain(): void {
     const { sender, writer } = this.#parts;
     writer.drained();
+    // Finished reads are released before further ones lend their memory to the socket.
+    this.load.recount();
     sender.flushed();
     sender.pump();
-    this.#relieve();
     this.load.recount();
   }
 
@@ -369,14 +373,22 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#server.onClose(this);
   }
 
-  /** Runs deferred requests while there is room for their responses. */
-  #relieve(): void {
-    if (this.#deferred.size === 0 || this.load.isCrowded) return;
-    for (const request of this.#deferred) {
-      if (this.load.isCongested) return;
-      this.#deferred.delete(request);
-      request.resume();
+  /** Resets streams whose window is closed before those that wait for the connection, and large before small. */
+  #shed(bytes: number): void {
+    const streams = this.#parts.table.open
+      .all()
+      .filter((stream) => stream.keptBytes > 0 && stream.reservation?.isSending !== true)
+      .sort(
+        (a, b) => Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.keptBytes - a.keptBytes,
+      );
+    let left = bytes;
+    for (const stream of streams) {
+      if (left <= 0) break;
+      left -= stream.keptBytes;
+      this.#server.onRejection?.("unread_response", this.client.address);
+      cancelUnread(stream);
     }
+    this.load.recount();
   }
 
   #watchStall(): void {
@@ -392,7 +404,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   /** True when something waits for the client to read. */
   get #isStuck(): boolean {
-    return this.#parts.writer.isBlocked || this.#socket.isPaused() || this.load.isCongested;
+    return this.#parts.writer.isBlocked || this.#socket.isPaused();
   }
 
   /** Grows whenever the client reads something. */
@@ -412,6 +424,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     stream.isClosed = true;
     this.load.streamClosed(stream);
     table.close(stream.id, by);
+    this.#usage.openRequests -= 1;
     flow.release(stream);
     sender.drop(stream);
     if (this.#state === "draining" && table.open.size === 0) this.#end();
@@ -419,7 +432,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   #cancelStreams(): void {
     const { flow, sender, table } = this.#parts;
-    this.#deferred.clear();
     this.#ended = [];
     for (const stream of table.open.all()) {
       stream.isClosed = true;

@@ -41,8 +41,6 @@ export interface FrameEvents {
   /** A client's mistake on a stream: reset it. `stream` is undefined when it is not open. */
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void;
   onPingAck(payload: Uint8Array): void;
-  /** A flow-control window has grown. */
-  onWindow(): void;
   /** An error outside the handling of a frame, such as a timeout. */
   onError(error: ConnectionError): void;
 }
@@ -277,8 +275,7 @@ export class FrameDispatcher implements FrameHandler {
     const increment = readUint31(bytes, start);
     if (id === 0) {
       if (increment === 0) throw protocolError("WINDOW_UPDATE of 0");
-      sender.addWindow(increment);
-      return this.#events.onWindow();
+      return sender.addWindow(increment);
     }
     const stream = table.open.get(id);
     if (stream === undefined) {
@@ -289,7 +286,6 @@ export class FrameDispatcher implements FrameHandler {
     if (!sender.addStreamWindow(stream, increment)) {
       return this.#fail(stream, Http2Code.FLOW_CONTROL_ERROR);
     }
-    this.#events.onWindow();
   }
 
   #settings(info: FrameInfo, payload: Buffer): void {
@@ -313,7 +309,6 @@ export class FrameDispatcher implements FrameHandler {
         throw new ConnectionError(Http2Code.FLOW_CONTROL_ERROR, "stream window overflow");
       }
     }
-    this.#events.onWindow();
   }
 
   #ping(info: FrameInfo, payload: Buffer): void {

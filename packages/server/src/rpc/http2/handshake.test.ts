@@ -23,7 +23,7 @@ test("a client that stays silent has ten seconds, before and after the preface",
     assert.equal(goaway.code, Http2Code.SETTINGS_TIMEOUT);
   }));
 
-test("connections that have not sent their preface are limited in number", () =>
+test("too many connections without a preface: a new client displaces the oldest", () =>
   attack(async ({ toy, checkBystander }) => {
     const mute: Socket[] = [];
     // In groups: the system queues only some hundreds of connections, and loses or reorders more.
@@ -34,20 +34,10 @@ test("connections that have not sent their preface are limited in number", () =>
     }
     const last = mute.filter((socket) => socket.connecting);
     await Promise.all(last.map((socket) => once(socket, "connect")));
-    const late = connect(toy.port, "127.0.0.1");
-    await once(late.resume(), "close");
-    await checkBystander();
+    const oldestClosed = once(mute[0]!.resume(), "close");
+    const late = await RawClient.open(toy.port);
+    late.call(1, "x");
+    assert.equal((await late.trailers(1))["grpc-status"], "0");
+    await Promise.all([oldestClosed, late.close(), checkBystander()]);
     for (const socket of mute) socket.destroy();
-    const isServed = async (): Promise<boolean> => {
-      const client = await RawClient.open(toy.port);
-      client.call(1, "x");
-      const answer = client.trailers(1).then(
-        () => true,
-        () => false,
-      );
-      await Promise.race([answer, client.closed]);
-      await client.close();
-      return answer;
-    };
-    while (!(await isServed()));
   }));

@@ -9,7 +9,7 @@ const MIB = 1024 * 1024;
 
 /** Half-open connections, GHSA-6vch-q96h-7gc3: time limit for the preface and the first SETTINGS. */
 export const PREFACE_TIMEOUT_MS = 10_000;
-/** Connections of one server that are in their TLS handshake or preface; more are closed. */
+/** Connections of one server that are in their TLS handshake or preface; a further one closes the oldest. */
 export const PENDING_CONNECTIONS_MAX = 1024;
 /** Longest ClientHello of a TLS handshake; 2 KiB are usual. */
 export const HELLO_BYTES_MAX: number = 16 * KIB;
@@ -88,17 +88,15 @@ export const WINDOW_UPDATES_FREE = 5;
 export const WINDOW_UPDATES_PER_STREAM = 2;
 export const WINDOW_UPDATES_PER_DATA = 20;
 
-/** Slow read, CVE-2019-9517: unsent bytes above which new requests wait before their handler runs. */
-export const UNSENT_BYTES_MAX: number = 8 * MIB;
 /**
- * Above `CROWDED_BYTES` unsent bytes on a connection, its streams pause at `CROWDED_SINK_BYTES_MAX`
- * instead of their usual limit.
+ * Slow read, CVE-2019-9517: above `CROWDED_BYTES` unsent bytes on a connection, its streams pause at
+ * `CROWDED_SINK_BYTES_MAX` instead of their usual limit.
  */
-export const CROWDED_BYTES: number = UNSENT_BYTES_MAX / 2;
+export const CROWDED_BYTES: number = 4 * MIB;
 export const CROWDED_SINK_BYTES_MAX: number = 64 * KIB;
 /** Bytes that flow control allows but the client does not read. Above the limit the server stops reading. */
 export const BLOCKED_BYTES_MAX: number = 1 * MIB;
-/** A connection above one of these limits is closed when its client reads nothing for so long. */
+/** A connection whose socket is full is closed when its client reads nothing for so long. */
 export const STALLED_WRITE_TIMEOUT_MS = 60_000;
 
 /** Receive window of a stream, until its message is known to be longer. */
@@ -123,7 +121,7 @@ export const WAITING_MESSAGE_BYTES = 256;
  * memory-budget.ts.
  */
 export const SERVER_BYTES_MAX: number = 1024 * MIB;
-/** The share of `SERVER_BYTES_MAX` above which connections that keep much are refused new streams. */
+/** When requests take this share of the budget, connections that keep much are refused new streams. */
 export const TIGHT_SHARE = 0.75;
 /** A connection that keeps no more than this is never refused or closed to save the server's memory. */
 export const SPARED_BYTES: number = 256 * KIB;

@@ -3,32 +3,42 @@
  * unsent responses. Each connection has limits of its own; this budget stops many connections that stay
  * just below theirs.
  *
- * Above three quarters of the budget, connections that keep more than `SPARED_BYTES` are refused new
- * streams. Above the whole budget, the connection that keeps the most is closed, then the next, until
- * there is room again. Smaller connections are spared, so the total is bounded by the budget plus
- * `SPARED_BYTES` for each connection.
+ * When requests take three quarters of the budget, connections that keep more than `SPARED_BYTES` are
+ * refused new streams. Above the whole budget, streams with unsent responses are reset; if that is not
+ * enough, the connection that keeps the most is closed, then the next. Smaller connections are spared, so
+ * the total is bounded by the budget plus `SPARED_BYTES` for each connection.
  */
 import type { Clock } from "../../env/env.ts";
 import { SPARED_BYTES, TIGHT_SHARE } from "./limits.ts";
 
+/** The ways in which a connection can free memory. */
+export interface MemoryHolder {
+  /** Resets streams until their unsent responses add up to `bytes`. */
+  shed(bytes: number): void;
+  /** Closes the connection. Called at most once. */
+  close(): void;
+}
+
 /** The memory of one connection. */
 export class MemoryAccount {
   readonly #budget: MemoryBudget;
-  /** Closes the connection to free its memory. */
-  readonly close: () => void;
+  readonly holder: MemoryHolder;
+  #responseBytes = 0;
   #bytes = 0;
 
-  constructor(budget: MemoryBudget, close: () => void) {
+  constructor(budget: MemoryBudget, holder: MemoryHolder) {
     this.#budget = budget;
-    this.close = close;
+    this.holder = holder;
   }
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Updates the memory that the connection keeps. */
-  set(bytes: number): void {
+  /** Updates the memory that the connection keeps, of which `responseBytes` wait in its streams. */
+  set(bytes: number, responseBytes: number): void {
+    this.#budget.responseBytes += responseBytes - this.#responseBytes;
+    this.#responseBytes = responseBytes;
     if (bytes === this.#bytes) return;
     const grown = bytes - this.#bytes;
     this.#bytes = bytes;
@@ -51,6 +61,8 @@ export class MemoryBudget {
   readonly #clock: Pick<Clock, "defer">;
   readonly #accounts = new Set<MemoryAccount>();
   #used = 0;
+  /** For accounts: the part of the memory that resetting streams would free. */
+  responseBytes = 0;
   #isReliefDue = false;
 
   constructor(bytesMax: number, clock: Pick<Clock, "defer">) {
@@ -63,12 +75,12 @@ export class MemoryBudget {
   }
 
   get isTight(): boolean {
-    return this.#used > this.#bytesMax * TIGHT_SHARE;
+    const max = this.#bytesMax;
+    return this.#used > max || this.#used - this.responseBytes > max * TIGHT_SHARE;
   }
 
-  /** `close` is called at most once, when the connection must free its memory. */
-  open(close: () => void): MemoryAccount {
-    const account = new MemoryAccount(this, close);
+  open(holder: MemoryHolder): MemoryAccount {
+    const account = new MemoryAccount(this, holder);
     this.#accounts.add(account);
     return account;
   }
@@ -88,12 +100,23 @@ export class MemoryBudget {
   }
 
   #relieve(): void {
+    if (this.#used > this.#bytesMax) this.#shed();
     this.#isReliefDue = false;
     while (this.#used > this.#bytesMax) {
       const greediest = this.#greediest();
       if (greediest === undefined) return;
       this.drop(greediest);
-      greediest.close();
+      greediest.holder.close();
+    }
+  }
+
+  /** Frees more than necessary, so that the next response does not exhaust the budget again. */
+  #shed(): void {
+    const large = [...this.#accounts].filter(({ bytes }) => bytes > SPARED_BYTES);
+    for (const { holder } of large.sort((a, b) => b.bytes - a.bytes)) {
+      const excess = this.#used - this.#bytesMax * TIGHT_SHARE;
+      if (excess <= 0) return;
+      holder.shed(excess);
     }
   }
 

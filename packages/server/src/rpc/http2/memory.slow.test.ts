@@ -1,11 +1,8 @@
 /** Attacks on memory: clients that do not read, do not finish, or are many. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { createDeferred } from "../../lib/deferred.ts";
-import type { Interceptor } from "../interceptor.ts";
-import { bidi, type Call, type RequestReceiver, unary } from "../service.ts";
+import { bidi, type RequestReceiver, unary } from "../service.ts";
 import { assertCalmed, attack, flood, openHeld, turn } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "../testing/raw-client.ts";
 import { ask, EXTRA_KEPT_BYTES, LONG_ECHO, startToy, Toy } from "../testing/toy-service.ts";
@@ -105,59 +102,41 @@ test("slow read: an unread answer ends the connection, however short it is", () 
     [unary(Toy.echo, () => "x".repeat(256 * KIB))],
   ));
 
-test("slow read: requests wait while responses are not read, and memory stays bounded", () => {
-  const big = "x".repeat(1024 * 1024);
-  let served = 0;
-  const grow = unary(Toy.echo, () => {
-    served += 1;
-    return big;
-  });
-  return attack(
-    async ({ attacker, clock, toy }) => {
-      for (let id = 1; id < 200; id += 2) attacker.call(id, "more");
-      await attacker.settled();
-      assert.equal(served, 9);
-      assert.ok(toy.server.keptBytes < 10 * 1024 * KIB);
-      // A client that reads again gets everything.
-      attacker.write(encodeWindowUpdate(0, 2 ** 30));
-      for (let id = 1; id < 40; id += 2) attacker.write(encodeWindowUpdate(id, 2 ** 30));
-      for (let id = 1; id < 40; id += 2) {
-        assert.equal((await attacker.trailers(id))["grpc-status"], "0");
-      }
-      assert.ok(served >= 20);
-      clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
-      clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
-      await assertCalmed(attacker, /not read/);
-    },
-    [grow],
-  );
-});
+/** Responds with as many KiB as the request says. */
+const sized = unary(Toy.echo, (request) => "x".repeat(Number(request) * KIB));
 
-test("slow read: requests whose deadline passes while they wait leave nothing behind", () => {
-  const calls: WeakRef<Call>[] = [];
-  const note: Interceptor = { begin: (call) => void calls.push(new WeakRef(call)) };
-  return attack(
-    async ({ attacker, clock }) => {
-      attacker.call(1, "more");
-      await attacker.settled();
-      for (let id = 3; id < 23; id += 2) {
-        attacker.call(id, "waits", { ...GRPC_HEADERS, "grpc-timeout": "5m" });
-      }
-      await attacker.settled();
-      clock.advance(10);
-      for (let id = 3; id < 23; id += 2) {
-        assert.equal((await attacker.trailers(id))["grpc-status"], "4");
-      }
-      setFlagsFromString("--expose-gc");
-      const gc = runInNewContext("gc") as () => void;
-      await turn();
-      gc();
-      const kept = calls.filter((call) => call.deref() !== undefined);
-      // The first call is still open, and the engine may still refer to the last one.
-      assert.ok(kept.length <= 2, `${kept.length} calls`);
+test("slow read: unread streams neither block nor close their connection", () =>
+  attack(
+    async ({ attacker: client, clock }) => {
+      client.write(encodeWindowUpdate(0, 2 ** 30));
+      for (let id = 1; id < 40; id += 2) client.call(id, "1024");
+      client.call(41, "1");
+      assert.equal((await client.trailers(41))["grpc-status"], "0");
+      clock.advance(3 * limits.STALLED_WRITE_TIMEOUT_MS);
+      client.write(encodeWindowUpdate(1, 2 ** 30));
+      assert.equal((await client.trailers(1))["grpc-status"], "0");
     },
-    [unary(Toy.echo, () => "x".repeat(9 * 1024 * KIB))],
-    { interceptors: [note] },
+    [sized],
+  ));
+
+test("slow read: when memory runs out, unread streams are reset and their connection continues", () => {
+  const reasons = new Set<string>();
+  const memoryBytesMax = 8 * 1024 * KIB;
+  return attack(
+    async ({ attacker: client, toy }) => {
+      client.write(encodeWindowUpdate(0, 2 ** 30));
+      client.call(1, "7000");
+      await client.settled();
+      client.call(3, "2000");
+      assert.equal(await client.resetCode(1), Http2Code.ENHANCE_YOUR_CALM);
+      client.call(5, "1");
+      client.write(encodeWindowUpdate(3, 2 ** 30));
+      for (const id of [3, 5]) assert.equal((await client.trailers(id))["grpc-status"], "0");
+      assert.ok(toy.server.keptBytes < memoryBytesMax);
+      assert.deepEqual([...reasons], ["unread_response"]);
+    },
+    [sized],
+    { memoryBytesMax, onRejection: (reason) => void reasons.add(reason) },
   );
 });
 

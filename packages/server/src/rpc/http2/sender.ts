@@ -45,6 +45,8 @@ export class Sender {
   queuedBytes = 0;
   /** Memory used by the queued messages: each is kept whole until its last byte has been sent. */
   keptBytes = 0;
+  /** Bytes sent from the queues so far. */
+  dequeuedBytes = 0;
   /** DATA frames sent so far, and header blocks. */
   dataFrames = 0;
   headerBlocks = 0;
@@ -121,7 +123,7 @@ export class Sender {
   /** Discards the stream's unsent data. */
   drop(stream: Http2Stream): void {
     this.queuedBytes -= stream.queuedBytes;
-    for (const bytes of stream.queue ?? []) this.keptBytes -= keptBytesOf(bytes);
+    this.#keep(stream, -stream.keptBytes);
     stream.queuedBytes = 0;
     stream.queueOffset = 0;
     stream.queue = undefined;
@@ -220,7 +222,7 @@ export class Sender {
     (stream.queue ??= []).push(bytes);
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
-    this.keptBytes += keptBytesOf(bytes);
+    this.#keep(stream, keptBytesOf(bytes));
     this.#makeReady(stream);
     // Even if nothing can be sent, a flush is needed: it checks how much is queued.
     this.#writer.written();
@@ -257,13 +259,20 @@ export class Sender {
       stream.queueOffset += count;
       if (stream.queueOffset < bytes.length) break;
       stream.queueOffset = 0;
-      this.keptBytes -= keptBytesOf(bytes);
+      this.#keep(stream, -keptBytesOf(bytes));
       if (!(bytes instanceof Uint8Array)) this.#finish(bytes);
       sent += 1;
     }
     queue.splice(0, sent);
     stream.queuedBytes -= length;
     this.queuedBytes -= length;
+    stream.dequeuedBytes += length;
+    this.dequeuedBytes += length;
+  }
+
+  #keep(stream: Http2Stream, bytes: number): void {
+    stream.keptBytes += bytes;
+    this.keptBytes += bytes;
   }
 
   #finish({ lentMemory }: LongMessage): void {

@@ -1,5 +1,6 @@
 import type { InLine } from "../../lib/line.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
+import type { Reservation } from "../read-admission.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
 import { STREAM_WINDOW_BYTES } from "./limits.ts";
 
@@ -61,6 +62,12 @@ export class Http2Stream implements InLine {
   queue: (Uint8Array | LongMessage)[] | undefined = undefined;
   queueOffset = 0;
   queuedBytes = 0;
+  /** Memory that the queue keeps. */
+  keptBytes = 0;
+  /** Bytes sent from the queue so far. */
+  dequeuedBytes = 0;
+  /** Set if the response counts against the budget for reads instead of that for connections. */
+  reservation: Reservation | undefined = undefined;
   /** True while the stream is in the line of those that may send; `place` is its position there. */
   isReady = false;
   place = 0;

@@ -1,0 +1,86 @@
+/** Divides the process's file descriptors and memory among its clients, and reports their use. */
+import type { Env } from "../env/env.ts";
+import { openFilesMax } from "../env/open-files.ts";
+import { memoryBytesMax } from "../env/process-usage.ts";
+import { counter, type Family, gauge, labels } from "../metrics/family.ts";
+import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
+import { ConnectionLimit } from "../rpc/connection-limit.ts";
+import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
+import type { ListenAddress } from "../rpc/listener.ts";
+import { ReadAdmission } from "../rpc/read-admission.ts";
+import { type OnRejection, Rejections } from "../rpc/rejections.ts";
+import { heldFilesMax } from "../storage/level/held-files.ts";
+
+const MIB = 1024 * 1024;
+/** Assumed where the system does not report its limit: macOS grants at least as many, and Windows has none. */
+const UNREPORTED_OPEN_FILES = 10_240;
+/** Stands in for an unlimited number. */
+const OPEN_FILES_MAX = 2 ** 30;
+
+const PORTS = ["client", "peer", "metrics"] as const;
+type Port = (typeof PORTS)[number];
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.floor(Math.min(Math.max(value, min), max));
+}
+
+/** Connections that each kind of port may have. Clients get the descriptors that nothing else needs. */
+export function connectionLimits(openFiles: number): Record<Port, number> {
+  // LevelDB keeps tables open with up to a fifth of the process's limit.
+  const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
+  // The runtime, the write-ahead log, backups, and connections to other members.
+  const own = clamp(openFiles / 8, 64, 1024);
+  const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
+  const metrics = clamp(openFiles / 32, 4, 128);
+  return { client: Math.max(8, openFiles - storage - own - peer - metrics), peer, metrics };
+}
+
+/** The budgets leave most of the memory to the index, the caches, and buffers that await collection. */
+export function memoryBudgets(availableBytes: number): { reads: number; connections: number } {
+  return {
+    reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
+    connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
+  };
+}
+
+export class Overload {
+  readonly budgets: ReturnType<typeof memoryBudgets> = memoryBudgets(memoryBytesMax());
+  readonly reads: ReadAdmission;
+  readonly onRejection: OnRejection;
+  readonly #rejections: Rejections;
+  readonly #limits: Record<Port, ConnectionLimit>;
+
+  constructor({ clock, log }: Env) {
+    this.#rejections = new Rejections(clock, log.withCaller("rpc/rejections.ts:1"));
+    const onRejection = this.#rejections.add;
+    this.onRejection = onRejection;
+    this.reads = new ReadAdmission({ bytesMax: this.budgets.reads, clock, onRejection });
+    const max = connectionLimits(Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX));
+    const limit = (port: Port): ConnectionLimit =>
+      new ConnectionLimit(max[port], (address) => onRejection(`${port}_connections`, address));
+    this.#limits = { client: limit("client"), peer: limit("peer"), metrics: limit("metrics") };
+  }
+
+  /** The address with the limit that all ports of its kind share. */
+  limited(port: Port, address: ListenAddress): ListenAddress {
+    return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
+  }
+
+  metrics(): Family[] {
+    const { reads, budgets } = this;
+    const byPort = (field: "size" | "max") =>
+      PORTS.map((port) => [labels({ port }), this.#limits[port][field]] as const);
+    return [
+      counter(
+        "kvorum_overload_rejections_total",
+        "Connections and calls that were closed, refused or canceled because of overload.",
+        [...this.#rejections.totals].map(([reason, total]) => [labels({ reason }), total]),
+      ),
+      gauge("kvorum_connections", "Open incoming connections.", byPort("size")),
+      gauge("kvorum_connections_limit", "Limit of incoming connections.", byPort("max")),
+      gauge("kvorum_read_memory_bytes", "Memory reserved for reads.", reads.reservedBytes),
+      gauge("kvorum_read_memory_limit_bytes", "Memory budget for reads.", budgets.reads),
+      gauge("kvorum_reads_queued", "Reads that wait for memory.", reads.queued),
+    ];
+  }
+}

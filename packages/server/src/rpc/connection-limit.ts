@@ -1,0 +1,94 @@
+/**
+ * Bounds the connections, and so the file descriptors, of a group of listeners. A new connection is always
+ * accepted, because it may be the operator's; at the limit, the least useful ones are closed instead.
+ */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { clientAddress, clientHost } from "./client-address.ts";
+import { rawSocketOf } from "./tls.ts";
+
+/** The newest connections need time for their handshake, and the oldest were in use before the flood. */
+const PROTECTED_SHARE = 1 / 4;
+/** Connections are closed in batches, because choosing them sorts all. */
+const BATCH_SHARE = 1 / 32;
+
+/** How a connection is used. The protocol that serves it keeps this up to date. */
+export class ConnectionUsage {
+  openRequests = 0;
+  /** Monotonic time of the last request; 0 before the first. */
+  lastRequestMs = 0;
+  /** Set for Raft streams, which are closed last. */
+  isEssential = false;
+}
+
+const USAGES = new WeakMap<Socket, ConnectionUsage>();
+
+/** Takes a plain or a TLS socket. */
+export function usageOf(socket: Socket): ConnectionUsage {
+  const raw = rawSocketOf(socket);
+  const usage = USAGES.get(raw) ?? new ConnectionUsage();
+  USAGES.set(raw, usage);
+  return usage;
+}
+
+/** Records an HTTP/1 request in the usage of its connection. */
+export function trackRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  nowMs: number,
+): void {
+  const usage = usageOf(request.socket);
+  usage.lastRequestMs = nowMs;
+  usage.openRequests += 1;
+  response.once("close", () => (usage.openRequests -= 1));
+}
+
+/** Connections of a lower rank are closed first. */
+function rankOf(usage: ConnectionUsage, isOld: boolean): number {
+  if (usage.isEssential) return 4;
+  if (usage.lastRequestMs === 0) return 0;
+  if (isOld) return 3;
+  return usage.openRequests === 0 ? 1 : 2;
+}
+
+export class ConnectionLimit {
+  readonly max: number;
+  readonly #onEvicted: (address: string) => void;
+  /** The host of each socket, oldest first. */
+  readonly #sockets = new Map<Socket, string | undefined>();
+
+  constructor(max: number, onEvicted: (address: string) => void) {
+    this.max = max;
+    this.#onEvicted = onEvicted;
+  }
+
+  get size(): number {
+    return this.#sockets.size;
+  }
+
+  /** Counts a socket from its acceptance, before any handshake, until it closes. */
+  add(socket: Socket): void {
+    if (this.#sockets.size >= this.max) this.#evict();
+    this.#sockets.set(socket, clientHost(socket));
+    socket.once("close", () => this.#sockets.delete(socket));
+  }
+
+  #evict(): void {
+    const perHost = new Map<string | undefined, number>();
+    for (const host of this.#sockets.values()) perHost.set(host, (perHost.get(host) ?? 0) + 1);
+    const protectedCount = Math.floor(this.max * PROTECTED_SHARE);
+    const candidates = [...this.#sockets]
+      .slice(0, this.max - protectedCount)
+      .map(([socket, host], index) => {
+        const usage = usageOf(socket);
+        const rank = rankOf(usage, index < protectedCount);
+        return { socket, rank, siblings: perHost.get(host)!, usedMs: usage.lastRequestMs };
+      })
+      .sort((a, b) => a.rank - b.rank || b.siblings - a.siblings || a.usedMs - b.usedMs);
+    for (const { socket } of candidates.slice(0, Math.ceil(this.max * BATCH_SHARE))) {
+      this.#onEvicted(clientAddress(socket));
+      this.#sockets.delete(socket);
+      socket.destroy();
+    }
+  }
+}

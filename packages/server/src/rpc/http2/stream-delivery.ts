@@ -1,0 +1,32 @@
+import type { Delivery } from "../read-admission.ts";
+import type { Sender } from "./sender.ts";
+import { Http2Code } from "./error-codes.ts";
+import type { Http2Stream } from "./stream.ts";
+
+/** Resets a stream whose client does not read it. A status cannot be sent in the middle of a message. */
+export function cancelUnread(stream: Http2Stream): void {
+  if (stream.isClosed) return;
+  // etcd's client resumes a watch after Internal, but not after ResourceExhausted.
+  const code = stream.isTracked ? Http2Code.INTERNAL_ERROR : Http2Code.ENHANCE_YOUR_CALM;
+  stream.host.reset(stream, code);
+  stream.owner?.onCanceled();
+}
+
+/** Lets read admission observe and cancel the response of a stream. */
+export function deliveryOf(stream: Http2Stream, sender: Sender): Delivery {
+  let streamBytes = stream.dequeuedBytes;
+  let connectionBytes = sender.dequeuedBytes;
+  return {
+    progress() {
+      // A stream with an open window only waits for its turn on the connection.
+      const bytes =
+        stream.sendWindow > 0
+          ? sender.dequeuedBytes - connectionBytes
+          : stream.dequeuedBytes - streamBytes;
+      streamBytes = stream.dequeuedBytes;
+      connectionBytes = sender.dequeuedBytes;
+      return bytes;
+    },
+    cancel: () => cancelUnread(stream),
+  };
+}

@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../env/testing/manual-clock.ts";
+import { whenAdmitted } from "../lib/read-memory.ts";
+import { ReadAdmission, STALL_MS } from "./read-admission.ts";
+import type { CallClient } from "./service.ts";
+import { turn } from "./testing/attack.ts";
+
+const MIB = 1024 * 1024;
+const newClient = (): CallClient => ({ address: "client:1", certificateName: undefined });
+
+/** Large reads have 120 MiB, and 60 MiB on one connection. */
+function setUp() {
+  const clock = new ManualClock();
+  const rejections: string[] = [];
+  const onRejection = (reason: string): void => void rejections.push(reason);
+  const admission = new ReadAdmission({ bytesMax: 160 * MIB, clock, onRejection });
+  const start = async (mebibytes: number, client = newClient(), bytesPerSecond = 0) => {
+    const reservation = admission.open(client, {
+      progress: () => bytesPerSecond,
+      cancel: () => void (read.state = "canceled"),
+    });
+    const read = { reservation, state: "queued" };
+    const done = whenAdmitted(() => {
+      reservation.reserve(mebibytes * MIB);
+      reservation.sending(mebibytes * MIB);
+      read.state = "sending";
+    });
+    Promise.resolve(done).catch(() => (read.state = "failed"));
+    await turn();
+    return read;
+  };
+  return { admission, clock, rejections, start };
+}
+
+async function statesOf(...reads: readonly { state: string }[]): Promise<string> {
+  await turn();
+  return reads.map(({ state }) => state).join();
+}
+
+test("a read above the budget runs alone; only medium reads overtake it", async () => {
+  const { start } = setUp();
+  const [first, huge, later] = [await start(50), await start(500), await start(10)];
+  assert.equal(await statesOf(huge, later, await start(1)), "queued,queued,sending");
+  first.reservation.release();
+  assert.equal(await statesOf(huge, later), "sending,queued");
+  huge.reservation.release();
+  assert.equal(await statesOf(later), "sending");
+});
+
+test("one connection cannot take the whole budget", async () => {
+  const { start } = setUp();
+  const greedy = newClient();
+  const reads = [await start(50, greedy), await start(50, greedy), await start(50)];
+  assert.equal(await statesOf(...reads), "sending,queued,sending");
+});
+
+test("a stalled response is canceled only when a read waits for its memory", async () => {
+  const { start, clock, rejections } = setUp();
+  const [stalled, slow] = [await start(50, newClient(), 1), await start(50, newClient(), MIB / 16)];
+  clock.advance(100 * STALL_MS);
+  const next = await start(50);
+  assert.equal(await statesOf(stalled, slow, next), "sending,sending,queued");
+  clock.advance(STALL_MS);
+  assert.equal(await statesOf(stalled, slow, next), "canceled,sending,sending");
+  assert.deepEqual(rejections, ["unread_response"]);
+});
+
+test("a call that ends in the queue is reported and leaves nothing behind", async () => {
+  const { start, admission, rejections } = setUp();
+  const [first, second] = [await start(100), await start(100)];
+  second.reservation.callEnded();
+  first.reservation.release();
+  assert.equal(await statesOf(second), "failed");
+  assert.deepEqual([admission.reservedBytes, admission.queued, rejections], [0, 0, ["read_queue"]]);
+});

@@ -1,0 +1,90 @@
+/** Counts and logs the connections and calls that an overloaded server rejects. */
+import type { Clock, Log } from "../env/env.ts";
+
+/** Log message and remedy, by the label that the metric has. */
+const REASONS = {
+  client_connections: [
+    "closed a client connection: too many connections for the limit of open files",
+    "find the client that leaks connections, or raise the limit (ulimit -n, LimitNOFILE)",
+  ],
+  peer_connections: [
+    "closed a connection to the peer port: too many connections",
+    "allow only members to reach the peer port",
+  ],
+  metrics_connections: [
+    "closed a connection to the metrics port: too many connections",
+    "find the collector that leaks connections",
+  ],
+  handshakes: [
+    "closed a connection: too many unfinished handshakes",
+    "find the client that connects without completing its handshake",
+  ],
+  accept: ["failed to accept a connection", "check the system's limits of open files and memory"],
+  streams: [
+    "refused a call: too many calls on its connection",
+    "spread the calls over more connections, or raise --max-concurrent-streams",
+  ],
+  connection_limits: [
+    "closed a connection that exceeded a limit of the transport",
+    "correct the client; the field `cause` names the limit",
+  ],
+  request_memory: [
+    "refused a call: the memory budget for connections is exhausted",
+    "send fewer large requests at a time, or give the member more memory",
+  ],
+  unread_response: [
+    "canceled a call whose client does not read the response: the memory is needed",
+    "make the client read or cancel its calls, or give the member more memory",
+  ],
+  read_queue: [
+    "a read timed out or was canceled while it waited for memory",
+    "read large ranges in pages, or give the member more memory",
+  ],
+} as const;
+
+export type RejectionReason = keyof typeof REASONS;
+
+/** Reports one rejection; `address` is that of the client. */
+export type OnRejection = (reason: RejectionReason, address: string, cause?: string) => void;
+
+/** The minimum time between two log lines with the same reason. */
+export const LOG_INTERVAL_MS = 10_000;
+
+export class Rejections {
+  readonly totals: Map<string, number> = new Map(Object.keys(REASONS).map((name) => [name, 0]));
+  readonly #clock: Clock;
+  readonly #log: Pick<Log, "warn">;
+  /** For each reason that was logged recently: the rejections since, with the details of the last. */
+  readonly #unlogged = new Map<RejectionReason, Unlogged>();
+
+  constructor(clock: Clock, log: Pick<Log, "warn">) {
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  readonly add: OnRejection = (reason, address, cause) => {
+    this.totals.set(reason, this.totals.get(reason)! + 1);
+    const earlier = this.#unlogged.get(reason);
+    const count = (earlier?.count ?? 0) + 1;
+    this.#unlogged.set(reason, { count, "remote-addr": address, ...(cause && { cause }) });
+    if (earlier === undefined) this.#flush(reason);
+  };
+
+  #flush(reason: RejectionReason): void {
+    const fields = this.#unlogged.get(reason)!;
+    if (fields.count === 0) {
+      this.#unlogged.delete(reason);
+      return;
+    }
+    const [message, remedy] = REASONS[reason];
+    this.#log.warn(message, { reason, ...fields, remedy });
+    this.#unlogged.set(reason, { count: 0 });
+    this.#clock.setTimer(LOG_INTERVAL_MS, () => this.#flush(reason));
+  }
+}
+
+interface Unlogged {
+  readonly count: number;
+  readonly "remote-addr"?: string;
+  readonly cause?: string;
+}
