@@ -87,6 +87,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
       await waitFor(async () => (await metric("reads_queued")) > 0, "queued reads");
       assert.ok((await metric("read_memory_bytes")) <= MEMORY_BYTES / 8);
       await read(start(session, KV.put, PUT));
+      await read(start(session, KV.range, { key: Buffer.from("k1") }));
       await read(start(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }));
       for (const bytes of await Promise.all(streams.map(read)))
         assert.ok(bytes > KEYS * VALUE.length);

@@ -94,7 +94,7 @@ export class HttpCall extends CallLife {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    return reads.open(clientOf(this.context.request.socket), this.context.delivery);
+    return reads.open(clientOf(this.context.request.socket), this.context.delivery, this.isStream);
   }
 
   protected closed(): void {

@@ -22,6 +22,7 @@ export interface LongRead {
   readonly begun: number;
   /** Infinity while it is under way. */
   ended: number;
+  hasSample: boolean;
 }
 
 /** The last read of a version. */
@@ -49,7 +50,7 @@ export class RepeatedReads {
 
   /** The caller must `end` the read. */
   begin(): LongRead {
-    return { begun: ++this.#events, ended: Infinity };
+    return { begun: ++this.#events, ended: Infinity, hasSample: false };
   }
 
   end(read: LongRead): void {
@@ -68,7 +69,9 @@ export class RepeatedReads {
     let shared = 0;
     for (const [at, main] of mains.entries()) {
       const sub = subs[at]!;
-      if ((main + sub) % SAMPLED_PART !== 0) continue;
+      // The first record is always sampled, because the first batch is small and has no earlier one to go by.
+      if (read.hasSample && (main + sub) % SAMPLED_PART !== 0) continue;
+      read.hasSample = true;
       sampled++;
       const version = main * SUBS + sub;
       const last = this.#samples.get(version);

@@ -157,7 +157,11 @@ export abstract class ServerCall extends CallLife implements Expiring {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    this.stream.reservation = reads.open(this.client, this.connection.deliveryOf(this.stream));
+    this.stream.reservation = reads.open(
+      this.client,
+      this.connection.deliveryOf(this.stream),
+      this.isStream,
+    );
     return this.stream.reservation;
   }
 

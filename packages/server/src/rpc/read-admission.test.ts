@@ -14,7 +14,7 @@ function setUp() {
   const clock = new ManualClock();
   const rejections: string[] = [];
   const onRejection = (reason: string): void => void rejections.push(reason);
-  const admission = new ReadAdmission({ bytesMax: 160 * MIB, clock, onRejection });
+  const admission = new ReadAdmission({ bytesMax: 192 * MIB, clock, onRejection });
   const start = async (mebibytes: number, client = newClient(), bytesPerSecond = 0) => {
     const reservation = admission.open(client, {
       progress: () => bytesPerSecond,

@@ -1,7 +1,7 @@
 /**
  * Admits reads against a memory budget and queues the rest (see `lib/read-memory.ts`). A reservation lasts until
- * the response is sent. Medium and large reads have separate lanes, so that a large value or a chunk of a stream
- * does not wait behind whole lists.
+ * the response is sent. The budget is divided into lanes, so that a single value, a page, or a chunk of a stream
+ * does not wait behind whole lists, nor behind each other.
  */
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
@@ -13,7 +13,13 @@ import { RpcError, StatusCode } from "./status.ts";
 /** Reads up to this size need no reservation. */
 export const SMALL_READ_BYTES: number = 64 * 1024;
 const MEDIUM_READ_BYTES = 4 * 1024 * 1024;
-const MEDIUM_SHARE = 1 / 4;
+/** A read takes the first lane that accepts it. */
+const LANES = [
+  { share: 2 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: true },
+  { share: 1 / 16, readBytesMax: 512 * 1024, isForStreams: false },
+  { share: 3 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: false },
+  { share: 10 / 16, readBytesMax: Infinity, isForStreams: false },
+] as const;
 /** The share of a lane that one connection may reserve. */
 const CLIENT_SHARE = 1 / 2;
 
@@ -39,32 +45,34 @@ export interface ReadAdmissionOptions {
 }
 
 export class ReadAdmission {
-  readonly #medium: Lane;
-  readonly #large: Lane;
+  readonly #lanes: readonly Lane[];
 
   constructor(options: ReadAdmissionOptions) {
-    const mediumBytes = options.bytesMax * MEDIUM_SHARE;
-    this.#medium = new Lane({ ...options, bytesMax: mediumBytes });
-    this.#large = new Lane({ ...options, bytesMax: options.bytesMax - mediumBytes });
+    this.#lanes = LANES.map(
+      ({ share }) => new Lane({ ...options, bytesMax: options.bytesMax * share }),
+    );
   }
 
   get reservedBytes(): number {
-    return this.#medium.reservedBytes + this.#large.reservedBytes;
+    return this.#lanes.reduce((sum, lane) => sum + lane.reservedBytes, 0);
   }
 
   get queued(): number {
-    return this.#medium.queued + this.#large.queued;
+    return this.#lanes.reduce((sum, lane) => sum + lane.queued, 0);
   }
 
   reservedFor(client: CallClient): number {
-    return this.#medium.reservedFor(client) + this.#large.reservedFor(client);
+    return this.#lanes.reduce((sum, lane) => sum + lane.reservedFor(client), 0);
   }
 
   /** `client` must be the same object for all calls of a connection. */
-  open(client: CallClient, delivery: Delivery): Reservation {
-    return new Reservation(client, delivery, (bytes) =>
-      bytes > MEDIUM_READ_BYTES ? this.#large : this.#medium,
-    );
+  open(client: CallClient, delivery: Delivery, isStream = false): Reservation {
+    return new Reservation(client, delivery, (bytes) => {
+      const index = LANES.findIndex(
+        (lane) => bytes <= lane.readBytesMax && (isStream || !lane.isForStreams),
+      );
+      return this.#lanes[index]!;
+    });
   }
 }
 
@@ -103,7 +111,8 @@ export class Reservation {
 
   /** Replaces the estimate by the memory that the response really keeps. */
   sending(bytes: number): void {
-    this.#enter(this.#laneFor(bytes)).set(this, bytes);
+    const estimate = this.#lane?.heldBy(this) ?? 0;
+    this.#enter(this.#laneFor(Math.max(bytes, estimate))).set(this, bytes);
     this.#isSending = true;
     this.#slowMs = 0;
   }
