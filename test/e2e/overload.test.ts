@@ -89,8 +89,8 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
       await read(start(session, KV.put, PUT));
       await read(start(session, KV.range, { key: Buffer.from("k1") }));
       await read(start(session, KV.range, { key: PUT.key, rangeEnd: Buffer.from("b") }));
-      for (const bytes of await Promise.all(streams.map(read)))
-        assert.ok(bytes > KEYS * VALUE.length);
+      const lengths = await Promise.all(streams.map(read));
+      for (const bytes of lengths) assert.ok(bytes > KEYS * VALUE.length);
       await released();
     });
   }

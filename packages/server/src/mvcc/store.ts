@@ -8,13 +8,13 @@
  */
 import { EtcdError, EtcdErrors, type RangeRequest, type RangeResponse } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
-import { memoryBytesMax } from "../env/process-usage.ts";
 import { assert } from "../lib/assert.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
+import { defaultCacheLimits } from "./cache-limits.ts";
 import type { Change } from "./change.ts";
 import {
   finishedCompactKey,
@@ -51,10 +51,6 @@ import type { CacheLimits, StoreState } from "./store-state.ts";
 import type { Foreground } from "./turn.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./write-txn.ts";
 
-const CACHE_BYTES_MAX = 24 * 1024 * 1024;
-const GROWN_CACHE_BYTES_MAX = 128 * 1024 * 1024;
-/** On a small machine, the cache grows no further than to this part of the memory. */
-const GROWN_CACHE_PART = 16;
 const KEPT_HASHES = 10;
 
 export interface StoreOptions {
@@ -490,14 +486,6 @@ export class Store {
       state.pins.unpin(compactRevision);
     }
   }
-}
-
-function defaultCacheLimits(): CacheLimits {
-  const grown = Math.min(GROWN_CACHE_BYTES_MAX, memoryBytesMax() / GROWN_CACHE_PART);
-  return {
-    cacheBytesMax: CACHE_BYTES_MAX,
-    grownCacheBytesMax: Math.max(CACHE_BYTES_MAX, Math.floor(grown)),
-  };
 }
 
 function load(
