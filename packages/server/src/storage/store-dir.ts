@@ -57,7 +57,8 @@ const OF_ETCD =
   "was written by etcd, whose files cannot be read here: " +
   "start etcd there once more, save a snapshot of it, and restore that with kvorumctl snapshot restore";
 /** Where etcd keeps its store. */
-const ETCD_STORE = "snap/db";
+const ETCD_DIRECTORY = "snap";
+const ETCD_STORE = `${ETCD_DIRECTORY}/db`;
 
 export interface StoreDirOptions {
   readonly env: Pick<Env, "clock" | "fs" | "log">;
@@ -245,6 +246,7 @@ export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> 
   await refuseOfEtcd(env.fs, dataDir);
   await prepareDirectories(options, memberDir);
   const live = await readPointer(env.fs, memberDir);
+  if (live !== undefined) await warnOfEtcdFiles(options, memberDir);
   const opened =
     live === undefined
       ? await createFirst(options, memberDir)
@@ -321,9 +323,21 @@ export async function requireStore(fs: FileSystem, dataDir: string): Promise<voi
   }
 }
 
+/** etcd creates its database before it reads the log, so even a failed start leaves one beside our store. */
 async function refuseOfEtcd(fs: FileSystem, dataDir: string): Promise<void> {
+  if ((await tryStat(fs, `${dataDir}/member/${POINTER}`)) !== undefined) return;
   if ((await tryStat(fs, `${dataDir}/member/${ETCD_STORE}`)) === undefined) return;
   throw new StoreFormatError(`data directory ${dataDir} ${OF_ETCD}`);
+}
+
+/** The files stay, because etcd may have accepted writes. Their directory may be unreadable if root started etcd. */
+async function warnOfEtcdFiles({ env }: StoreDirOptions, memberDir: string): Promise<void> {
+  const path = `${memberDir}/${ETCD_DIRECTORY}`;
+  if ((await tryStat(env.fs, path)) === undefined) return;
+  env.log.warn(
+    "etcd was started on this data directory; ignoring its files and any writes that it accepted",
+    { path },
+  );
 }
 
 async function hasFormerRecords(engine: Engine): Promise<boolean> {

@@ -33,6 +33,12 @@ export interface Stop {
 export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c = crc32c): Tail {
   const { at, reason } = stop;
   if (isZero(bytes, at, bytes.length)) return { kind: "clean" };
+  // Every record has a payload, so a header with only zeros after it was never a complete record.
+  if (
+    nextSector(at + SEALED_BYTES) <= bytes.length &&
+    isZero(bytes, at + SEALED_BYTES, bytes.length)
+  )
+    return { kind: "torn" };
   const records = new TailRecords(bytes, at, crc);
   const later = records.findLaterGroup();
   if (later !== undefined) {

@@ -127,6 +127,16 @@ describe("a damaged log", () => {
     assertPrefix(found, "torn");
   });
 
+  test("a write that ends within its first header is torn", async () => {
+    const name = [...original.files.keys()].at(-1)!;
+    for (let written = 1; written <= 24; written++) {
+      const found = await read(
+        changed(name, (bytes) => bytes.fill(0, original.lastGroup + written)),
+      );
+      assert.deepEqual(found, original.entries.slice(0, -5), `${written} bytes`);
+    }
+  });
+
   test("whatever is done to the files, no record behind the first bad one is returned", async () => {
     const prng = new Prng(2);
     const names = [...original.files.keys()];

@@ -1,5 +1,16 @@
 import assert from "node:assert/strict";
-import { cp, mkdtemp, readdir, readFile, rm, truncate, unlink, writeFile } from "node:fs/promises";
+import {
+  appendFile,
+  cp,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  truncate,
+  unlink,
+  writeFile,
+} from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -11,6 +22,8 @@ import { buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";
 import { classicLevelOpener } from "./classic-level.ts";
 import { checkLevelFiles } from "./level-check.ts";
+import { encodeRecords } from "./level-records.ts";
+import { classicLevels } from "./level-twin.ts";
 
 const fs = new NodeFileSystem();
 const root = await mkdtemp(join(tmpdir(), "kvorum-check-"));
@@ -134,4 +147,39 @@ test("a complete change that is missing in the log is noticed", async () => {
     }),
   );
   assert.match(said, /^\d+\.log: /);
+});
+
+const record = encodeRecords([Buffer.from(new Prng(1).bytes(2000))]);
+const tornTails = {
+  "part of a header": record.subarray(0, 3),
+  "part of a record": record.subarray(0, 900),
+  "a record with unwritten sectors": Buffer.from(record).fill(0, 100),
+  "a record whose last bytes are zero": Buffer.from(record).fill(0, 1990),
+  "a record without its beginning": Buffer.from(record).fill(0, 0, 1100),
+  "stale blocks": new Prng(2).bytes(70_000),
+};
+
+for (const [what, tail] of Object.entries(tornTails)) {
+  test(`LevelDB opens with and without a twin after ${what} in manifest and log`, async () => {
+    const [directory, twin] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
+    await cp(good, directory, { recursive: true });
+    await mkdir(twin);
+    for (const name of [/^MANIFEST/, /log$/]) await appendFile(join(directory, nameOf(name)), tail);
+    const engines = classicLevels({ clock: nodeClock, fs });
+    for (const open of [() => engines.openTwin(directory, twin), () => engines.open(directory)]) {
+      const backend = await openBackend((await open())!);
+      const applied = backend.loadApplied();
+      await backend.close();
+      assert.equal(applied?.index, 60);
+    }
+  });
+}
+
+test("corruption of a manifest record that took effect is refused", async () => {
+  const manifest = nameOf(/^MANIFEST/);
+  const size = (await readFile(join(good, manifest))).length;
+  const overwrite = (at: number) =>
+    check(change(manifest, (bytes) => bytes.fill(0x55, at, at + 8)));
+  assert.match(await overwrite(10), /does not match its checksum/);
+  assert.match(await overwrite(size - 10), /the file is missing/);
 });

@@ -58,7 +58,7 @@ export async function checkLevelFiles(
   const database = { fs, directory, names, manifestName };
   const tables = await checkTables(database, manifest);
   const logs = await checkLogs(database, manifest);
-  return [current, liveFile(manifestName, manifest.patches), ...tables, ...logs];
+  return [current, liveFile(manifestName, manifest.patches, manifest.tornAt), ...tables, ...logs];
 }
 
 /** LevelDB names its first manifest in `CURRENT` before anything else is written, and syncs the directory then. */
@@ -157,8 +157,8 @@ async function checkTables(database: Database, manifest: Manifest): Promise<Live
   return files;
 }
 
-function liveFile(name: string, patches: readonly Patch[]): LiveFile {
-  return patches.length > 0 ? { name, patches } : { name };
+function liveFile(name: string, patches: readonly Patch[], tornAt?: number): LiveFile {
+  return { name, ...(patches.length > 0 && { patches }), ...(tornAt !== undefined && { tornAt }) };
 }
 
 function nameOf({ number }: TableFile, present: ReadonlyMap<number, string>): string {
@@ -196,11 +196,15 @@ async function checkLogs(
     const expected = next ?? lastSequence + 1;
     const mayFollow = (start: Buffer): boolean => {
       const first = sequenceOf(start);
-      return first !== undefined && first > expected && first <= expected + bytes.length;
+      return first !== undefined && first > (next ?? 0) && first <= expected + bytes.length;
     };
     const patches: Patch[] = [];
     const isHarmless = (record: Buffer): boolean => harmsOnlyRecords(entriesOfBatch(record));
-    end = readRecords({ path, bytes, mayFollow, isHarmless }, patches, (record, offset) => {
+    // Dropping any other tail loses nothing: the WAL replays the batch, or the start is refused.
+    const isComplete = (tail: Buffer): boolean =>
+      sequenceOf(tail) === (next ?? expected) && tail.at(-1) !== 0;
+    const file = { path, bytes, mayFollow, isHarmless, isComplete };
+    end = readRecords(file, patches, (record, offset) => {
       const first = sequenceOf(record);
       if (first === undefined || (next === undefined ? first > expected : first !== next)) {
         throw new CorruptionError(path, offset, "a change before it is missing");
@@ -209,7 +213,7 @@ async function checkLogs(
     });
     const isTorn = end < bytes.length;
     if (isTorn) tornAt = end;
-    files.push({ ...liveFile(name, patches), ...(isTorn ? { tornAt: end } : {}) });
+    files.push(liveFile(name, patches, isTorn ? end : undefined));
   }
   const lacksLast = next !== undefined && next <= lastSequence;
   if (lacksLast && !database.names.includes(REFUSED_WRITE)) {

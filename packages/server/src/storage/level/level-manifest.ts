@@ -28,6 +28,8 @@ export interface Manifest {
   readonly lastSequence: number;
   /** Repairs that the manifest needs. */
   readonly patches: readonly Patch[];
+  /** Where an unreadable last record begins. */
+  readonly tornAt: number | undefined;
 }
 
 const TAG = {
@@ -86,7 +88,10 @@ function withLength(bytes: Uint8Array): Buffer {
   return Buffer.concat([varints(bytes.length), bytes]);
 }
 
-/** Throws `CorruptionError`. */
+/**
+ * Throws `CorruptionError`. An unreadable last record is left out. LevelDB deletes files only after the record that
+ * replaces them is durable, so nothing is lost if the caller finds all files of the resulting state.
+ */
 export function decodeManifest(path: string, bytes: Buffer): Manifest {
   const tables = new Map<number, TableFile>();
   const numbers = new Map<number, number>();
@@ -102,7 +107,11 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
   if (logNumber === undefined || lastSequence === undefined || !numbers.has(TAG.nextFileNumber)) {
     throw new CorruptionError(path, end, "it ends before it says which files count");
   }
-  return { tables, logNumber, lastSequence, patches };
+  const tornAt = end < bytes.length ? end : undefined;
+  // A manifest without a log is synced as a whole before use, and never appended to.
+  if (tornAt !== undefined && logNumber === 0)
+    throw new CorruptionError(path, end, "its end is missing");
+  return { tables, logNumber, lastSequence, patches, tornAt };
 }
 
 /** Applies a change; false if it is not readable. */

@@ -49,6 +49,8 @@ export interface RecordFile {
   readonly mayFollow: (start: Buffer) => boolean;
   /** True if a record may be read although it does not match its checksum. */
   readonly isHarmless?: (record: Buffer) => boolean;
+  /** True if an unreadable last record, given with the rest of the file, was written in full and must not be dropped. */
+  readonly isComplete?: (tail: Buffer) => boolean;
 }
 
 /** A record, or the part of it that exists. */
@@ -164,7 +166,7 @@ function mend(file: RecordFile, start: number, at: number): Patch[] {
   const end =
     at + HEADER_BYTES + (at + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt16LE(at + 4));
   const isMended = end <= bytes.length && flipBack(bytes, at + 6, end, at);
-  return isMended ? [patch(at, end - at)] : [];
+  return isMended && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
 }
 
 /** Tries to mend the length, which the checksum does not cover. */
@@ -179,8 +181,11 @@ function mendLength(bytes: Buffer, at: number): boolean {
   return false;
 }
 
+/** A file can grow before its data reaches the disk, so a torn tail may hold arbitrary bytes as well as zeros. */
 function refuseDamage(file: RecordFile, start: number, at: number): void {
   if (isTorn(file, start, at)) return;
+  const isComplete = file.isComplete?.(file.bytes.subarray(start + HEADER_BYTES)) === true;
+  if (!isComplete && !hasRecordBehind(file, at)) return;
   throw new CorruptionError(file.path, at, "a record does not match its checksum");
 }
 

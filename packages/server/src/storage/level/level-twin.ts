@@ -7,7 +7,7 @@ import { ClassicLevel } from "classic-level";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { type FileSystem, noLinkCodes } from "../../env/file-system.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
-import { EngineError, type Engines, type EngineTwinOpener } from "../engine.ts";
+import { type Engine, EngineError, type Engines, type EngineTwinOpener } from "../engine.ts";
 import {
   type ClassicLevelOptions,
   classicLevelOpener,
@@ -21,7 +21,7 @@ const LOCK = "LOCK";
 
 export function classicLevels(options: ClassicLevelOptions): Engines {
   const { fs } = options;
-  const open = classicLevelOpener(options);
+  const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
   const openJudged = checkedLevelOpener(options);
   const openTwin: EngineTwinOpener = async (from, into) => {
     await createLock(fs, from);
@@ -53,6 +53,27 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
   return { open, openTwin, openSuccessor };
 }
 
+/**
+ * Opens a database without a twin, and truncates torn tails if LevelDB rejects them. They cannot be truncated earlier:
+ * only LevelDB's attempt shows that no other process holds the lock and is still writing them.
+ */
+async function openInPlace(options: ClassicLevelOptions, directory: string): Promise<Engine> {
+  const open = classicLevelOpener(options);
+  try {
+    return await open(directory);
+  } catch (error) {
+    if (!(error instanceof EngineError) || error.code !== "engine/corrupt") throw error;
+  }
+  const files = await checkLevelFiles(options.fs, directory);
+  for (const { name, tornAt } of files) {
+    if (tornAt === undefined) continue;
+    const file = await options.fs.open(`${directory}/${name}`, { access: "read-write" });
+    await file.truncate(tornAt).finally(() => file.close());
+  }
+  tellOfPatches(options.log, directory, files);
+  return open(directory);
+}
+
 /** Adds all files to the twin that LevelDB needs, and those that are not LevelDB's: an image of the key index. */
 async function addFiles(
   { fs, log }: ClassicLevelOptions,
@@ -78,7 +99,13 @@ function tellOfPatches(
   directory: string,
   files: readonly LiveFile[],
 ): void {
-  for (const { name, patches = [] } of files) {
+  for (const { name, tornAt, patches = [] } of files) {
+    if (tornAt !== undefined) {
+      log?.warn("ignoring a torn write at the end of a file of the store", {
+        file: `${directory}/${name}`,
+        offset: tornAt,
+      });
+    }
     for (const { offset, reason } of patches) {
       log?.warn("a damaged file of the store was mended; readers of lost values are refused", {
         file: `${directory}/${name}`,

@@ -1,0 +1,78 @@
+/** What a crash or a start of etcd leaves in a data directory must not prevent a start. */
+import assert from "node:assert/strict";
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import { goTools } from "../harness/go-tools.ts";
+import type { Member } from "../harness/member.ts";
+
+async function stoppedMember(t: TestContext, hasWalDir = false): Promise<Member> {
+  const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
+  t.after(() => cluster.dispose());
+  const member = cluster.member(0);
+  if (hasWalDir) member.flags["wal-dir"] = join(cluster.folder, "wal");
+  await member.start();
+  await kvorumctl(member.endpoint).out("put", "key", "kept");
+  await member.stop();
+  return member;
+}
+
+async function assertServes(member: Member): Promise<void> {
+  await member.start();
+  assert.equal(await kvorumctl(member.endpoint).out("get", "key"), "key\nkept\n");
+}
+
+function filesOf({ dataDir }: Member, pattern: RegExp): string[] {
+  const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
+  return names.filter((name) => pattern.test(name)).map((name) => join(dataDir, name));
+}
+
+test("a member starts with torn tails on all files that it appends to", async (t) => {
+  const member = await stoppedMember(t);
+  const files = filesOf(member, /MANIFEST|\.log$|\.wal$/);
+  assert.equal(files.length, 3);
+  for (const file of files) appendFileSync(file, Buffer.from([1, 2, 3, 4, 3, 0, 1, 9, 0, 0]));
+  await assertServes(member);
+  assert.ok(member.hasLogged("ignoring a torn write"));
+});
+
+test("an unreadable tail of LevelDB's log is replayed from the WAL, or refused once that is compacted", async (t) => {
+  const member = await stoppedMember(t);
+  const overwriteLog = (): void => {
+    for (const file of filesOf(member, /\.log$/)) writeFileSync(file, readFileSync(file).fill(7));
+  };
+  overwriteLog();
+  Object.assign(member.flags, { "snapshot-count": "1", "snapshot-catchup-entries": "1" });
+  await assertServes(member);
+  await member.stop();
+  overwriteLog();
+  member.spawn();
+  assert.equal((await member.exited()).code, 1);
+  assert.match(member.logTail(), /older than the write-ahead log/);
+});
+
+for (const walDirOf of ["neither", "both", "Kvorum only"]) {
+  test(`a member starts after etcd ran on its directory (--wal-dir: ${walDirOf})`, async (t) => {
+    const tools = await goTools("etcd");
+    if (tools.skip !== false) return t.skip(tools.skip);
+    const member = await stoppedMember(t, walDirOf !== "neither");
+    const [command, flags] = [member.command, { ...member.flags }];
+    member.command = [tools.path.etcd];
+    if (walDirOf === "Kvorum only") {
+      // etcd finds no log, so it bootstraps an empty cluster.
+      delete member.flags["wal-dir"];
+      await member.start();
+      await member.stop();
+    } else {
+      member.spawn();
+      assert.notEqual((await member.exited()).code, 0);
+    }
+    member.command = command;
+    Object.assign(member.flags, flags);
+    await assertServes(member);
+    assert.ok(member.hasLogged("etcd was started on this data directory"));
+    return undefined;
+  });
+}
