@@ -13,8 +13,13 @@ const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 const GAP_BYTES_MAX = 64 * 1024;
 
-function hasDigest(fileBytes: number): boolean {
+export function hasDigest(fileBytes: number): boolean {
   return fileBytes % SECTOR_BYTES === DIGEST_BYTES;
+}
+
+/** True for a database file without a trailer. Any other size means a digest, or a file that was cut or extended. */
+export function isBareImage(fileBytes: number): boolean {
+  return fileBytes % SECTOR_BYTES === 0;
 }
 
 /** Size of the file without its trailer, if it has one. */

@@ -1,11 +1,12 @@
 /**
  * The answer of `snapshot status`: the numbers that etcd's tool computes, from one walk over the whole image
- * that also checks its structure. As there, the digest is not checked.
+ * that also checks its structure. The caller verifies the digest.
  */
 import { DecodeError, KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
+import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { BucketEntry } from "./bolt/bucket-source.ts";
 import { ImageReader, type BucketReference } from "./bolt/image-reader.ts";
 import { PageUse } from "./bolt/page-use.ts";
@@ -28,8 +29,11 @@ export interface SnapshotStatus {
   readonly version: string;
 }
 
-/** Throws `CorruptionError` for a file that is not a sound image. */
-export async function readSnapshotStatus(source: RandomAccessSource): Promise<SnapshotStatus> {
+/** Throws `CorruptionError` for a file that is not a sound image. `validate` may reject entries as well. */
+export async function readSnapshotStatus(
+  source: RandomAccessSource,
+  validate?: (bucket: string, entries: readonly EntrySlice[]) => Promise<void>,
+): Promise<SnapshotStatus> {
   const image = await ImageReader.open(source);
   const use = new PageUse(image.meta.highWater);
   const tally = new StatusTally(source.name);
@@ -37,6 +41,7 @@ export async function readSnapshotStatus(source: RandomAccessSource): Promise<Sn
     tally.startBucket(bucket);
     for await (const entries of image.entries(bucket, use)) {
       tally.addEntries(bucket, entries);
+      await validate?.(bucket.name, entries);
     }
   }
   await use.finish(image.pages);
