@@ -77,7 +77,7 @@ test("snapshot status and restore agree with etcdutl", async (t) => {
 });
 
 const others: [name: string, content: string, problem: string][] = [
-  ["packed.db.gz", "\u001f\u008b\u0008", "is packed by gzip; unpack it first: gunzip packed.db.gz"],
+  ["packed.db.bz2", "BZh9", "is packed by bzip2; unpack it first: bunzip2 packed.db.bz2"],
   ["empty.db", "", "is empty: it was never written, or the disk was full; take another backup"],
   ["notes.txt", "hello", 'is no snapshot; give a file that "snapshot save" has written'],
 ];

@@ -1,7 +1,7 @@
 /** `diff`: what differs between two states of the keys: two moments, two clusters or two snapshot files. */
 import type { Command, CommandContext } from "../command.ts";
 import { withPrefix } from "../input/key-range.ts";
-import { refuseOtherFiles } from "../input/snapshot-input.ts";
+import { withSnapshotFile } from "../input/snapshot-input.ts";
 import { textField } from "../keyspace/key-text.ts";
 import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { withOffline } from "../offline.ts";
@@ -55,8 +55,13 @@ async function show(
 
 async function files(context: CommandContext, before: string, after: string): Promise<void> {
   await choosePrinter(context.path, context.flags); // Reports an unknown format before a bad file.
-  for (const path of [before, after]) await refuseOtherFiles(path, "open");
-  const found = await withOffline((offline) => offline.compareSnapshots(before, after));
+  if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
+  const input = { host: context.host, operation: "open" } as const;
+  const found = await withSnapshotFile({ ...input, path: before }, (first) =>
+    withSnapshotFile({ ...input, path: after }, (second) =>
+      withOffline((offline) => offline.compareSnapshots(first, second)),
+    ),
+  );
   await show(context, found);
 }
 

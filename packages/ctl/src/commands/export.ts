@@ -9,6 +9,7 @@ import { withPrefix } from "../input/key-range.ts";
 import { keyCount } from "../keyspace/key-count.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../keyspace/files/formats.ts";
 import { prefixFields, recordFields } from "../keyspace/files/record.ts";
+import { type Destination, openOutputStream } from "../host/output-stream.ts";
 import { WholeFile } from "../host/whole-file.ts";
 import { despiteCompactions, pagesOf } from "../keyspace/pages.ts";
 import { noForm } from "../printers/printer.ts";
@@ -44,6 +45,16 @@ async function write(
   return written;
 }
 
+async function writeStream(context: CommandContext, stream: Destination): Promise<Written> {
+  try {
+    const written = await write(context, (text) => stream.append(text));
+    await stream.commit();
+    return written;
+  } finally {
+    await stream.close();
+  }
+}
+
 const OUTPUTS: ReadonlySet<string> = new Set(["json", "jsonl", "yaml", "table", "raw"]);
 
 /** The file to write. For other commands -o names a format, which here would become a file called "yaml". */
@@ -69,9 +80,13 @@ export const exportKeys: Command = async (context) => {
     });
     return undefined;
   }
-  const { keys, revision } = await despiteCompactions(() =>
-    WholeFile.write(path, (file) => write(context, (text) => file.append(text))),
-  );
+  const stream = await openOutputStream(path);
+  const writeFile = () =>
+    WholeFile.write(path, (file) => write(context, (text) => file.append(text)));
+  const { keys, revision } = await (stream
+    ? writeStream(context, stream)
+    : despiteCompactions(writeFile));
+  if (stream?.isStdout === true) return undefined;
   return {
     kind: "listing",
     lines: () => [`${keyCount(keys)} exported to ${path}`],

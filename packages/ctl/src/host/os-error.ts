@@ -1,13 +1,18 @@
 /** Errors of the file system in the words of Go, which etcd's tools print. */
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+
 const TEXTS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
   EEXIST: "file exists",
   EISDIR: "is a directory",
+  ELOOP: "too many levels of symbolic links",
   EMFILE: "too many open files",
   ENOENT: "no such file or directory",
   ENOSPC: "no space left on device",
   ENOTDIR: "not a directory",
   EPERM: "operation not permitted",
+  EPIPE: "broken pipe",
   EROFS: "read-only file system",
 };
 
@@ -19,4 +24,17 @@ export function osErrorText(operation: string, error: unknown, path: string): st
 
 export function openErrorText(error: unknown, path: string): string {
   return osErrorText("open", error, path);
+}
+
+/** Runs a file operation whose failure ends the command. */
+export async function withOsError<T>(
+  operation: string,
+  path: string,
+  work: () => T | Promise<T>,
+): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw new CtlError(ExitCode.io, osErrorText(operation, error, path), { cause: error });
+  }
 }

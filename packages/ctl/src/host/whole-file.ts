@@ -1,44 +1,153 @@
-/** Writes a file that is there only when it is complete. An earlier one stays until then. */
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { CtlError } from "../ctl-error.ts";
-import { ExitCode } from "../exit-codes.ts";
-import { openErrorText, osErrorText } from "./os-error.ts";
+/**
+ * Replaces a file atomically: readers see the previous content or all of the new one.
+ *
+ * Data goes to `FILE.part`, as with etcdctl. Node has no file locks, so a run cannot tell a killed run's file from a
+ * concurrent run's. It unlinks either and creates its own inode. To commit, it moves `FILE.part` to a unique name,
+ * where no other run can swap it, and checks the inode. A run that has lost its file copies from its open descriptor.
+ */
+import { randomBytes } from "node:crypto";
+import { type FileHandle, open, readdir, rename, rm, unlink } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { followLinks, isOpenAs, tryStat } from "./file-identity.ts";
+import { osErrorText, withOsError } from "./os-error.ts";
+import type { Destination } from "./output-stream.ts";
+import { removeOnExit } from "./remove-on-exit.ts";
 
 /** Values may be secret. */
 const OWNER_ONLY = 0o600;
+const COPY_BYTES = 1024 * 1024;
+const UNIQUE_SUFFIX = /^\.[0-9a-f]{16}\.part$/;
+/** Windows and some network file systems cannot sync a directory, and a write-only one cannot be opened. */
+const NO_DIRECTORY_SYNC = ["EPERM", "EINVAL", "ENOTSUP", "ENOSYS", "EISDIR", "EBADF", "EACCES"];
 
-export class WholeFile {
-  readonly #file: FileHandle;
+/** A rejection handler that swallows the errors with these codes. */
+function ignore(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  };
+}
+
+async function recreate(path: string): Promise<FileHandle> {
+  for (;;) {
+    const file = await open(path, "wx+", OWNER_ONLY).catch(ignore("EEXIST"));
+    if (file !== undefined) return file;
+    await unlink(path).catch(ignore("ENOENT"));
+  }
+}
+
+/** Removes the files of runs that were killed during their commit. */
+async function removeLeftovers(path: string): Promise<void> {
+  const [directory, prefix] = [dirname(path), basename(path)];
+  for (const name of await readdir(directory)) {
+    if (name.startsWith(prefix) && UNIQUE_SUFFIX.test(name.slice(prefix.length))) {
+      await rm(join(directory, name), { force: true });
+    }
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, "r");
+  await directory.sync().finally(() => directory.close());
+}
+
+export class WholeFile implements Destination {
+  readonly partPath: string;
   readonly #path: string;
+  readonly #uniquePath: string;
+  readonly #file: FileHandle;
+  readonly #cancelRemoval: () => void;
 
   private constructor(file: FileHandle, path: string) {
     this.#file = file;
     this.#path = path;
+    this.partPath = `${path}.part`;
+    this.#uniquePath = `${path}.${randomBytes(8).toString("hex")}.part`;
+    this.#cancelRemoval = removeOnExit(this.partPath);
+  }
+
+  /** A symbolic link stays, and its target is replaced. */
+  static async create(name: string): Promise<WholeFile> {
+    const path = await withOsError("open", name, () => followLinks(name));
+    // Leftovers only cost space, so a failure to remove them must not fail this run.
+    await removeLeftovers(path).catch(() => undefined);
+    const part = `${path}.part`;
+    return new WholeFile(await withOsError("open", part, () => recreate(part)), path);
   }
 
   static async write<T>(path: string, work: (file: WholeFile) => Promise<T>): Promise<T> {
-    const part = `${path}.part`;
-    const handle = await open(part, "w", OWNER_ONLY).catch((error: unknown) => {
-      throw new CtlError(ExitCode.io, openErrorText(error, part), { cause: error });
-    });
+    const file = await WholeFile.create(path);
     try {
-      const result = await work(new WholeFile(handle, part));
-      await handle.sync();
-      await handle.close();
-      await rename(part, path);
+      const result = await work(file);
+      await file.commit();
       return result;
-    } catch (error) {
-      await handle.close().catch(() => undefined);
-      await rm(part, { force: true });
-      throw error;
+    } finally {
+      await file.close();
     }
   }
 
-  async append(text: string): Promise<void> {
+  append(data: string | Uint8Array): Promise<void> {
+    return withOsError("write", this.partPath, () => this.#file.writeFile(data));
+  }
+
+  async commit(): Promise<void> {
+    await withOsError("sync", this.partPath, () => this.#file.sync());
+    const isOwn =
+      (await this.#isAt(this.partPath)) &&
+      (await this.#move(this.partPath, this.#uniquePath)) &&
+      (await this.#isAt(this.#uniquePath));
+    const copy = () => withOsError("write", this.#uniquePath, () => this.#copy());
+    if (!isOwn) await copy();
+    while (!(await this.#move(this.#uniquePath, this.#path))) await copy();
+    const directory = dirname(this.#path);
+    await withOsError("sync", directory, () =>
+      syncDirectory(directory).catch(ignore(...NO_DIRECTORY_SYNC)),
+    );
+  }
+
+  /** Discards the data unless it was committed. */
+  async close(): Promise<void> {
+    this.#cancelRemoval();
+    const hasPart = await this.#isAt(this.partPath);
+    await this.#file.close();
+    if (hasPart) await rm(this.partPath, { force: true });
+    await rm(this.#uniquePath, { force: true });
+  }
+
+  async #isAt(path: string): Promise<boolean> {
+    return isOpenAs(this.#file.fd, await tryStat(path));
+  }
+
+  /** False if another run has removed `from`. */
+  async #move(from: string, to: string): Promise<boolean> {
     try {
-      await this.#file.appendFile(text);
+      await rename(from, to);
+      return true;
     } catch (error) {
-      throw new CtlError(ExitCode.io, osErrorText("write", error, this.#path), { cause: error });
+      const { code } = error as NodeJS.ErrnoException;
+      // An empty name gives ENOENT too, and would be retried forever.
+      if (code === "ENOENT" && (to === this.#uniquePath || !(await tryStat(from)))) return false;
+      // When a directory has that name, Linux reports EISDIR, but Go prints "file exists".
+      const shown = code === "EISDIR" ? { code: "EEXIST" } : error;
+      const text = osErrorText("rename", shown, `${this.partPath} ${this.#path}`);
+      throw new Error(`could not rename ${this.partPath} to ${this.#path} (${text})`, {
+        cause: error,
+      });
+    }
+  }
+
+  async #copy(): Promise<void> {
+    const copy = await recreate(this.#uniquePath);
+    try {
+      const buffer = Buffer.allocUnsafe(COPY_BYTES);
+      for (let offset = 0; ; ) {
+        const { bytesRead } = await this.#file.read(buffer, 0, COPY_BYTES, offset);
+        if (bytesRead === 0) break;
+        await copy.writeFile(buffer.subarray(0, bytesRead));
+        offset += bytesRead;
+      }
+      await copy.sync();
+    } finally {
+      await copy.close();
     }
   }
 }

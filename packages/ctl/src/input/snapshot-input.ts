@@ -1,10 +1,32 @@
-/** Refuses files that cannot be snapshots before a command works on them, and says what they are. */
-import { existsSync } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+/**
+ * Turns a snapshot argument into a plain file: stdin, pipes and gzip are copied to a temporary one. Input that cannot
+ * be a snapshot is refused with a description of what it is.
+ */
+import { createReadStream, existsSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
+import { isOpenAs } from "../host/file-identity.ts";
+import type { Host } from "../host/host.ts";
 import { osErrorText } from "../host/os-error.ts";
+import { createSpoolFile } from "./spool-file.ts";
+
+export interface SnapshotArgument {
+  readonly host: Host;
+  /** "-" is stdin. */
+  readonly path: string;
+  /** The verb that etcdutl prints when the file cannot be read. */
+  readonly operation: "open" | "stat";
+  /** Directories for the temporary copy if the system's is not writable. */
+  readonly spoolFallbacks?: readonly string[];
+}
+
+const STDIN = 0;
+const CHUNK_BYTES = 1024 * 1024;
+const REMEDY = 'give a file that "snapshot save" has written';
 
 interface Packing {
   readonly name: string;
@@ -36,40 +58,118 @@ function hasMark(start: Buffer): boolean {
   });
 }
 
-async function problemOf(file: FileHandle, path: string): Promise<string | undefined> {
-  const stats = await file.stat();
-  if (stats.isDirectory()) {
-    const isData = existsSync(join(path, "member"));
-    const what = isData ? "is the data directory of a member" : "is a directory";
-    return `${what}; give a file that "snapshot save" has written`;
-  }
-  if (!stats.isFile()) return "is a pipe or a device; write what it gives to a file first";
-  if (stats.size === 0) {
-    return "is empty: it was never written, or the disk was full; take another backup";
-  }
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(START_BYTES), 0, START_BYTES, 0);
-  const start = buffer.subarray(0, bytesRead);
-  const packing = PACKINGS.find((one) => start.toString("hex").startsWith(one.start));
-  if (packing !== undefined) {
-    return `is packed by ${packing.name}; unpack it first: ${packing.command} ${path}`;
-  }
-  return hasMark(start)
-    ? undefined
-    : 'is no snapshot; give a file that "snapshot save" has written';
+function packingOf(start: Buffer): Packing | undefined {
+  return PACKINGS.find((one) => start.toString("hex", 0, one.start.length / 2) === one.start);
 }
 
-/** `operation` is the verb that etcdutl prints when the file cannot be read. */
-export async function refuseOtherFiles(path: string, operation: "open" | "stat"): Promise<void> {
-  let file: FileHandle;
-  try {
-    file = await open(path);
-  } catch (error) {
-    throw new CtlError(ExitCode.error, osErrorText(operation, error, path), { cause: error });
+interface Source {
+  readonly name: string;
+  readonly stream: Readable;
+  /** Undefined unless the source is a regular file. */
+  readonly file: string | undefined;
+}
+
+function problemOf(start: Buffer, { file }: Source): string | undefined {
+  if (start.length === 0) {
+    return file === undefined
+      ? "is empty; check the command that writes it"
+      : "is empty: it was never written, or the disk was full; take another backup";
   }
+  const packing = packingOf(start);
+  if (packing !== undefined) {
+    return `is packed by ${packing.name}; unpack it first: ${packing.command} ${file ?? "-c"}`;
+  }
+  return hasMark(start) ? undefined : `is no snapshot; ${REMEDY}`;
+}
+
+async function openSource({ host, path, operation }: SnapshotArgument): Promise<Source> {
+  if (path !== "-") {
+    const stats = await stat(path, { bigint: true }).catch((error: unknown) => {
+      throw new CtlError(ExitCode.error, osErrorText(operation, error, path), { cause: error });
+    });
+    if (stats.isDirectory()) {
+      const what = existsSync(join(path, "member"))
+        ? "the data directory of a member"
+        : "a directory";
+      throw new CtlError(ExitCode.error, `${path} is ${what}; ${REMEDY}`);
+    }
+    // /dev/stdin cannot be reopened when it is a socket, or another user's pipe.
+    if (stats.isFile() || !isOpenAs(STDIN, stats)) {
+      const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
+      return { name: path, stream, file: stats.isFile() ? path : undefined };
+    }
+  }
+  if (host.stdinIsTerminal) {
+    throw new CtlError(ExitCode.badArgs, "stdin is a terminal; pipe a snapshot in or name a file");
+  }
+  return { name: path === "-" ? "stdin" : path, stream: host.stdin, file: undefined };
+}
+
+async function* chunksOf(stream: Readable, name: string): AsyncGenerator<Buffer, void> {
   try {
-    const problem = await problemOf(file, path);
-    if (problem !== undefined) throw new CtlError(ExitCode.error, `${path} ${problem}`);
+    yield* stream as AsyncIterable<Buffer>;
+  } catch (error) {
+    if (error instanceof CtlError) throw error;
+    const { code = "", message, syscall = "read" } = error as NodeJS.ErrnoException;
+    const text = code.startsWith("Z_")
+      ? `${name} is truncated or corrupt (gzip: ${message}); use another backup`
+      : osErrorText(syscall, error, name);
+    throw new CtlError(ExitCode.error, text, { cause: error });
+  }
+}
+
+interface Peeked {
+  /** Enough bytes to recognize the format. */
+  readonly start: Buffer;
+  /** The whole stream, including `start`. */
+  readonly chunks: AsyncIterable<Buffer>;
+}
+
+async function peek(stream: Readable, name: string): Promise<Peeked> {
+  const rest = chunksOf(stream, name);
+  let start = Buffer.alloc(0);
+  while (start.length < START_BYTES) {
+    const next = await rest.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  async function* all(): AsyncGenerator<Buffer> {
+    yield start;
+    yield* rest;
+  }
+  return { start, chunks: all() };
+}
+
+/** Errors of either stream reach the reader of the result. */
+function gunzip(chunks: AsyncIterable<Buffer>): Readable {
+  return pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+}
+
+/** Calls `work` with the path of an uncompressed regular file. Its errors name the argument instead of a copy. */
+export async function withSnapshotFile<T>(
+  argument: SnapshotArgument,
+  work: (file: string) => Promise<T>,
+): Promise<T> {
+  const source = await openSource(argument);
+  const { name, stream, file } = source;
+  try {
+    const raw = await peek(stream, name);
+    const isGzip = packingOf(raw.start)?.name === "gzip";
+    const { start, chunks } = isGzip ? await peek(gunzip(raw.chunks), name) : raw;
+    const problem = problemOf(start, source);
+    if (problem !== undefined) throw new CtlError(ExitCode.error, `${name} ${problem}`);
+    if (file !== undefined && !isGzip) return await work(file);
+    const spool = await createSpoolFile(argument.spoolFallbacks ?? []);
+    try {
+      for await (const chunk of chunks) await spool.append(chunk);
+      return await work(spool.path);
+    } catch (error) {
+      if (error instanceof Error) error.message = error.message.split(spool.path).join(name);
+      throw error;
+    } finally {
+      await spool.close();
+    }
   } finally {
-    await file.close();
+    stream.destroy();
   }
 }

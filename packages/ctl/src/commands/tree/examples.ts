@@ -88,8 +88,14 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   kvorumctl defrag --data-dir=/var/lib/kvorum`,
   "move-leader": `  # Ask the leader to hand over to another member
   kvorumctl move-leader 8e9e05c52164694d --endpoints=10.0.0.1:2379`,
-  "snapshot status": `  kvorumctl snapshot status backup.db -w table`,
-  "snapshot restore": `  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum`,
+  "snapshot status": `  kvorumctl snapshot status backup.db -w table
+
+  # From stdin, with or without gzip
+  kvorumctl snapshot status - < backup.db.gz`,
+  "snapshot restore": `  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum
+
+  # From stdin, with or without gzip
+  kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz`,
   hashkv: `  kvorumctl hashkv backup.db`,
   downgrade: `  kvorumctl downgrade validate 3.6`,
   "downgrade validate": `  kvorumctl downgrade validate 3.6`,

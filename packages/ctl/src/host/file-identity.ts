@@ -1,0 +1,38 @@
+/** Finds out which file a path on the command line refers to. */
+import { type BigIntStats, fstatSync } from "node:fs";
+import { lstat, readlink, realpath, stat } from "node:fs/promises";
+import { basename, dirname, isAbsolute, join, sep } from "node:path";
+
+const DESCRIPTOR_PATH = /^\/(?:dev|proc\/\d+)\/fd\/\d+$/;
+
+/** Undefined if the path is inaccessible; the operation that follows reports why. */
+export function tryStat(path: string): Promise<BigIntStats | undefined> {
+  return stat(path, { bigint: true }).catch(() => undefined);
+}
+
+/** True if `fd` is open on the file with these stats. File systems without inode numbers report 0. */
+export function isOpenAs(fd: number, stats: BigIntStats | undefined): boolean {
+  if (stats === undefined || stats.ino === 0n) return false;
+  const { dev, ino } = fstatSync(fd, { bigint: true });
+  return stats.dev === dev && stats.ino === ino;
+}
+
+/** True for a result of `followLinks` that names a descriptor instead of a directory entry. */
+export function isDescriptorPath(path: string): boolean {
+  return DESCRIPTOR_PATH.test(path);
+}
+
+/** The end of a chain of symbolic links. Unlike `realpath`, it need not exist, and may be a descriptor. */
+export async function followLinks(path: string): Promise<string> {
+  const entry = await lstat(path).catch(() => undefined);
+  if (entry?.isSymbolicLink() !== true) return path;
+  // The kernel decides whether the link may be followed: it rejects loops, and other users' links in /tmp.
+  await stat(path).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  });
+  const directory = await realpath(dirname(path));
+  const link = join(directory, basename(path));
+  if (isDescriptorPath(link)) return link;
+  const target = await readlink(link);
+  return followLinks(isAbsolute(target) ? target : `${directory}${sep}${target}`);
+}

@@ -1,0 +1,62 @@
+/** Destinations that are written in place, because a rename would replace them: stdout, pipes and devices. */
+import { fstatSync, fsyncSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { isatty } from "node:tty";
+import { followLinks, isDescriptorPath, isOpenAs, tryStat } from "./file-identity.ts";
+import { withOsError } from "./os-error.ts";
+
+const STDOUT = 1;
+const STDERR = 2;
+
+export interface Destination {
+  append(data: string | Uint8Array): Promise<void>;
+  /** Makes the data durable, where the destination allows it. */
+  commit(): Promise<void>;
+  /** Must be called at the end, also after a failure. */
+  close(): Promise<void>;
+}
+
+export interface OutputStream extends Destination {
+  readonly isStdout: boolean;
+  readonly isStderr: boolean;
+  readonly isTerminal: boolean;
+}
+
+/** Undefined if `path` names a regular file, a directory or nothing. Opening a FIFO waits for its reader. */
+export async function openOutputStream(path: string): Promise<OutputStream | undefined> {
+  const stats = await tryStat(path);
+  if (path === "-" || isOpenAs(STDOUT, stats)) {
+    return streamOn(STDOUT, "stdout", { append: writeStdout, close: () => Promise.resolve() });
+  }
+  if (stats === undefined || stats.isDirectory()) return undefined;
+  if (stats.isFile() && !isDescriptorPath(await followLinks(path))) return undefined;
+  const file = await withOsError("open", path, () => open(path, "w"));
+  return streamOn(file.fd, path, {
+    append: (data) => file.writeFile(data),
+    close: () => file.close(),
+  });
+}
+
+function streamOn(fd: number, name: string, file: Omit<Destination, "commit">): OutputStream {
+  const stats = fstatSync(fd, { bigint: true });
+  return {
+    isStdout: fd === STDOUT,
+    isStderr: isOpenAs(STDERR, stats),
+    isTerminal: isatty(fd),
+    append: (data) => withOsError("write", name, () => file.append(data)),
+    commit: async () => {
+      if (stats.isFile() || stats.isBlockDevice())
+        await withOsError("sync", name, () => fsyncSync(fd));
+    },
+    close: () => file.close(),
+  };
+}
+
+async function writeStdout(data: string | Uint8Array): Promise<void> {
+  const stats = fstatSync(STDOUT);
+  // process.stdout ignores a short write to a file, which is how a full disk first shows.
+  if (!stats.isFIFO() && !stats.isSocket() && !isatty(STDOUT)) return writeFileSync(STDOUT, data);
+  return new Promise((resolve, reject) => {
+    process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
+  });
+}

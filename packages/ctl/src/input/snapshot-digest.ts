@@ -1,0 +1,33 @@
+/** The SHA-256 digest at the end of a snapshot. */
+import { createHash } from "node:crypto";
+
+const DIGEST_BYTES = 32;
+/** A database is a multiple of this size. The bytes after it are the digest. */
+const SECTOR_BYTES = 512;
+
+export function hasDigest(snapshotBytes: number): boolean {
+  return snapshotBytes % SECTOR_BYTES === DIGEST_BYTES;
+}
+
+/** Hashes all bytes except the last 32, which are the expected digest. */
+export class DigestCheck {
+  readonly #hash = createHash("sha256");
+  #tail: Buffer = Buffer.alloc(0);
+  size = 0;
+
+  add(bytes: Uint8Array): void {
+    this.size += bytes.length;
+    const all = Buffer.concat([this.#tail, bytes]);
+    const keep = Math.max(0, all.length - DIGEST_BYTES);
+    this.#hash.update(all.subarray(0, keep));
+    this.#tail = all.subarray(keep);
+  }
+
+  /** Throws unless the snapshot is complete and matches its digest. */
+  verify(): void {
+    if (!hasDigest(this.size)) throw new Error(`sha256 checksum not found [bytes: ${this.size}]`);
+    const found = this.#hash.digest();
+    if (found.equals(this.#tail)) return;
+    throw new Error(`expected sha256 [${this.#tail.join(" ")}], got [${found.join(" ")}]`);
+  }
+}

@@ -1,0 +1,54 @@
+/** A private temporary file, for input that arrives as a stream but is read in random order. */
+import { randomBytes } from "node:crypto";
+import { type FileHandle, open, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isOpenAs, tryStat } from "../host/file-identity.ts";
+import { osErrorText } from "../host/os-error.ts";
+import { removeOnExit } from "../host/remove-on-exit.ts";
+
+export interface SpoolFile {
+  /** Valid in this process until `close`. */
+  readonly path: string;
+  append(bytes: Uint8Array): Promise<void>;
+  close(): Promise<void>;
+}
+
+function spoolError(error: unknown, directory: string): Error {
+  const text = osErrorText("write a temporary copy in", error, directory);
+  return new Error(`cannot ${text}; set TMPDIR to a directory with enough free space`);
+}
+
+/** `fallbacks` are tried when the temporary directory is not writable, as in many containers. */
+export async function createSpoolFile(fallbacks: readonly string[]): Promise<SpoolFile> {
+  const errors: unknown[] = [];
+  for (const directory of [tmpdir(), ...fallbacks]) {
+    const path = join(directory, `kvorumctl-${randomBytes(8).toString("hex")}.tmp`);
+    const file = await open(path, "wx", 0o600).catch((error: unknown) => void errors.push(error));
+    if (file !== undefined) return spoolOn(file, path, directory);
+  }
+  throw spoolError(errors[0], tmpdir());
+}
+
+async function spoolOn(file: FileHandle, path: string, directory: string): Promise<SpoolFile> {
+  const cancelRemoval = removeOnExit(path);
+  // Linux can reopen an unlinked file, so not even SIGKILL leaves a copy of the data behind.
+  const descriptorPath = `/proc/self/fd/${file.fd}`;
+  const canReopen = isOpenAs(file.fd, await tryStat(descriptorPath));
+  if (canReopen) {
+    await rm(path);
+    cancelRemoval();
+  }
+  return {
+    path: canReopen ? descriptorPath : path,
+    append: (bytes) =>
+      file.writeFile(bytes).catch((error: unknown) => {
+        throw spoolError(error, directory);
+      }),
+    close: async () => {
+      await file.close();
+      await rm(path, { force: true });
+      cancelRemoval();
+    },
+  };
+}
