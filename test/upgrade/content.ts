@@ -1,4 +1,5 @@
 /** Writes an example of everything that a cluster stores, and reads it all back from one member. */
+import assert from "node:assert/strict";
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
@@ -82,6 +83,31 @@ export async function contentOf(
     alarms,
     members: members.map(({ ID, name, peerURLs }) => [ID, name, peerURLs]),
   };
+}
+
+/** Must precede `write`, whose compaction moves these versions from the store into history files. */
+export async function writeExtensions(client: Client): Promise<void> {
+  await client.cluster.changeSettings({ set: { "max-txn-ops": "333" } });
+  for (const key of ["past/kept", "past/purged"]) {
+    for (const value of ["one", "two"]) await client.kv.put({ key, value });
+  }
+  await client.kv.deleteRange({ key: "past/kept" });
+  await client.history.purge({ key: "past/purged" });
+}
+
+/** Checks what `writeExtensions` wrote, and returns the history with its times and authors. */
+export async function extensionsOf(client: Client): Promise<unknown> {
+  const { settings } = await client.cluster.settings();
+  assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, "333");
+  const changes = [];
+  for await (const part of client.history.changes(prefixRange("past/")))
+    changes.push(...part.changes);
+  const versions = changes.flatMap(({ event }) => event?.kv ?? []);
+  assert.deepEqual(
+    versions.map(({ key, value }) => `${toText(key)}=${toText(value)}`),
+    ["past/kept=one", "past/kept=two", "past/purged=two", "past/kept="],
+  );
+  return changes;
 }
 
 function textOf(error: unknown): string {

@@ -1,10 +1,13 @@
-/** One release writes a data directory, another one serves it, and then the first one again. */
+/** One release writes a data directory and the present code serves it. The last release must also take it back. */
 import assert from "node:assert/strict";
 import { createClient } from "@kvorum/proto/client";
 import { Cluster } from "../harness/cluster.ts";
-import { contentOf, setAlarm, write } from "./content.ts";
+import { contentOf, extensionsOf, setAlarm, write, writeExtensions } from "./content.ts";
+import { hasExtensions, LAST_RELEASE, type Release } from "./releases.ts";
 
 export interface HandOverOptions {
+  /** The release that `from` starts. */
+  readonly release: Release;
   readonly from: readonly string[];
   readonly to: readonly string[];
   /** Kills the members, so that the next one has to read the log. */
@@ -12,20 +15,29 @@ export interface HandOverOptions {
 }
 
 /** Rejects if the new release does not return the same content that the old one has written. */
-export async function handOverDirectory({ from, to, isKilled }: HandOverOptions): Promise<void> {
+export async function handOverDirectory({
+  release,
+  from,
+  to,
+  isKilled,
+}: HandOverOptions): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: from });
   const member = cluster.member(0);
   const { endpoint } = member;
   const client = createClient({ endpoints: [endpoint], commandTimeoutMs: 15_000 });
   try {
+    const isExtended = hasExtensions(release.version);
+    if (isExtended) await writeExtensions(client);
     const written = await write(client);
     await setAlarm(client, endpoint, true);
     const content = await contentOf(client, endpoint, written);
-    for (const command of [to, from, to]) {
+    const history = isExtended ? await extensionsOf(client) : undefined;
+    for (const command of release === LAST_RELEASE ? [to, from, to] : [to, to]) {
       await (isKilled ? member.kill() : member.stop());
       member.command = command;
       await member.start();
       assert.deepEqual(await contentOf(client, endpoint, written), content);
+      if (isExtended) assert.deepEqual(await extensionsOf(client), history);
     }
     await setAlarm(client, endpoint, false);
     await client.kv.put({ key: "kept/more", value: "there is room again" });

@@ -1,5 +1,5 @@
 /**
- * Upgrades from earlier releases to the present code: one data directory for each format, then a cluster,
+ * Upgrades from earlier releases to the present code: the data of every release, then a cluster,
  * member after member, under load.
  *
  *   pnpm test:upgrade [--puts 2000]
@@ -8,9 +8,10 @@
 import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";
 import { handOverDirectory } from "./data-directory.ts";
+import { handOverInvitations } from "./invitations.ts";
 import { plantFormat } from "./planted-format.ts";
 import { releasedBuild } from "./released-build.ts";
-import { firstOfEachFormat, LAST_RELEASE, type Release } from "./releases.ts";
+import { hasExtensions, LAST_RELEASE, type Release, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 
@@ -30,18 +31,26 @@ async function builtFrom(release: Release): Promise<readonly string[]> {
 }
 
 async function upgrade(): Promise<void> {
-  for (const release of firstOfEachFormat()) {
+  for (const release of RELEASES) {
     const from = await builtFrom(release);
     for (const isKilled of [false, true]) {
-      await handOverDirectory({ from, to, isKilled });
+      await handOverDirectory({ release, from, to, isKilled });
       const how = isKilled ? "killed" : "stopped";
-      log(`data format ${release.dataFormat}: served as the ${how} release has left it`);
+      log(`${release.version}: the data of a ${how} member is served`);
+    }
+    if (hasExtensions(release.version)) {
+      await handOverInvitations(from, to);
+      log(`${release.version}: history, settings, invitations and a joined member carry over`);
     }
   }
   const from = await builtFrom(LAST_RELEASE);
   await compareRestored(from, to);
   log("a restored store is alike to members of both releases");
-  await rollingUpgrade({ from, to, puts: Number(values.puts), log });
+  // Only the first release lacks requests, so only a cluster with it exercises the release gate.
+  for (const release of [LAST_RELEASE, RELEASES[0]]) {
+    log(`rolling upgrade from ${release.version}`);
+    await rollingUpgrade({ from: await builtFrom(release), to, puts: Number(values.puts), log });
+  }
 }
 
 if (values.plant) {

@@ -1,11 +1,11 @@
 /** All releases, the oldest first. `releases.json` has one line for each. Add a line with every release. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isReleaseBefore } from "../../packages/server/src/lib/version.ts";
 
 export interface Release {
   readonly commit: string;
-  /** Format of its data directory. Earlier releases cannot read a higher one. */
-  readonly dataFormat: number;
+  readonly version: string;
 }
 
 export const RELEASES = JSON.parse(
@@ -15,10 +15,7 @@ export const RELEASES = JSON.parse(
 /** The release before the present code. */
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
-/** The oldest release of each data format. */
-export function firstOfEachFormat(): readonly Release[] {
-  return RELEASES.filter(
-    ({ dataFormat }, at) =>
-      RELEASES.findIndex((release) => release.dataFormat === dataFormat) === at,
-  );
+/** True if a release has Kvorum's extensions to etcd: history, cluster settings and invitations. */
+export function hasExtensions(version: string): boolean {
+  return !isReleaseBefore(version, "0.2.0");
 }

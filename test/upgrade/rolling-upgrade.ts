@@ -7,6 +7,7 @@ import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { contentOf, setAlarm, USER, write, type Written } from "./content.ts";
+import { hasExtensions } from "./releases.ts";
 import { SteadyLoad, WRITERS } from "./steady-load.ts";
 
 type Command = readonly string[];
@@ -59,7 +60,7 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     await step(prepared, options, [second, to, "upgraded"]);
     await step(prepared, options, [second, from, "taken back"]);
     await step(prepared, options, [second, to, "upgraded again"]);
-    await checkGate(prepared, [first, last]);
+    if (!hasExtensions(former)) await checkGate(prepared, [first, last]);
     await step(prepared, options, [last, to, "upgraded"]);
     await waitForLowestRelease(first, await releaseOf(last));
     await checkOpenGate(prepared, [first, last]);
