@@ -72,7 +72,11 @@ async function receiveFile(download: Download): Promise<Received> {
     throw new Error(`could not open ${path}.part (${errorText(error)})`, { cause: error });
   });
   progress.log("created temporary db file", { path: file.partPath });
-  return receive(download, file).finally(() => file.close());
+  try {
+    return await receive(download, file);
+  } finally {
+    await file.close();
+  }
 }
 
 async function save(context: CommandContext, path: string, stream?: OutputStream): Promise<void> {
@@ -139,7 +143,10 @@ export const snapshotSave: Command = async (context) => {
   }
   // A FIFO is opened before the connection, so that its reader sees the end after any failure.
   const stream = await openOutputStream(path);
-  if (stream === undefined) await save(context, path);
-  else await saveToStream(context, path, stream).finally(() => stream.close());
+  try {
+    await (stream === undefined ? save(context, path) : saveToStream(context, path, stream));
+  } finally {
+    await stream?.close();
+  }
   return undefined;
 };

@@ -45,8 +45,9 @@ function streamOn(fd: number, name: string, file: Omit<Destination, "commit">): 
     isTerminal: isatty(fd),
     append: (data) => withOsError("write", name, () => file.append(data)),
     commit: async () => {
-      if (stats.isFile() || stats.isBlockDevice())
+      if (stats.isFile() || stats.isBlockDevice()) {
         await withOsError("sync", name, () => fsyncSync(fd));
+      }
     },
     close: () => file.close(),
   };

@@ -47,7 +47,11 @@ async function removeLeftovers(path: string): Promise<void> {
 
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, "r");
-  await directory.sync().finally(() => directory.close());
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
 }
 
 export class WholeFile implements Destination {

@@ -17,8 +17,12 @@ export async function readStatus(fs: FileSystem, path: string): Promise<Snapshot
       throw new CorruptionError(path, source.size, reason);
     }
     const digest = new DigestSource(source);
-    // A wrong digest explains any other error, so it takes precedence.
-    return await dryRun(digest).finally(() => digest.verify());
+    try {
+      return await dryRun(digest);
+    } finally {
+      // A wrong digest explains any other error, so it takes precedence.
+      await digest.verify();
+    }
   } finally {
     await source.close();
   }

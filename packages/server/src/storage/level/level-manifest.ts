@@ -109,8 +109,9 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
   }
   const tornAt = end < bytes.length ? end : undefined;
   // A manifest without a log is synced as a whole before use, and never appended to.
-  if (tornAt !== undefined && logNumber === 0)
+  if (tornAt !== undefined && logNumber === 0) {
     throw new CorruptionError(path, end, "its end is missing");
+  }
   return { tables, logNumber, lastSequence, patches, tornAt };
 }
 

@@ -68,7 +68,11 @@ async function openInPlace(options: ClassicLevelOptions, directory: string): Pro
   for (const { name, tornAt } of files) {
     if (tornAt === undefined) continue;
     const file = await options.fs.open(`${directory}/${name}`, { access: "read-write" });
-    await file.truncate(tornAt).finally(() => file.close());
+    try {
+      await file.truncate(tornAt);
+    } finally {
+      await file.close();
+    }
   }
   tellOfPatches(options.log, directory, files);
   return open(directory);
