@@ -64,7 +64,9 @@ const askWithEtcd3: Ask = async (endpoint, pair) => {
     certChain: readFileSync(pair.certFile),
   };
   const credentials = { rootCertificate: readFileSync(ca), ...own };
-  const client = new Etcd3({ hosts: `https://${endpoint}`, credentials });
+  // grpc-js would send the IP address as the server name, which Node.js 26 refuses.
+  const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
+  const client = new Etcd3({ hosts: `https://${endpoint}`, credentials, grpcOptions });
   const answer = client.get("x").then(
     () => true,
     () => false,

@@ -5,8 +5,9 @@ import type { CallScope } from "./call-scope.ts";
 import type { EndpointFailure } from "./causes/unreachable-error.ts";
 import { type Endpoint, shortAddress } from "./endpoint.ts";
 import type { GrpcJs } from "./grpc-js.ts";
-import type { ClientOptions, TlsOptions } from "./options.ts";
+import type { ClientOptions } from "./options.ts";
 import { routeTo } from "./route.ts";
+import { tlsCredentials } from "./tls-credentials.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
 const KEEPALIVE_MS_MIN = 10_000;
@@ -40,7 +41,7 @@ export class Connection {
     this.#grpc = grpc;
     this.#options = options;
     const credentials = endpoint.isSecure
-      ? secureCredentials(grpc, options.tls ?? {})
+      ? tlsCredentials(grpc, options.tls ?? {})
       : grpc.credentials.createInsecure();
     const route = routeTo(endpoint);
     const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
@@ -188,14 +189,6 @@ export class Connection {
       if (!this.#isClosed) this.#watchState();
     });
   }
-}
-
-function secureCredentials(
-  grpc: GrpcJs,
-  tls: TlsOptions,
-): InstanceType<GrpcJs["ChannelCredentials"]> {
-  const verify = tls.insecureSkipVerify === true ? { rejectUnauthorized: false } : {};
-  return grpc.credentials.createSsl(tls.ca ?? null, tls.key ?? null, tls.cert ?? null, verify);
 }
 
 function channelOptions(

@@ -2,7 +2,8 @@
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
-import type { TLSSocket } from "node:tls";
+import { isIP } from "node:net";
+import { checkServerIdentity, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import type { Fact } from "./facts.ts";
 import { Metrics } from "./metrics.ts";
@@ -18,6 +19,12 @@ export interface Page {
   readonly certificateEnd: number | undefined;
 }
 
+/** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
+function expectName(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
+  if (isIP(name) === 0) return { servername: name };
+  return { servername: "", checkServerIdentity: (_host, cert) => checkServerIdentity(name, cert) };
+}
+
 function optionsFor(
   endpoint: string,
   tls: TlsOptions | undefined,
@@ -29,7 +36,7 @@ function optionsFor(
     key,
     ca,
     rejectUnauthorized: !insecureSkipVerify,
-    ...(name === undefined ? {} : { servername: name }),
+    ...(name === undefined ? {} : expectName(name)),
   };
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   if (path !== undefined) return { socketPath: path, isSecure, ...trust };

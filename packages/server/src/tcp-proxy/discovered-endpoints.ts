@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
 import { connect } from "node:tls";
 import type { ServiceAddress } from "@kvorum/client";
 import type { Log } from "../env/env.ts";
@@ -46,7 +47,8 @@ async function provesItself(
   ca: Buffer | undefined,
   log: Log,
 ): Promise<boolean> {
-  const socket = connect({ ...endpoint, servername: endpoint.host, ...(ca && { ca }) });
+  const servername = isIP(endpoint.host) === 0 ? endpoint.host : "";
+  const socket = connect({ ...endpoint, servername, ...(ca && { ca }) });
   socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => socket.destroy(new Error("no answer in time")));
   try {
     await once(socket, "secureConnect");
