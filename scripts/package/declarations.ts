@@ -1,6 +1,6 @@
 /** Copies a package's type declarations, as far as its entry needs them. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 
 const SPECIFIER = /((?:from|import)\s*\(?\s*")([^"]+)(")/g;
 const OWN_PACKAGE = /^@kvorum\/([a-z]+)$/;
@@ -11,7 +11,7 @@ const OWN_PACKAGE = /^@kvorum\/([a-z]+)$/;
  */
 export function copyDeclarations(packages: string, entry: string, target: string): void {
   const placeOf = (file: string): string =>
-    join(target, relative(packages, file).replace("/dist/", "/"));
+    join(target, relativeSpecifier(packages, file).replace("/dist/", "/"));
   const waiting = [join(packages, entry)];
   const seen = new Set(waiting);
   for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
@@ -21,13 +21,17 @@ export function copyDeclarations(packages: string, entry: string, target: string
       if (imported === undefined) return whole;
       if (!seen.has(imported)) waiting.push(imported);
       seen.add(imported);
-      const path = relative(dirname(place), placeOf(imported)).replace(/\.d\.ts$/, ".js");
+      const path = relativeSpecifier(dirname(place), placeOf(imported)).replace(/\.d\.ts$/, ".js");
       return `${before}${path.startsWith(".") ? path : `./${path}`}${after}`;
     };
     const text = readFileSync(file, "utf8").replace(SPECIFIER, follow);
     mkdirSync(dirname(place), { recursive: true });
     writeFileSync(place, text.replace(/\n?\/\/# sourceMappingURL=.*\n?$/, "\n"));
   }
+}
+
+function relativeSpecifier(from: string, to: string): string {
+  return relative(from, to).replaceAll(sep, "/");
 }
 
 /** The file that an import of ours refers to; undefined for libraries. */

@@ -4,7 +4,7 @@ import { runCommand } from "../harness/run-command.ts";
 import { checkInstalled, checkLibrary, checkScreen, INSTALLERS, packTarball } from "./installed.ts";
 import { checkUnit, noSystemd } from "./systemd.ts";
 
-const isOnline = (await runCommand("npm", ["ping"])).code === 0;
+const isOnline = (await runCommand("npm", ["ping"], { env: process.env })).code === 0;
 
 describe("the package, installed with npm alone", {
   skip: isOnline ? false : "npm reaches no registry here",

@@ -13,6 +13,8 @@ import { runCommand, type RunResult } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
 const INSTALL_MS = 400_000;
+/** As in the README: npm 12 refuses Git URLs by default, and a script builds the package. */
+const NPM_FLAGS = ["--allow-git=all", "--ignore-scripts=false"];
 
 /** The programs that git's scripts and pnpm's launchers call. */
 const TOOLS = ["basename", "dirname", "sed", "uname"];
@@ -64,14 +66,17 @@ export type Installer = (source: string, folder: string) => Promise<string>;
 /** Each installs the package into the empty `folder`. Resolves to the folder of the programs. */
 export const INSTALLERS = {
   npm: async (source, folder) => {
-    await succeed("npm", ["install", source], { cwd: folder });
+    await succeed("npm", ["install", ...NPM_FLAGS, source], { cwd: folder });
     return join(folder, "node_modules/.bin");
   },
   "npm -g": async (source, folder) => {
     // npm looks for the machine's settings below the prefix.
     const { stdout } = await succeed("npm", ["config", "get", "globalconfig"], { cwd: folder });
     const env = { npm_config_globalconfig: stdout.trim() };
-    await succeed("npm", ["install", "-g", "--prefix", folder, source], { cwd: folder, env });
+    await succeed("npm", ["install", "-g", ...NPM_FLAGS, "--prefix", folder, source], {
+      cwd: folder,
+      env,
+    });
     return join(folder, "bin");
   },
   pnpm: async (source, folder) => {
@@ -134,16 +139,23 @@ export async function checkScreen(programs: string): Promise<void> {
  */
 export async function checkLibrary(programs: string): Promise<void> {
   const folder = join(dirname(programs), "..");
+  // This comes first: the client's own package installs grpc-js, which would hide a dependency on its types.
+  await compile(folder, 'export * as server from "kvorum"; export * from "kvorum/client";');
   const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", folder];
   const file = (await succeed("node", build, { cwd: root })).stdout.trim();
   await succeed("npm", ["install", join(folder, file)], { cwd: folder });
-  writeFileSync(join(folder, "library.mts"), LIBRARY);
+  await compile(folder, LIBRARY);
+  const { stdout } = await succeed("node", ["library.mjs"], { cwd: folder });
+  assert.equal(stdout, "b\nb\n");
+}
+
+/** Compiles `source` to `library.mjs`, strictly and without `skipLibCheck`. */
+async function compile(folder: string, source: string): Promise<void> {
+  writeFileSync(join(folder, "library.mts"), source);
   const tsc = join(root, "node_modules/typescript/bin/tsc");
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules/@types")];
   const strict = ["--module", "nodenext", "--target", "es2023", "--strict"];
   await succeed("node", [tsc, ...strict, ...types, "library.mts"], { cwd: folder });
-  const { stdout } = await succeed("node", ["library.mjs"], { cwd: folder });
-  assert.equal(stdout, "b\nb\n");
 }
 
 /** Two members, one after the other. The second starts with the first one's snapshot. */

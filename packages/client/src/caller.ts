@@ -1,4 +1,7 @@
-/** Makes calls: finds a connection, adds the metadata, and retries where that is safe. */
+/**
+ * Makes calls: finds a connection, adds the metadata, and retries where that is safe. Declarations that use types of
+ * grpc-js are tagged internal, which omits them from the published types: the package bundles grpc-js without its own.
+ */
 import { setMaxListeners } from "node:events";
 import type { ClientDuplexStream, Metadata } from "@grpc/grpc-js";
 import type { EtcdError, MethodDefinition } from "@kvorum/proto";
@@ -79,6 +82,7 @@ export class Caller {
     return new CallScope(timeoutMs, options.signal, this.#ended.signal);
   }
 
+  /** @internal */
   unary<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -118,6 +122,7 @@ export class Caller {
   /**
    * Yields the responses. Retries only before the first response, because the consumer has seen the later
    * ones. A slow consumer slows the server down, by flow control.
+   * @internal
    */
   async *serverStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
@@ -152,6 +157,7 @@ export class Caller {
 
   /**
    * Opens a stream in both directions. The caller of this method ends it, and reopens it after a failure.
+   * @internal
    */
   async bidiStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
@@ -165,7 +171,7 @@ export class Caller {
     return { stream, responses, avoid: () => this.#pool.avoid(connection) };
   }
 
-  /** Runs `attempt` until it succeeds, fails for good, or the scope ends. */
+  /** Runs `attempt` until it succeeds, fails for good, or the scope ends. @internal */
   async attempts<Result>(
     path: string,
     policy: RetryPolicy,
@@ -245,7 +251,7 @@ export class Caller {
   }
 }
 
-/** Additional metadata of a call. */
+/** Additional metadata of a call. @internal */
 export interface ExtraHeaders {
   readonly request: Readonly<Record<string, string>>;
   readonly onResponse: (metadata: Metadata) => void;
@@ -256,6 +262,7 @@ interface Opened<Response> {
   readonly first: IteratorResult<Response, void>;
 }
 
+/** @internal */
 export interface OpenStream<Request, Response> {
   readonly stream: ClientDuplexStream<Request, Response>;
   readonly responses: AsyncGenerator<Response, void, void>;
