@@ -1,6 +1,14 @@
 /** The real disk. It uses descriptors and callbacks, because `fs.promises` handles cost several times more. */
 import * as fs from "node:fs";
+import { errorCode } from "../lib/error-code.ts";
 import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
+import { fragmentSize } from "./fragment-size.ts";
+
+/** Errors of systems that cannot sync a directory: Windows, and some network and FUSE file systems. */
+const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EINVAL", "ENOTSUP"]);
+
+/** Windows controls access with ACLs. Node copies the owner's bits to group and others, where they mean nothing. */
+const MODE_BITS = process.platform === "win32" ? 0o700 : 0o7777;
 
 /** The first argument of callbacks of `node:fs`. */
 type Failure = NodeJS.ErrnoException | null;
@@ -32,7 +40,7 @@ function callVoid(start: (done: (error: Failure) => void) => void): Promise<void
 
 function toFileStat(stats: fs.Stats): FileStat {
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
-  return { kind, size: stats.size, mode: stats.mode & 0o7777, uid: stats.uid };
+  return { kind, size: stats.size, mode: stats.mode & MODE_BITS, uid: stats.uid };
 }
 
 function toFlags(options: OpenOptions): number {
@@ -90,13 +98,36 @@ class NodeFile implements File {
   }
 }
 
+/**
+ * Durable writes without `O_DSYNC`, which Windows lacks and which leaves data in the drive's cache on macOS.
+ * libuv's `fdatasync` flushes the drive on both.
+ */
+class ExplicitSyncFile extends NodeFile {
+  override write(data: Uint8Array, position: number): Promise<number> {
+    return this.writev([data], position);
+  }
+
+  override async writev(parts: readonly Uint8Array[], position: number): Promise<number> {
+    const count = await super.writev(parts, position);
+    await this.datasync();
+    return count;
+  }
+}
+
 export class NodeFileSystem implements FileSystem {
   readonly uid: number = process.geteuid?.() ?? 0;
+  readonly #platform: NodeJS.Platform;
+
+  constructor(platform: NodeJS.Platform = process.platform) {
+    this.#platform = platform;
+  }
 
   async open(path: string, options: OpenOptions = {}): Promise<File> {
-    const flags = toFlags(options);
+    const syncsExplicitly = options.dataSync === true && this.#platform !== "linux";
+    const flags = toFlags(syncsExplicitly ? { ...options, dataSync: false } : options);
     const mode = options.mode ?? 0o600;
-    return new NodeFile(path, await call<number>((done) => fs.open(path, flags, mode, done)));
+    const fd = await call<number>((done) => fs.open(path, flags, mode, done));
+    return syncsExplicitly ? new ExplicitSyncFile(path, fd) : new NodeFile(path, fd);
   }
 
   async stat(path: string): Promise<FileStat> {
@@ -129,14 +160,17 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async space(path: string): Promise<DiskSpace> {
-    const { bsize, blocks, bavail } = await call<fs.StatsFs>((done) => fs.statfs(path, done));
-    return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+    const stats = await call<fs.StatsFs>((done) => fs.statfs(path, done));
+    const unit = await fragmentSize(path, stats);
+    return { totalBytes: stats.blocks * unit, freeBytes: stats.bavail * unit };
   }
 
   async syncDirectory(path: string): Promise<void> {
     const fd = await call<number>((done) => fs.open(path, fs.constants.O_RDONLY, done));
     try {
       await callVoid((done) => fs.fsync(fd, done));
+    } catch (error) {
+      if (!NO_DIRECTORY_SYNC.has(errorCode(error))) throw error;
     } finally {
       await callVoid((done) => fs.close(fd, done));
     }
