@@ -20,9 +20,9 @@ const SERVING = 2;
 
 /** Where compiled code may be kept, best first, with the mode of a new folder: all may use the package's. */
 function placesFor(folder, name) {
-  const { XDG_CACHE_HOME: cache, HOME: home } = process.env;
+  const { XDG_CACHE_HOME: cache, HOME: home, LOCALAPPDATA: windowsCache } = process.env;
   const places = [{ file: path.join(folder, ".compiled", name), mode: 0o755 }];
-  const own = cache || (home && path.join(home, ".cache"));
+  const own = cache || (home && path.join(home, ".cache")) || windowsCache;
   if (own) places.push({ file: path.join(own, "kvorum", name), mode: 0o700 });
   return places;
 }
@@ -80,7 +80,7 @@ function removePart(file) {
  */
 exports.run = function run(program) {
   const folder = path.dirname(program);
-  const source = fs.readFileSync(program, "latin1");
+  const source = readProgram(program);
   const content = /^\/\/ ([0-9a-f]+)\n/.exec(source)?.[1];
   const places = placesFor(folder, `${process.version}-${process.arch}-${content}`);
   const { script, coverage } = compile(source, program, places);
@@ -101,6 +101,16 @@ exports.run = function run(program) {
   script.runInThisContext()(createRequire(program), importBeside, moduleUrl.href);
   return () => keep(SERVING);
 };
+
+/** npm installs a Git URL without building it when install scripts are disabled. */
+function readProgram(program) {
+  if (fs.existsSync(program)) return fs.readFileSync(program, "latin1");
+  const name = path.basename(program, ".cjs");
+  process.stderr.write(
+    `${name} was installed without being built; reinstall it with --ignore-scripts=false\n`,
+  );
+  process.exit(1);
+}
 
 /** Kept code is not referred to afterwards: it would stay in memory as long as the program runs. */
 function compile(source, filename, places) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -33,19 +33,43 @@ test("both programs start through a link from anywhere", async () => {
   }
 });
 
-for (const version of ["12.22.12", "18.20.8", "20.18.3", "21.7.3", "22.5.1"]) {
-  test(`on Node.js ${version} both programs say in one line what they need`, async () => {
-    const pretence = join(temporaryFolder("old-node"), "pretence.cjs");
-    const versions = `{ value: { ...process.versions, node: "${version}" } }`;
-    writeFileSync(pretence, `Object.defineProperty(process, "versions", ${versions});`);
-    for (const name of ["kvorum", "kvorumctl"] as const) {
-      const [, ...command] = launcher(name);
-      const { code, stderr } = await runCommand(process.execPath, ["-r", pretence, ...command]);
-      assert.equal(code, 1);
-      assert.match(
-        stderr,
-        new RegExp(`^${name} needs Node.js 20.19, 22.6 or newer; this is .*\n$`),
-      );
-    }
+for (const name of ["kvorum", "kvorumctl"] as const) {
+  const file = launcher(name).at(-1)!;
+
+  test(`${name} has a shebang line that busybox env and npm's Windows shims understand`, () => {
+    assert.equal(readFileSync(file, "utf8").split("\n", 1)[0], "#!/usr/bin/env node");
   });
+
+  test(`${name} gives the remedy when it was installed without being built`, async () => {
+    const bin = join(temporaryFolder("unbuilt"), "bin");
+    cpSync(dirname(file), bin, { recursive: true });
+    const { code, stderr } = await runCommand(process.execPath, [join(bin, name)]);
+    assert.equal(code, 1);
+    assert.match(stderr, /^.* --ignore-scripts=false\n$/);
+  });
+
+  for (const [version, status, message] of [
+    ["12.22.12", 1, `${name} needs`],
+    ["18.20.8", 1, `${name} needs`],
+    ["20.18.3", 1, `${name} needs`],
+    ["21.7.3", 0, `Warning: ${name} is supported on`],
+    ["22.5.1", 0, `Warning: ${name} is supported on`],
+  ] as const) {
+    test(`on Node.js ${version} ${name} names the supported releases and exits with ${status}`, async () => {
+      const preload = join(temporaryFolder("old-node"), "version.cjs");
+      const versions = `{ value: { ...process.versions, node: "${version}" } }`;
+      writeFileSync(preload, `Object.defineProperty(process, "versions", ${versions});`);
+      const argument = name === "kvorum" ? "--version" : "version";
+      const { code, stderr } = await runCommand(process.execPath, ["-r", preload, file, argument]);
+      assert.equal(code, status);
+      assert.match(stderr, new RegExp(`^${message} Node.js 20.19, 22.6 or newer; this is .*\n$`));
+    });
+  }
 }
+
+test("V8 knows every flag that the launcher sets", async () => {
+  const script = 'require("./tune-gc.js")()';
+  const cwd = dirname(launcher("kvorum").at(-1)!);
+  const { code, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
+  assert.deepEqual([code, stderr], [0, ""]);
+});

@@ -4,7 +4,7 @@
  * after a restart. The log contains only their hashes, so that nobody can impersonate a client by reading a
  * log or a backup of it.
  */
-import { hash } from "node:crypto";
+import * as crypto from "node:crypto";
 import type { Clock, Random } from "../env/env.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -69,7 +69,11 @@ export class SimpleTokens {
 }
 
 export function hashToken(token: string): string {
-  return hash("sha256", token, "base64");
+  // The one-shot function is faster, but Node.js 21.0 to 21.6 lack it.
+  return (
+    crypto.hash?.("sha256", token, "base64") ??
+    crypto.createHash("sha256").update(token).digest("base64")
+  );
 }
 
 /** Creates a token in etcd's form: random letters, and the log index at which it was made. */
