@@ -6,7 +6,7 @@
  * `*.long.test.ts` files run with `--long`, or when a part of their path is given. Random searches then try more cases.
  *
  * A few suites also run on the other supported releases of Node.js, and with `--long` the quick unit tests on the
- * newest. `--node 24` runs everything on that release alone.
+ * newest. `--node 24` runs everything on that release alone. A deprecation warning fails the test that causes it.
  *
  * Usage: `node --conditions=source --import tsx test/run.ts [--long] [--node MAJOR] [part-of-a-path …]`
  */
@@ -33,16 +33,19 @@ const FIRST = [
   "backup/",
 ];
 
-/** Suites for every release of Node.js: a member that starts and stops, snapshots, kvorumctl. */
+/** Suites for every release of Node.js: a member that starts and stops, TLS clients. */
 const ON_EVERY_NODE = [
   "test/e2e/launcher.test.ts",
   "test/e2e/clean-stop.test.ts",
+  "test/client/tls-address.test.ts",
+];
+
+/** Suites for the newest release, where deprecations appear first. With `--long` they run on every release. */
+const ON_NEWEST_NODE = [
+  "test/e2e/tls.test.ts",
   "test/e2e/snapshot.test.ts",
   "test/ctl/snapshot.test.ts",
 ];
-
-/** With `--long`, these run on the newest release as well, because each brings its own OpenSSL. */
-const ON_NEWEST_NODE = ["test/e2e/tls.test.ts"];
 
 function rank(suite: Suite): number {
   const place = FIRST.findIndex((part) => suite.name.includes(part));
@@ -138,9 +141,10 @@ if (options.node === undefined) {
   const suites = processSuites().filter(selected);
   const others = NODE_MAJORS.filter((one) => one !== OWN_MAJOR);
   for (const major of others) {
-    const more = options.long && major === others.at(-1) ? ON_NEWEST_NODE : [];
+    const isNewest = major === others.at(-1);
+    const more = options.long || isNewest ? ON_NEWEST_NODE : [];
     const files = [...more, ...ON_EVERY_NODE].map(fileSuite);
-    suites.push(...(await onNode(major, more.length > 0 ? [UNIT, ...files] : files)));
+    suites.push(...(await onNode(major, options.long && isNewest ? [UNIT, ...files] : files)));
   }
   await runAll(suites, CONCURRENCY);
 } else {

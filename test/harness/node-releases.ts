@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { failureOf, npmInstall } from "./npm-install.ts";
 
 /** Major versions on which Kvorum is tested. */
-export const NODE_MAJORS = [20, 22, 24] as const;
+export const NODE_MAJORS = [20, 22, 24, 26] as const;
 
 export const OWN_MAJOR: number = Number.parseInt(process.versions.node, 10);
 

@@ -3,7 +3,7 @@ import { trackChild } from "./cleanup.ts";
 
 export interface RunOptions {
   /**
-   * The complete environment of the command. Default: PATH alone, so that HOME, LANG and TERM are missing.
+   * The complete environment of the command. Default: `bareEnvironment()`, where HOME, LANG and TERM are missing.
    */
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
@@ -24,9 +24,9 @@ export interface RunResult {
 
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** An environment for commands that must not depend on the user's settings. */
+/** An environment for commands that must not depend on the user's settings. Deprecation warnings are fatal. */
 export function bareEnvironment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
-  return { PATH: process.env["PATH"], ...more };
+  return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...more };
 }
 
 /** Starts a command without waiting for its end. It is killed when this process ends. */

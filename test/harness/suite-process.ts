@@ -57,6 +57,7 @@ function reporters(report: string): string[] {
 export function runSuite(suite: Suite): Promise<Outcome> {
   const report = join(temporaryFolder("test-report"), "report.tap");
   const flags = ["--conditions=source", "--import", "tsx"];
+  if (suite.node !== undefined) flags.push("--throw-deprecation");
   const argv = [...flags, ...(suite.plain ? [] : reporters(report)), ...suite.script];
   const started = performance.now();
   return new Promise((resolve) => {

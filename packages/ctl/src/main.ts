@@ -3,7 +3,8 @@ import { processHost } from "./host/host.ts";
 import { run } from "./run.ts";
 
 // Node's deprecation warnings concern authors of libraries, not operators, and extra output breaks scripts.
-process.noDeprecation = true;
+// `--no-deprecation` makes the property read-only.
+if (!process.throwDeprecation && !process.noDeprecation) process.noDeprecation = true;
 
 async function main(): Promise<void> {
   const host = processHost();
