@@ -40,8 +40,9 @@ const KINDS: Partial<Record<FlagKind, string>> = {
 
 /** Undefined when the environment names no place for the file. */
 export function contextsPath(env: NodeJS.ProcessEnv): string | undefined {
-  const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: settings, HOME: home } = env;
+  const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: settings } = env;
   if (file) return file;
+  const home = env["HOME"] || env["USERPROFILE"];
   const folder = settings || (home && join(home, ".config"));
   return folder ? join(folder, "kvorumctl", "contexts.json") : undefined;
 }
@@ -119,7 +120,8 @@ export function readContexts(path: string): Contexts | undefined {
     throw new CtlError(ExitCode.badArgs, openErrorText(error, path), { cause: error });
   }
   const contexts = new Reader(path).read(text);
-  const isOpen = (statSync(path).mode & OTHERS) !== 0;
+  // Windows controls access with ACLs, and reports every file as readable by all.
+  const isOpen = process.platform !== "win32" && (statSync(path).mode & OTHERS) !== 0;
   if (isOpen && [...contexts.all.values()].some(hasSecret)) {
     const why = "it holds a password, and others may read it; close it to them";
     throw new CtlError(ExitCode.badArgs, `${path}: ${why}: chmod 600 ${path}`);

@@ -9,14 +9,20 @@ import { onInterruption } from "./signals.ts";
 
 const OWNER_ONLY = 0o600;
 const NAME_LENGTH_MAX = 100;
+const IS_WINDOWS = process.platform === "win32";
+const DEFAULT_EDITOR = IS_WINDOWS ? "notepad" : "vi";
 
 /** The editor's command line, which may have arguments ("code --wait"). Throws CtlError if nobody could use it. */
 export function editorOf(host: Host): string {
   const { VISUAL, EDITOR } = host.env;
   const chosen = VISUAL || EDITOR;
   if (chosen) return chosen;
-  requireTerminal(host, "the editor vi", "set EDITOR to a program that needs none, or use put");
-  return "vi";
+  requireTerminal(
+    host,
+    `the editor ${DEFAULT_EDITOR}`,
+    "set EDITOR to a program that needs none, or use put",
+  );
+  return DEFAULT_EDITOR;
 }
 
 /** A temporary file that only its owner can read. */
@@ -53,7 +59,9 @@ export async function openEditor(editor: string, path: string): Promise<number> 
   const interruption = onInterruption();
   try {
     return await new Promise((resolve, reject) => {
-      const child = spawn("sh", ["-c", `${editor} "$1"`, editor, path], { stdio: "inherit" });
+      const child = IS_WINDOWS
+        ? spawn(`${editor} "${path}"`, { stdio: "inherit", shell: true })
+        : spawn("sh", ["-c", `${editor} "$1"`, editor, path], { stdio: "inherit" });
       child.once("error", reject);
       child.once("close", (code) => resolve(code ?? 1));
     });

@@ -1,4 +1,4 @@
-import { endGroup, guardGroup } from "./end-group.ts";
+import { endGroup, guardGroup, HAS_PROCESS_GROUPS } from "./end-group.ts";
 import { outcomeOf, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
 
 /** When a program must end, and how long it may take to. */
@@ -16,7 +16,7 @@ export async function runUntil(
   program: readonly string[],
   options: StartOptions,
 ): Promise<ProgramFailure | undefined> {
-  const child = startProgram(program, { ...options, detached: true });
+  const child = startProgram(program, { ...options, detached: HAS_PROCESS_GROUPS });
   const outcome = outcomeOf(program, child);
   const { pid } = child;
   if (pid === undefined) return outcome;
