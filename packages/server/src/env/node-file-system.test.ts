@@ -45,6 +45,10 @@ for (const platform of ["darwin", "win32"] as const) {
   });
 }
 
+test("Windows counts as a file system without hard links", async () => {
+  await assert.rejects(new NodeFileSystem("win32").link("from", "to"), { code: "ENOTSUP" });
+});
+
 test("a directory sync is skipped where the system does not support it", async (t) => {
   const directory = injectResult(t, "fsync", failure("EPERM"));
   await assert.doesNotReject(new NodeFileSystem().syncDirectory(directory));

@@ -148,6 +148,11 @@ export class NodeFileSystem implements FileSystem {
   }
 
   link(from: string, to: string): Promise<void> {
+    // On Windows, no link to a file can be removed while LevelDB has it open, so the store must work without links.
+    if (this.#platform === "win32") {
+      const error = new Error("hard links are not used on Windows");
+      return Promise.reject(Object.assign(error, { code: "ENOTSUP" }));
+    }
     return callVoid((done) => fs.link(from, to, done));
   }
 
