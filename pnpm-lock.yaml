@@ -79,9 +79,9 @@ importers:
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
-      node-unix-socket:
-        specifier: 0.2.7
-        version: 0.2.7
+      koffi:
+        specifier: 3.3.6
+        version: 3.3.6
 
   packages/client:
     dependencies:
@@ -1243,24 +1243,6 @@ packages:
     resolution: {integrity: sha512-LA4ZjwlnUblHVgq0oBF3Jl/6h/Nvs5fzBLwdEF4nuxnFdsfajde4WfxtJr3CaiH+F6ewcIB/q4jQ4UzPyid+CQ==}
     hasBin: true
 
-  node-unix-socket-linux-x64-gnu@0.2.7:
-    resolution: {integrity: sha512-AB3m2YIqUXLSnbezWraa37QNSaViPB/8wYuVsiiXowZzmSBB+o840fgJYV8qcmMlYutwI7Snwy6viPQNNBi8IA==}
-    engines: {node: '>= 10'}
-    cpu: [x64]
-    os: [linux]
-    libc: [glibc]
-
-  node-unix-socket-linux-x64-musl@0.2.7:
-    resolution: {integrity: sha512-zVaULR65kXiDh9VLS4fP8bY+jZafByvljMrdyGJc/5zXt//NQK5NqEql/o3c4dPkA+VfIY4GHnjDJWOcxQA+wA==}
-    engines: {node: '>= 10'}
-    cpu: [x64]
-    os: [linux]
-    libc: [musl]
-
-  node-unix-socket@0.2.7:
-    resolution: {integrity: sha512-Gzdi/wcz0Dd0IPkzl8OfSGmOm3uMMOvOl2yWVyE3E5hdl3tI+0lUVwYc92UnZWt5rWhrkqLBoUivzLVipCoO2w==}
-    engines: {node: '>= 10'}
-
   onetime@5.1.2:
     resolution: {integrity: sha512-kbpaSSGJTWdAY5KPVeMOKXSrPtr8C8C7wodJbcsd51jRnmD+GZu8Y0VoU6Dm5Z4vWr0Ig/1NKuWRKf7j5aaYSg==}
     engines: {node: '>=6'}
@@ -2225,18 +2207,6 @@ snapshots:
   node-addon-api@8.9.2: {}
 
   node-gyp-build@4.8.4: {}
-
-  node-unix-socket-linux-x64-gnu@0.2.7:
-    optional: true
-
-  node-unix-socket-linux-x64-musl@0.2.7:
-    optional: true
-
-  node-unix-socket@0.2.7:
-    optionalDependencies:
-      node-unix-socket-linux-x64-gnu: 0.2.7
-      node-unix-socket-linux-x64-musl: 0.2.7
-    optional: true
 
   onetime@5.1.2:
     dependencies:

@@ -103,7 +103,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptors"
-          description: Soon no client can connect.
+          description: Storage may soon be unable to open files. Raise the limit.
+
+      - alert: KvorumOverloaded
+        expr: increase(kvorum_overload_rejections_total{job="kvorum"}[10m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejects connections or requests: {{ $labels.reason }}"
+          description: A client leaks connections or does not read its responses, or the member needs higher limits.
 
       - alert: KvorumCertificateExpires
         expr: kvorum_certificate_days_left{job="kvorum"} < 14

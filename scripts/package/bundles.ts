@@ -4,13 +4,7 @@ import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
 /**
  * Native libraries are installed, not bundled. ink imports its devtools only while ink itself is developed.
  */
-const EXTERNAL = [
-  "@node-rs/crc32",
-  "classic-level",
-  "bcrypt",
-  "node-unix-socket",
-  "react-devtools-core",
-];
+const EXTERNAL = ["@node-rs/crc32", "classic-level", "bcrypt", "koffi", "react-devtools-core"];
 
 export function common(root: string): BuildOptions & { metafile: true } {
   return {

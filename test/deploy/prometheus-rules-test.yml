@@ -37,6 +37,8 @@ tests:
         values: "0+59x40"
       - series: 'kvorum_damaged_records{job="kvorum",instance="m1"}'
         values: "1x40"
+      - series: 'kvorum_overload_rejections_total{job="kvorum",instance="m1"}'
+        values: "0+5x40"
       - series: 'process_open_fds{job="kvorum",instance="m1"}'
         values: "900x40"
       - series: 'process_max_fds{job="kvorum",instance="m1"}'
@@ -68,6 +70,8 @@ tests:
           - labels: '{alertname="KvorumMemberDown"}'
             value: 1
           - labels: '{alertname="KvorumNoLeader"}'
+            value: 1
+          - labels: '{alertname="KvorumOverloaded"}'
             value: 1
           - labels: '{alertname="KvorumSlowDisk"}'
             value: 1

@@ -75,7 +75,7 @@ export class Churn {
         ? `cold-${prng.nextInt(COLD_KEYS_PER_WRITER)}`
         : prng.nextInt(KEYS_PER_WRITER);
       const length = Math.round(
-        VALUE_BYTES_MIN * (VALUE_BYTES_MAX / VALUE_BYTES_MIN) ** (prng.nextFloat()),
+        VALUE_BYTES_MIN * (VALUE_BYTES_MAX / VALUE_BYTES_MIN) ** prng.nextFloat(),
       );
       const source = SOURCES[prng.nextInt(SOURCES.length)]!;
       const start = prng.nextInt(source.length - length);

@@ -25,8 +25,9 @@ export async function deploy(flags: Readonly<Record<string, string>>): Promise<D
   const issue = (commonName: string): IssuedFiles =>
     ca.issueFiles(cluster.folder, commonName, { commonName });
   for (const { name, flags: own } of cluster.members) {
-    for (const [flag, value] of Object.entries(own))
+    for (const [flag, value] of Object.entries(own)) {
       own[flag] = value.replaceAll("http:", "https:");
+    }
     const { certFile, keyFile } = issue(name);
     for (const side of ["", "peer-"]) {
       own[`${side}cert-file`] = certFile;

@@ -166,8 +166,9 @@ class SoakRun {
     this.#peakLiveBytes = Math.max(this.#peakLiveBytes, this.#churn.liveBytes);
     this.#peakStoreBytes = Math.max(this.#peakStoreBytes, ...cluster.members.map(storeBytes));
     this.samples.push(resourcesOf(cluster.member(0)));
-    for (const member of cluster.members)
+    for (const member of cluster.members) {
       assert.ok(!member.hasLogged("NOSPACE"), `${member.name} raised an alarm`);
+    }
   }
 
   #report(): void {

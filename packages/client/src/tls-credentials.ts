@@ -22,8 +22,9 @@ function omitAddressFromSni(credentials: ChannelCredentials): void {
   credentials._createSecureConnector = (...args) => {
     const connector = createConnector(...args);
     const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
-    if (options?.servername !== undefined && isIP(options.servername) !== 0)
+    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
       options.servername = "";
+    }
     return connector;
   };
 }

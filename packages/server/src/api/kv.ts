@@ -10,7 +10,7 @@ import { EnclosedMessage, type LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { Later } from "../lib/reply.ts";
-import type { KvPort, LongRange, MemberPort } from "../member/ports.ts";
+import type { LongRange, MemberPort } from "../member/ports.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
@@ -42,18 +42,6 @@ function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
   return new EnclosedMessage(head.subarray(0, writeVarint(head, 1, message.length)), message);
 }
 
-type BudgetedKv = {
-  [Method in keyof KvPort]: (
-    request: Parameters<KvPort[Method]>[0],
-    memory: ReadMemory,
-  ) => ReturnType<KvPort[Method]>;
-};
-
-/** The member's methods with their optional second parameter, in which they reserve memory for the response. */
-function budgeted(member: KvPort): BudgetedKv {
-  return member;
-}
-
 /** The KV service. The member checks requests before it does anything else. */
 export function kvMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
@@ -61,16 +49,16 @@ export function kvMethods(member: MemberPort): MethodRegistration[] {
   return [
     unaryFor(member, RANGE, range, complete),
     serverStreamFor(member, KV.rangeStream, (own, request, stream) =>
-      streamRange(budgeted(own).rangeStream(request, stream.call), headers, stream),
+      streamRange(own.rangeStream(request, stream.call), headers, stream),
     ),
     unaryFor(member, KV.put, (own, request) => own.put(request), complete),
     unaryFor(
       member,
       KV.deleteRange,
-      (own, request, call) => budgeted(own).deleteRange(request, call),
+      (own, request, call) => own.deleteRange(request, call),
       complete,
     ),
-    unaryFor(member, KV.txn, (own, request, call) => budgeted(own).txn(request, call), complete),
+    unaryFor(member, KV.txn, (own, request, call) => own.txn(request, call), complete),
     unaryFor(member, KV.compact, (own, request) => own.compact(request), complete),
   ];
 }
@@ -84,7 +72,7 @@ function range(
   if (member.isLearner && !request.serializable) {
     throw EtcdError.from(EtcdErrors.notSupportedForLearner);
   }
-  return budgeted(member).range(request, memory);
+  return member.range(request, memory);
 }
 
 /** Only the last chunk has a header; its revision is the one that was read. */

@@ -60,6 +60,7 @@ import type {
 } from "@kvorum/proto";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { LongMessage } from "../lib/long-message.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Later } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
@@ -79,12 +80,12 @@ export interface LongRange extends RangeResponse {
 
 export interface KvPort {
   /** A long result may be a `LongRange`. */
-  range(request: RangeRequest): Later<RangeResponse> | RangeResponse;
+  range(request: RangeRequest, memory?: ReadMemory): Later<RangeResponse> | RangeResponse;
   /** Chunks of one range at one revision; only the last chunk carries header, more and count. */
-  rangeStream(request: RangeRequest): AsyncIterable<RangeResponse>;
+  rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse>;
   put(request: PutRequest): Later<PutResponse>;
-  deleteRange(request: DeleteRangeRequest): Later<DeleteRangeResponse>;
-  txn(request: TxnRequest): Later<TxnResponse>;
+  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): Later<DeleteRangeResponse>;
+  txn(request: TxnRequest, memory?: ReadMemory): Later<TxnResponse>;
   compact(request: CompactionRequest): Promise<CompactionResponse>;
 }
 

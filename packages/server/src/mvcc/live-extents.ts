@@ -56,8 +56,9 @@ export async function liveExtents(view: FrozenView, revision: number): Promise<L
   const addRecords = (page: Uint8Array): void => {
     for (meta.open(page); meta.next(); ) {
       if (records.isFull) records.cut(encodeRevision(meta.main, meta.sub));
-      if (!meta.isTombstone)
+      if (!meta.isTombstone) {
         records.add(RECORD_OVERHEAD_BYTES + RECORD_KEY_BYTES + meta.recordBytes);
+      }
     }
   };
   const end = (): Uint8Array => encodeRevision(Math.max(revision, meta.main) + 1, 0);

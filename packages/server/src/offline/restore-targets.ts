@@ -98,7 +98,7 @@ export class RestoreTargets {
 
   async #lock(directory: string): Promise<void> {
     const fs = this.#fs;
-    const isCreated = await createConcurrently(fs, directory);
+    const isCreated = await createPrivateDirectory(fs, directory);
     const path = `${directory}/${RESTORE_LOCK}`;
     const unlock = await this.#tryLock(path);
     if (unlock === undefined) {
@@ -144,18 +144,6 @@ export class RestoreTargets {
 
 function isSamePath(a: string, b: string): boolean {
   return pathWithin(a, b)?.length === 0;
-}
-
-/** Like `createPrivateDirectory`, while other restores may be creating the directory or its parents. */
-async function createConcurrently(fs: FileSystem, directory: string): Promise<boolean> {
-  // Each lost race leaves one component fewer to create.
-  for (let retries = directory.split(/[/\\]/).length; ; retries--) {
-    try {
-      return await createPrivateDirectory(fs, directory);
-    } catch (error) {
-      if (errorCode(error) !== "EEXIST" || retries === 0) throw error;
-    }
-  }
 }
 
 /** A missing directory is empty. `other`, the restore's other target, may be inside it. */

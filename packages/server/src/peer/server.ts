@@ -98,7 +98,11 @@ function acceptStream(
     clock: options.clock,
     silenceMs: options.streamSilenceMs,
     // Messages in another member's name are dropped.
-    onMessages: (messages) => options.host.receive(messages.filter((each) => each.from === from)),
+    onMessages: (messages) =>
+      options.host.receive(
+        messages.filter((each) => each.from === from),
+        parseHex(request.headers[HEADERS.originId]),
+      ),
     onEnd: (reason) => {
       options.transport.incomingClosed(from, socket);
       if (reason !== "") {

@@ -161,7 +161,7 @@ test("a creation cut off by a crash can be repeated", async () => {
   }
 });
 
-test("others' access to the data directory is a warning, to what is inside an error", async () => {
+test("others' access to the data directory, or to what is inside, is a warning", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   const lines: string[] = [];
   await memory.mkdir("/data", 0o755);
@@ -172,7 +172,8 @@ test("others' access to the data directory is a warning, to what is inside an er
   await other.mkdir("/data", 0o755);
   await other.mkdir("/data/node1", 0o700);
   await other.mkdir("/data/node1/member", 0o750);
-  await assert.rejects(openStoreDir(optionsOn(other)), { name: "DirectoryAccessError" });
+  await (await openStoreDir(optionsOn(other, lines))).close();
+  assert.match(lines.join(""), /member has mode 750/);
 });
 
 test("a pointer to nowhere is corruption", async () => {

@@ -237,7 +237,7 @@ async function openStore(
 /**
  * Opens the store of a data directory, or creates an empty one if there has never been any. The caller must
  * accept or refuse it. Rejects with `EngineError` `engine/locked` if another process uses it,
- * `DirectoryAccessError` if other users can access `member`, `StoreFormatError` if an older build has written
+ * `DirectoryAccessError` if `member` is not a directory, `StoreFormatError` if an older build has written
  * it, `CorruptionError` if the store cannot be trusted.
  */
 export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> {
@@ -357,7 +357,7 @@ async function prepareDirectories(options: StoreDirOptions, memberDir: string): 
     const problem = await directoryAccessProblem(env.fs, dataDir);
     if (problem !== undefined) env.log.warn("check file permission", { error: problem });
   }
-  await ensurePrivateDirectory(env.fs, memberDir);
+  await ensurePrivateDirectory(env.fs, memberDir, env.log);
 }
 
 /** The first store's directory must be durable before the pointer that names it. */

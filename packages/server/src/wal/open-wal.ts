@@ -66,7 +66,7 @@ export async function createWal(
   metadata: WalMetadata,
   options: CreateWalOptions = {},
 ): Promise<Wal> {
-  await ensurePrivateDirectory(env.fs, directory);
+  await ensurePrivateDirectory(env.fs, directory, env.log);
   if ((await listSegments(env.fs, directory)).length > 0) {
     throw new WalError("wal/exists", `${directory} already holds a write-ahead log`);
   }
@@ -87,7 +87,7 @@ export async function openWal(
   directory: string,
   options: WalOptions = {},
 ): Promise<OpenedWal> {
-  await ensurePrivateDirectory(env.fs, directory);
+  await ensurePrivateDirectory(env.fs, directory, env.log);
   const reading = await readWal(env.fs, directory);
   const { content, segments, lastBytes } = reading;
   await options.beforeWriting?.(content);

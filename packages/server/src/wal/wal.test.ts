@@ -249,10 +249,12 @@ test("creating over a log, and opening none, are refused", async () => {
   await wal.close();
 });
 
-test("a directory that others may read is refused", async () => {
+test("a directory that others may read causes a warning", async (t) => {
   const env = testEnv();
   await env.fs.mkdir("wal", 0o755);
-  await assert.rejects(createWal(env, "wal", metadata), { name: "DirectoryAccessError" });
+  const warn = t.mock.method(env.log, "warn");
+  await (await createWal(env, "wal", metadata)).close();
+  assert.equal(warn.mock.calls[0]?.arguments[0], "check file permission");
 });
 
 test("a log can start behind a restored snapshot", async () => {

@@ -22,8 +22,9 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
   const store = await TestStore.open({ openEngine: () => open(directory) });
   t.after(() => store.close().then(() => rm(directory, { recursive: true })));
   for (let round = 0; round < 15; round++) {
-    for (let at = 0; at < (2 * MB) / valueBytes; at++)
+    for (let at = 0; at < (2 * MB) / valueBytes; at++) {
       store.put(`${Math.min(round, 4)}/${at}`, "x".repeat(valueBytes));
+    }
     await store.checkpoint();
   }
   const compacted = store.store.compact(store.store.currentRevision);

@@ -61,8 +61,9 @@ test("a deleted key stays deleted when its tombstone and its value were split be
   const db = new ClassicLevel(directory, { multithreading: true });
   t.after(() => db.close().then(() => engine.close()));
   // Tables with the first key alone occupy levels 2 and 1.
-  for (let level = 2; level > 0; level--)
+  for (let level = 2; level > 0; level--) {
     await writeAll(engine, 1, () => 0).then(() => engine.flush());
+  }
   await writeAll(engine, 60_000, (at) => (at * 7) % 31);
   const snapshot = engine.snapshot();
   await writeAll(engine, 60_000);
