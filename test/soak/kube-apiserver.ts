@@ -72,7 +72,7 @@ export class KubeApiserver {
       "tls-private-key-file": keyFile,
       "client-ca-file": caFile,
       "service-account-issuer": "https://localhost",
-      "service-account-key-file": keyFile,
+      "service-account-key-file": certFile,
       "service-account-signing-key-file": keyFile,
     };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
