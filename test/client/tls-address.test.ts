@@ -47,13 +47,21 @@ for (const { host, serverName, san, isValid, sni = false } of CASES) {
     const { port } = server.address() as AddressInfo;
     const endpoint = `https://${host === "::1" ? "[::1]" : host}:${port}`;
     const tls = { ca: Buffer.from(authority.cert), serverName };
-    const client = createClient({ endpoints: [endpoint], tls });
+    const client = createClient({
+      endpoints: [endpoint],
+      tls,
+      failFast: true,
+      commandTimeoutMs: 30_000,
+    });
     t.after(() => client.close());
 
     const page = await readPage(endpoint, "/metrics", { tls, timeoutMs: 30_000 });
     assert.equal("value" in page, isValid);
-    if (!isValid) return assert.rejects(client.kv.get("key"), /certificate/);
-    await client.kv.get("key", { timeoutMs: 30_000 });
+    if (!isValid)
+      return assert.rejects(client.kv.get("key"), (error: Error) =>
+        /certificate/.test(String(error.cause)),
+      );
+    await client.kv.get("key");
     assert.deepEqual([...received], [sni]);
   });
 }

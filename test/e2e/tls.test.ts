@@ -27,6 +27,8 @@ const folder = temporaryFolder("tls");
 const authority = new Authority();
 const ca = authority.writeFile(folder);
 const ofMember = authority.issueFiles(folder, "member");
+/** grpc-js would send the IP address as the server name, which Node.js 26 refuses. */
+const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
 
 /** Makes the members listen with `https:` instead of `http:`, for clients or for each other. */
 function secure({ members }: Cluster, side: "client" | "peer"): void {
@@ -64,8 +66,6 @@ const askWithEtcd3: Ask = async (endpoint, pair) => {
     certChain: readFileSync(pair.certFile),
   };
   const credentials = { rootCertificate: readFileSync(ca), ...own };
-  // grpc-js would send the IP address as the server name, which Node.js 26 refuses.
-  const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
   const client = new Etcd3({ hosts: `https://${endpoint}`, credentials, grpcOptions });
   const answer = client.get("x").then(
     () => true,
@@ -189,7 +189,7 @@ test("a certificate is renewed while clients are connected", async () => {
   await cluster.startAll();
   const member = cluster.member(0);
   const credentials = { rootCertificate: readFileSync(ca) };
-  const client = new Etcd3({ hosts: `https://${member.endpoint}`, credentials });
+  const client = new Etcd3({ hosts: `https://${member.endpoint}`, credentials, grpcOptions });
   after(() => client.close());
   const watcher = await client.watch().key("k").create();
   const seen = new Promise<string>((resolve) => {
