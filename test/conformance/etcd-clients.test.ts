@@ -71,7 +71,10 @@ async function useEtcdctl(target: Target): Promise<void> {
 
 async function useEtcd3({ endpoint, ca }: Target): Promise<void> {
   const scheme = ca === undefined ? "http" : "https";
-  const trust = ca === undefined ? {} : { credentials: { rootCertificate: readFileSync(ca) } };
+  // grpc-js would send the IP address as the server name, which Node.js 26 refuses.
+  const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
+  const trust =
+    ca === undefined ? {} : { credentials: { rootCertificate: readFileSync(ca) }, grpcOptions };
   const client = new Etcd3({ hosts: `${scheme}://${endpoint}`, ...trust });
   const space = client.namespace("node/");
   const watcher = await space.watch().prefix("").create();

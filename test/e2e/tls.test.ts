@@ -49,7 +49,9 @@ function askWith(name: CtlName): Ask {
     const opened = await openCtl(name, `https://${endpoint}`);
     assert.ok(opened.skip === false);
     const own = pair ? [`--cert=${pair.certFile}`, `--key=${pair.keyFile}`] : [];
-    const args = [`--cacert=${ca}`, ...own, "--command-timeout=1s", "put", name, "here"];
+    // etcdctl retries a refused handshake until its timeout; kvorumctl fails at once.
+    const timeout = `--command-timeout=${name === "etcdctl" ? 1 : 5}s`;
+    const args = [`--cacert=${ca}`, ...own, timeout, "put", name, "here"];
     return (await opened.ctl.run(args)).code === 0;
   };
 }
