@@ -229,7 +229,7 @@ test("banned calls", () => {
 
 /** Entry points, which no other file imports. */
 const ENTRY =
-  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/etcd\/print-log\.ts$|^test\/(bench|e2e|sim|fuzz)\/[^/]+$/;
+  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/etcd\/print-log\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("hooks of unit tests stand in a `describe`: outside, they run for each test of all files", () => {
   const wrong = filesBelow(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>

@@ -57,10 +57,11 @@ for (const { host, serverName, san, isValid, sni = false } of CASES) {
 
     const page = await readPage(endpoint, "/metrics", { tls, timeoutMs: 30_000 });
     assert.equal("value" in page, isValid);
-    if (!isValid)
+    if (!isValid) {
       return assert.rejects(client.kv.get("key"), (error: Error) =>
         /certificate/.test(String(error.cause)),
       );
+    }
     await client.kv.get("key");
     assert.deepEqual([...received], [sni]);
   });

@@ -22,3 +22,7 @@ test("what root creates belongs to the owner of the folder", { skip }, async (t)
   }
   assert.equal((await fs.stat(folder)).uid, fs.uid);
 });
+
+test("root's own store may be used without hard links", { skip }, async () => {
+  await assert.rejects(new RootFileSystem("win32").link("/", "link"), { code: "ENOTSUP" });
+});

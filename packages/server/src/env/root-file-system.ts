@@ -45,6 +45,8 @@ export class RootFileSystem extends NodeFileSystem {
     } catch (error) {
       if (!noLinkCodes.has(errorCode(error))) throw error;
       const { uid } = await super.stat(from);
+      // Root's own store needs no other owner. On Windows, every file has user 0.
+      if (uid === this.uid) throw error;
       throw new Error(`this disk has no hard links: run the command as user ${uid}, not as root`, {
         cause: error,
       });
