@@ -14,7 +14,8 @@ export function tryStat(path: string): Promise<BigIntStats | undefined> {
 export function isOpenAs(fd: number, stats: BigIntStats | undefined): boolean {
   if (stats === undefined || stats.ino === 0n) return false;
   const { dev, ino } = fstatSync(fd, { bigint: true });
-  return stats.dev === dev && stats.ino === ino;
+  // Wine reports no device for a file that was renamed while open.
+  return (dev === 0n || stats.dev === dev) && stats.ino === ino;
 }
 
 /** True for a result of `followLinks` that names a descriptor instead of a directory entry. */

@@ -4,11 +4,12 @@
  */
 import type { RequestListener, Server } from "node:http";
 import type { Socket } from "node:net";
-import { type Duplex, duplexPair } from "node:stream";
+import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
 import { type Client, assignClient } from "./client.ts";
+import { duplexPair } from "./duplex-pair.ts";
 import { createHttp1Server } from "./http1-server.ts";
 import {
   type ConnectionOptions,
