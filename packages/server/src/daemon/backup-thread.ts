@@ -27,8 +27,8 @@ const CHUNK_BYTES = 256 * 1024;
  * message.
  */
 const CHUNKS_OUT_MAX = 4;
-/** Other threads on the same CPU get nine tenths of its time. */
-const NICENESS = 10;
+/** Half the CPU share of other threads. With less, a busy member's backup pins garbage for minutes. */
+const NICENESS = 3;
 
 const port = parentPort;
 assert(port !== null, "a backup is made in a thread of its own");

@@ -45,6 +45,8 @@ export interface MemberContext {
    */
   readonly leaveSnapshots: () => boolean;
   readonly onRemoved: () => void;
+  /** Must turn false by the next checkpoint, after which applying resumes. */
+  readonly isApplyThrottled: () => boolean;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -139,7 +141,7 @@ export class MemberCore {
         this.reads.applied(index);
         this.checkpointer.applied();
       },
-      isPaused: () => this.checkpointer.isBehind,
+      isPaused: () => this.checkpointer.isBehind || this.#context.isApplyThrottled(),
       slowMs,
       onSlow: (tookMs) =>
         log.warn("apply request took too long", {

@@ -140,6 +140,7 @@ export class Member {
         onRemoved: () => this.#removed(),
       }),
       onTick: (nowMs) => this.#tick(nowMs),
+      isApplyThrottled: () => this.#space.throttlesApply,
       onSnapshotApplied: () => this.#publisher.snapshotApplied(),
       leaveSnapshots: () => !this.#failed && this.succession.leaveSnapshots(),
       onRemoved: () => this.#removed(),
@@ -161,7 +162,7 @@ export class Member {
       state,
       space: this.#space,
       disk: this.disk,
-      reopen: () => this.maintenance.reopenStore(),
+      maintenance: this.maintenance,
       log: world.env.log,
     });
     this.watches = this.#createWatches(onFatal);

@@ -160,9 +160,9 @@ export class Store {
     return this.#compactions;
   }
 
-  /** True until the compactions requested so far are done. */
-  get isCompacting(): boolean {
-    return this.#compactionsQueued > 0;
+  /** Number of requested compactions that are not done. */
+  get compactionsQueued(): number {
+    return this.#compactionsQueued;
   }
 
   get isClosed(): boolean {

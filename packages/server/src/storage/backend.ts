@@ -106,6 +106,8 @@ export interface Backend {
    * its whole block, because a checkpoint reads and rewrites the block.
    */
   readonly pendingBytes: number;
+  /** The part of `pendingBytes` that `append` and `pack` have added. */
+  readonly pendingAppendedBytes: number;
   /** Approximate bytes that checkpoints have written since the backend was opened. */
   readonly writtenBytes: number;
   /** The part of `writtenBytes` that `append` and `pack` have added, exactly as it is stored. */

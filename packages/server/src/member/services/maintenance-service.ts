@@ -62,7 +62,7 @@ const TRANSFER_POLL_MS = 10;
 export class MaintenanceService {
   readonly #options: MaintenanceServiceOptions;
   #defragmentations = 0;
-  #backups = 0;
+  readonly #backups = new Set<AbortController>();
   #reopening: Promise<void> = Promise.resolve();
 
   constructor(options: MaintenanceServiceOptions) {
@@ -187,9 +187,17 @@ export class MaintenanceService {
     }
   }
 
-  /** Does nothing during a backup, whose thread reads the engine's current directory. */
+  get isBackingUp(): boolean {
+    return this.#backups.size > 0;
+  }
+
+  /** Releases the views of all running backups. Their clients get the error. */
+  abortBackups(reason: Error): void {
+    for (const backup of this.#backups) backup.abort(reason);
+  }
+
+  /** Must not be called during a backup, whose thread reads the engine's current directory. New backups wait. */
   async reopenStore(): Promise<void> {
-    if (this.#backups > 0 || this.isDefragmenting) return;
     const reopening = this.#options.state.backend.reopen();
     this.#reopening = reopening.catch(() => undefined);
     await reopening;
@@ -199,9 +207,10 @@ export class MaintenanceService {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
     await state.store.mendPages();
-    this.#backups += 1;
+    const backup = new AbortController();
+    this.#backups.add(backup);
     const file = await this.#openFile(isPartial).catch((error: unknown) => {
-      this.#backups -= 1;
+      this.#backups.delete(backup);
       throw error;
     });
     const { damaged } = state.store;
@@ -209,8 +218,8 @@ export class MaintenanceService {
     const read = notingDamage(file.chunks, damaged, () => {
       measurements.backupAtMs = clock.wallMs();
     });
-    const chunks = closing(read, async () => {
-      this.#backups -= 1;
+    const chunks = closing(read, backup.signal, async () => {
+      this.#backups.delete(backup);
       await file.close();
       measurements.backup.observe((clock.monotonicMs() - startMs) / 1000);
     });
@@ -281,11 +290,12 @@ async function* notingDamage(
 }
 
 /**
- * Passes the chunks on. Calls `close` when they end, when reading them fails, or when the reader stops,
- * even before the first chunk.
+ * Passes the chunks on. Calls `close` when they end, when reading them fails, when the signal aborts, or when the
+ * reader stops, even before the first chunk.
  */
 function closing(
   chunks: AsyncGenerator<Buffer>,
+  signal: AbortSignal,
   close: () => Promise<void>,
 ): AsyncIterable<Buffer> {
   let closed: Promise<void> | undefined;
@@ -293,13 +303,16 @@ function closing(
     await chunks.return(undefined);
     await close();
   };
+  // The reader gets a failure to close with its next call.
+  signal.addEventListener("abort", () => void (closed ??= end()).catch(() => undefined));
   const iterator: AsyncIterator<Buffer> = {
     async next() {
       const result = await chunks.next().catch(async (error: unknown) => {
         await (closed ??= end());
         throw error;
       });
-      if (result.done === true) await (closed ??= end());
+      if (result.done === true || signal.aborted) await (closed ??= end());
+      signal.throwIfAborted();
       return result;
     },
     async return() {

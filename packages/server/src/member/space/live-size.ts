@@ -51,7 +51,7 @@ export class LiveSize {
 
   /** False while a compaction or a scan is outstanding that may lower `bytes`. */
   get isSettled(): boolean {
-    return !this.#state.store.isCompacting && !this.#isStale;
+    return this.#state.store.compactionsQueued === 0 && !this.#isStale;
   }
 
   get #isStale(): boolean {
@@ -74,7 +74,7 @@ export class LiveSize {
   #isUncertain(): boolean {
     const { scan, bytes = 0 } = this;
     if (scan === undefined || this.#hasFailed) return true;
-    if (this.#state.store.isCompacting) return false;
+    if (this.#state.store.compactionsQueued > 0) return false;
     return otherBytesOf(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_SHARE;
   }
 

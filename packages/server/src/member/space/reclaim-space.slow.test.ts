@@ -28,7 +28,9 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
     await store.checkpoint();
   }
   const compacted = store.store.compact(store.store.currentRevision);
-  while (store.store.isCompacting) await store.checkpoint().then(() => nextTurn(nodeClock));
+  while (store.store.compactionsQueued > 0) {
+    await store.checkpoint().then(() => nextTurn(nodeClock));
+  }
   await compacted;
   await store.checkpoint();
   return store;
@@ -36,19 +38,25 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
 
 async function reclaimerOf(store: TestStore, log = silentLog) {
   const { guard, state } = await guardOf(store, 32 * MB);
-  const reopen = () => store.backend.reopen();
+  const disk = { isShort: false };
+  const maintenance = {
+    isBackingUp: false,
+    isDefragmenting: false,
+    abortBackups: () => void (maintenance.isBackingUp = false),
+    reopenStore: () => store.backend.reopen(),
+  };
   const reclaimer = new SpaceReclaimer({
     state,
     space: guard,
-    disk: { isShort: false },
-    reopen,
+    disk,
+    maintenance,
     log,
   });
   const tick = (nowMs: number): Promise<void> => {
     reclaimer.tick(nowMs);
     return guard.measure();
   };
-  return { guard, tick };
+  return { guard, tick, disk, maintenance };
 }
 
 for (const valueBytes of [1_000, 500_000]) {
@@ -68,6 +76,16 @@ for (const valueBytes of [1_000, 500_000]) {
     assert.equal(store.range("0", "9").kvs.length, (10 * MB) / valueBytes);
   });
 }
+
+test("a backup is aborted only when the garbage that it pins fills the disk", async (t) => {
+  const { tick, disk, maintenance } = await reclaimerOf(await churned(t, 500_000));
+  maintenance.isBackingUp = true;
+  await tick(0);
+  assert.equal(maintenance.isBackingUp, true);
+  disk.isShort = true;
+  await tick(0);
+  assert.equal(maintenance.isBackingUp, false);
+});
 
 test("a failed pass is logged, and retried after a backoff", async (t) => {
   const store = await churned(t, 500_000);

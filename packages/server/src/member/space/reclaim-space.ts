@@ -2,12 +2,13 @@
  * Returns the space of compacted revisions to the file system. The engine would not: it compacts levels by size, and
  * small tombstones for old revisions never meet the large values that they delete.
  */
-import { AlarmType } from "@kvorum/proto";
+import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { LiveExtent } from "../../mvcc/live-extents.ts";
 import type { Backend, BucketSpan } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
+import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { GrowingPause } from "../succession/growing-pause.ts";
 import type { LiveScan } from "./live-size.ts";
 import type { ShortDisk } from "./short-disk.ts";
@@ -17,8 +18,10 @@ export interface SpaceReclaimerOptions {
   readonly state: Pick<StateMachine, "alarms" | "backend" | "clock" | "store">;
   readonly space: Pick<SpaceGuard, "live" | "quotaBytes" | "sizeBytes" | "sizeInUseBytes">;
   readonly disk: Pick<ShortDisk, "isShort">;
-  /** Reopens the engine, unless that would disturb a backup. */
-  readonly reopen: () => Promise<void>;
+  readonly maintenance: Pick<
+    MaintenanceService,
+    "abortBackups" | "isBackingUp" | "isDefragmenting" | "reopenStore"
+  >;
   readonly log: Log;
 }
 
@@ -40,9 +43,10 @@ const STEP_LIVE_BYTES = 32 * MIB;
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
   #isRunning = false;
+  #garbageBeforeBackup = 0;
   /** The store's count of removed revisions at the last pass. */
   #reclaimedTotal = -1;
-  /** Garbage can survive a pass, for example while a backup pins it. */
+  /** Garbage can survive a pass, for example while a snapshot transfer pins it. */
   #retry = createBackoff();
   readonly #reopenRetry = createBackoff();
 
@@ -52,16 +56,33 @@ export class SpaceReclaimer {
 
   /** Call it at intervals. */
   tick(nowMs: number): void {
-    const { disk, reopen, space, state } = this.#options;
+    const { disk, maintenance, space, state } = this.#options;
     const { scan } = space.live;
-    if (this.#isRunning || scan === undefined) return;
+    // A backup keeps the tables that it reads, so rewriting them would only take more space.
+    if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
+    this.#garbageBeforeBackup = this.#garbageBytes;
+    if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
     if (scan.removedTotal !== this.#reclaimedTotal) this.#retry = createBackoff();
     this.#reclaimedTotal = scan.removedTotal;
     if (state.backend.needsReopen && !disk.isShort && this.#reopenRetry.isOver(nowMs)) {
-      void this.#run(reopen, this.#reopenRetry, "failed to rotate the manifest of the store");
+      void this.#run(
+        () => maintenance.reopenStore(),
+        this.#reopenRetry,
+        "failed to rotate the manifest of the store",
+      );
     } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.isOver(nowMs)) {
       void this.#run(() => this.#reclaim(scan), this.#retry, "failed to free space");
     }
+  }
+
+  #limitPinnedGarbage(): void {
+    const { disk, log, maintenance, space } = this.#options;
+    const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
+    if (!disk.isShort || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, space.sizeInUseBytes)) return;
+    log.warn("aborting a slow backup, because the garbage that it pins fills the disk", {
+      "pinned-bytes": pinnedBytes,
+    });
+    maintenance.abortBackups(EtcdError.from(EtcdErrors.noSpace));
   }
 
   get #garbageBytes(): number {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
+import { nextTurn } from "../../mvcc/turn.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { guardOf } from "../testing/guarded-store.ts";
 
@@ -62,7 +63,19 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.deepEqual(raised, []);
   guard.tick(0);
   assert.equal(state.foreground.hasCompactionDebt, true);
+  await overwrite(store, 3000);
+  store.put("key", "x".repeat(600 * KB));
+  guard.tick(0);
+  assert.equal(guard.throttlesApply, false);
+  void store.store.compact(store.store.currentRevision);
+  guard.tick(0);
+  assert.equal(guard.throttlesApply, true);
+  await store.checkpoint();
+  assert.equal(guard.throttlesApply, false);
   pins.unpin(1);
+  while (store.store.compactionsQueued > 0) {
+    await store.checkpoint().then(() => nextTurn(state.clock));
+  }
   await removed;
   await guard.live.refresh();
   guard.tick(0);

@@ -28,6 +28,10 @@ const UNSETTLED_QUOTAS_MAX = 2;
 /** There is compaction debt when the store has grown by this share of its live data since the compaction began. */
 const DEBT_SHARE = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
+/** With this much debt and a second compaction queued, only a few bytes are applied per checkpoint. */
+const BACKLOG_SHARE = 1 / 4;
+const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
+const THROTTLED_BYTES = 512 * 1024;
 /** There is room again when the store is below this share of its quota. */
 const ROOMY_SHARE = 0.9;
 
@@ -38,6 +42,7 @@ export class SpaceGuard {
   #sizeBytes = 0;
   /** The backend's appended bytes when no compaction was last outstanding. */
   #appendedWhenSettled = 0;
+  #hasBacklog = false;
   #nextMeasureMs = 0;
   #measuring = false;
   readonly #alarm: SpaceAlarm;
@@ -76,6 +81,11 @@ export class SpaceGuard {
     return this.#warnings.level;
   }
 
+  /** True if applying must wait for the next checkpoint, so that compactions catch up. */
+  get throttlesApply(): boolean {
+    return this.#hasBacklog && this.#options.state.backend.pendingAppendedBytes > THROTTLED_BYTES;
+  }
+
   /** Call it every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
@@ -98,9 +108,12 @@ export class SpaceGuard {
   }
 
   #noteCompactionDebt(): void {
-    const { backend, foreground } = this.#options.state;
+    const { backend, foreground, store } = this.#options.state;
     if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
     const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
+    this.#hasBacklog =
+      store.compactionsQueued > 1 &&
+      grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_SHARE);
     foreground.hasCompactionDebt =
       grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
   }

@@ -13,6 +13,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { isLackOfRoom } from "../../env/lack-of-room.ts";
+import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/open-files.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
@@ -396,6 +397,8 @@ class ClassicLevelEngine implements Engine {
     try {
       const chained = this.#db.batch();
       for (let at = this.#addSlice(chained, batch, 0); at < batch.size; ) {
+        // Large batches mean many long checksums, here and in the write-ahead log.
+        useNativeChecksums();
         await new Promise<void>((resolve) => {
           this.#clock.defer(resolve);
         });

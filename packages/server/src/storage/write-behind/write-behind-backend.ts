@@ -141,6 +141,10 @@ export class WriteBehindBackend implements Backend {
     return this.#current.bytes + (this.#frozen?.bytes ?? 0);
   }
 
+  get pendingAppendedBytes(): number {
+    return this.#current.appendedBytes + (this.#frozen?.appendedBytes ?? 0);
+  }
+
   get writtenBytes(): number {
     return this.#writtenBytes;
   }
