@@ -17,10 +17,10 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const VALUE_BYTES_MIN = 200;
 const VALUE_BYTES_MAX = 500_000;
-const KEYS_PER_WRITER = 24;
+const KEYS_PER_WRITER = 6;
 /** A few writes go to keys that rarely change, so that live records lie scattered among the garbage. */
 const COLD_SHARE = 0.01;
-const COLD_KEYS_PER_WRITER = 16;
+const COLD_KEYS_PER_WRITER = 4;
 
 /** Values are cut from incompressible bytes or from JSON. */
 const SOURCES = [
@@ -115,7 +115,7 @@ export class Churn {
         await kv.put({ key: `/soak/leased/${ID}`, value: "x".repeat(VALUE_BYTES_MIN), lease: ID });
         await lease.keepAliveOnce(ID);
       }).catch((error: Error) => assert.match(error.message, /lease not found/));
-      await pause(50);
+      await pause(250);
     }
   }
 

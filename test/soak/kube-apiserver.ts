@@ -103,7 +103,7 @@ export class KubeApiserver {
       const stored = await waitFor(() => this.#store(object), `an update of ${name}`, LONG_WAIT);
       assert.ok(stored.data.payload === object.data.payload, `${name} has lost a write`);
       this.#acknowledged.set(name, stored);
-      await pause(50);
+      await pause(200);
     }
   }
 

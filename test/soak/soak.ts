@@ -17,7 +17,7 @@ export interface SoakOptions {
   readonly log: (line: string) => void;
 }
 
-const WRITERS = 8;
+const WRITERS = 32;
 const COMPACTIONS_PER_QUOTA = 8;
 const SAMPLES_PER_QUOTA = 64;
 const STALL = { timeoutMs: 600_000, intervalMs: 20 };
