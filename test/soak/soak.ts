@@ -150,6 +150,7 @@ class SoakRun {
     await this.#afterWriting(round % 3 === 2 ? 1.25 : 0.25);
     member.spawn();
     await member.ready(STALL.timeoutMs);
+    this.#options.log(`${member.name} was killed and has caught up`);
   }
 
   async #saveSnapshot(): Promise<void> {
@@ -158,6 +159,7 @@ class SoakRun {
     for (const command of ["save", "status"]) {
       const { code, stderr } = await ctl.at(endpoints[0]!).run(["snapshot", command, file], STALL);
       assert.equal(code, 0, stderr);
+      this.#options.log(`snapshot ${command} succeeded`);
     }
   }
 

@@ -204,6 +204,8 @@ function channelOptions(
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.enable_channelz": 0,
+    // The default of 64 KiB per round trip makes snapshots and lists crawl on a busy member or a long link.
+    "grpc-node.flow_control_window": 4 * 1024 * 1024,
   };
   const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
   if (keepaliveTimeMs > 0) {

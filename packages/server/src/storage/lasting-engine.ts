@@ -43,6 +43,9 @@ export interface LastingEngineOptions {
  */
 const WRITE_BYTES = 8 * 1024 * 1024;
 
+/** A compaction and the writes beside it may take this much until its input is deleted. */
+const COMPACTION_BYTES = 256 * 1024 * 1024;
+
 /** Each attempt opens an engine, so there are few on a disk that refuses writes although it has room. */
 const REFUSALS_MAX = 1;
 
@@ -107,6 +110,8 @@ export class LastingEngine implements Engine {
   /** True if the engine takes no more writes. */
   #isBroken = false;
   #isClosed = false;
+  /** Writes wait for a compaction that may fill the disk. */
+  #lowDiskCompaction: Promise<void> | undefined;
   /** False on a file system that allows no successor. */
   #canReopen = true;
   #writes: Promise<void> = Promise.resolve();
@@ -164,7 +169,13 @@ export class LastingEngine implements Engine {
   }
 
   compact(range?: KeyRange): Promise<void> {
-    return this.#compacting((engine) => engine.compact(range));
+    return this.#compacting(async (engine) => {
+      const hasSpace = (this.#options.room.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
+      const compaction = engine.compact(range);
+      // LevelDB crashes if a write or a flush fails during a manual compaction.
+      if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);
+      await compaction;
+    });
   }
 
   get needsReopen(): boolean {
@@ -191,6 +202,7 @@ export class LastingEngine implements Engine {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writes;
+    await this.#compaction;
     await this.#reign.engine.close();
     for (const [reign, closed] of this.#former) {
       reign.abandon();
@@ -225,6 +237,7 @@ export class LastingEngine implements Engine {
       if (this.#isBroken && !(await this.#succeed())) {
         throw new EngineError("engine/io", NEEDS_START);
       }
+      await this.#lowDiskCompaction;
       try {
         await this.#reign.engine.write(batch);
       } catch (error) {

@@ -147,6 +147,18 @@ export class StableLog implements LogStorage {
     this.#previous = { index, term };
   }
 
+  /** The lowest index to compact to, so that at most `bytes` remain. */
+  indexRetaining(bytes: number): number {
+    const end = this.lastIndex() + 1;
+    let [low, high] = [this.firstIndex(), end];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.#bytesIn(middle, end) > bytes) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
+  }
+
   /** Replaces the whole log by a received snapshot. */
   reset(snapshot: SnapshotMetadata): void {
     this.#previous = { index: snapshot.index, term: snapshot.term };

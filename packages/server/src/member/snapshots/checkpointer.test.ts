@@ -21,12 +21,12 @@ interface Fixture {
 }
 
 /** Entries 1 to 100; a checkpoint takes 50 ms and covers what was applied when it began. */
-function setUp(): Fixture {
+function setUp(entryBytes = 0, catchupEntries = 5): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
   const state = { pendingBytes: 0, applied: 0, fails: false };
   const events: string[] = [];
-  const data = Buffer.alloc(0);
+  const data = Buffer.alloc(entryBytes);
   const entries = Array.from({ length: 100 }, (_, i) => {
     return { index: i + 1, term: 1, type: "EntryNormal", data } as const;
   });
@@ -57,7 +57,7 @@ function setUp(): Fixture {
       return at(applied);
     },
     snapshotCount: 20,
-    catchupEntries: 5,
+    catchupEntries,
     onRelieved: () => events.push("relieved"),
     onFatal: (error) => events.push(`fatal: ${(error as Error).message}`),
   });
@@ -77,6 +77,14 @@ test("applied entries are soon durable; the log before them is released only at 
   await time.run(2_000);
   assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
   assert.equal(stableLog.firstIndex(), 26);
+});
+
+test("a log that is too large keeps its newer entries for followers", async () => {
+  const { time, checkpointer, stableLog, state } = setUp(3 * MIB, 5000);
+  state.applied = 100;
+  checkpointer.applied();
+  await time.run(1_000);
+  assert.equal(stableLog.bytes, 192 * MIB);
 });
 
 test("a large backlog is written at once, and applying waits for it", async () => {

@@ -35,10 +35,11 @@ const EAGER_BYTES = 4 * 1024 * 1024;
 /** Applying pauses if this many bytes are waiting. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * If the log in memory is larger than this, the checkpoint releases all entries before it, even those kept
- * for followers.
+ * If the log in memory is larger than this, a checkpoint releases even entries that are kept for followers. It retains
+ * the newer ones: otherwise a follower that lags by a moment, or is receiving a snapshot, would need another snapshot.
  */
 const LOG_BYTES_MAX = 256 * 1024 * 1024;
+const LOG_BYTES_RETAINED = 192 * 1024 * 1024;
 
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
@@ -126,7 +127,8 @@ export class Checkpointer {
     const isLarge = stableLog.bytes > LOG_BYTES_MAX;
     if (index - this.#compactedAt < snapshotCount && !isLarge) return;
     this.#compactedAt = index;
-    const compactTo = isLarge ? index : index - catchupEntries;
+    const bySize = isLarge ? Math.min(index, stableLog.indexRetaining(LOG_BYTES_RETAINED)) : 0;
+    const compactTo = Math.max(bySize, index - catchupEntries);
     if (compactTo < stableLog.firstIndex()) return;
     stableLog.compact(compactTo);
     wal

@@ -38,7 +38,7 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
 
 async function reclaimerOf(store: TestStore, log = silentLog) {
   const { guard, state } = await guardOf(store, 32 * MB);
-  const disk = { isShort: false };
+  const disk = { isShort: false, isFull: false, needsAlarm: false };
   const maintenance = {
     isBackingUp: false,
     isDefragmenting: false,

@@ -17,7 +17,7 @@ import type { SpaceGuard } from "./space-guard.ts";
 export interface SpaceReclaimerOptions {
   readonly state: Pick<StateMachine, "alarms" | "backend" | "clock" | "store">;
   readonly space: Pick<SpaceGuard, "live" | "quotaBytes" | "sizeBytes" | "sizeInUseBytes">;
-  readonly disk: Pick<ShortDisk, "isShort">;
+  readonly disk: Pick<ShortDisk, "isFull" | "isShort" | "needsAlarm">;
   readonly maintenance: Pick<
     MaintenanceService,
     "abortBackups" | "isBackingUp" | "isDefragmenting" | "reopenStore"
@@ -78,7 +78,8 @@ export class SpaceReclaimer {
   #limitPinnedGarbage(): void {
     const { disk, log, maintenance, space } = this.#options;
     const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
-    if (!disk.isShort || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, space.sizeInUseBytes)) return;
+    const allowance = disk.isFull || disk.needsAlarm ? 0 : space.sizeInUseBytes;
+    if (!disk.isShort || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
     log.warn("aborting a slow backup, because the garbage that it pins fills the disk", {
       "pinned-bytes": pinnedBytes,
     });
@@ -119,13 +120,13 @@ export class SpaceReclaimer {
   }
 
   async #reclaim({ backend, extents }: LiveScan): Promise<void> {
-    const { space, state } = this.#options;
+    const { maintenance, space, state } = this.#options;
     await backend.flush();
     let stepMs = 0;
     for (const step of await planSteps(backend, extents)) {
       // Idling half the time leaves the disk to the write-ahead log, unless writes outpace reclamation.
       if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
-      if (!this.#isLive(backend)) return;
+      if (!this.#isLive(backend) || maintenance.isBackingUp) return;
       const startMs = state.clock.monotonicMs();
       await backend.defragment(step);
       stepMs = state.clock.monotonicMs() - startMs;

@@ -114,8 +114,10 @@ export class SpaceGuard {
     this.#hasBacklog =
       store.compactionsQueued > 1 &&
       grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_SHARE);
+    // A snapshot transfer or a hash pins garbage until it ends.
+    const isPinning = this.#sizeBytes > this.sizeInUseBytes * 1.5 + BACKLOG_BYTES_MIN;
     foreground.hasCompactionDebt =
-      grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
+      isPinning || grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
   }
 
   /** Measures the size on disk now. */

@@ -111,7 +111,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       atTurnEnd: () => server.requestFlush(this),
       soon: () => server.requestFlushSoon(this),
     });
-    const sender = new Sender(writer, peer, (stream) => this.#responded(stream));
+    const sender = new Sender(writer, peer, clock, (stream) => this.#responded(stream));
     this.#parts = {
       clock,
       writer,

@@ -3,6 +3,7 @@
  * back-pressure. Data is written at once if that is allowed; otherwise it waits in its stream, and the
  * streams take turns, one frame each.
  */
+import type { Clock } from "../../env/env.ts";
 import { Line } from "../../lib/line.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
@@ -16,7 +17,10 @@ import type { Http2Stream } from "./stream.ts";
 const PREFIX_BYTES = 5;
 const FRAME_BYTES_MAX = 16 * 1024;
 /** Queued data that is sent in one event-loop turn: it takes a fraction of a millisecond. */
-const TURN_BYTES_MAX = 128 * 1024;
+const TURN_BYTES = 128 * 1024;
+/** After a longer turn, proportionally more is sent, so that a busy event loop does not starve long responses. */
+const USUAL_TURN_MS = 2;
+const TURN_BYTES_MAX = 1024 * 1024;
 
 function messagePrefix(length: number): Buffer {
   const prefix = Buffer.allocUnsafe(PREFIX_BYTES);
@@ -41,6 +45,9 @@ export class Sender {
   #unflushed: Http2Stream[] = [];
   /** Queued data sent in this turn. */
   #turnBytes = 0;
+  #turnBytesMax = TURN_BYTES;
+  #turnEndMs = Infinity;
+  readonly #clock: Clock;
   /** Unsent bytes that wait in all streams. */
   queuedBytes = 0;
   /** Memory used by the queued messages: each is kept whole until its last byte has been sent. */
@@ -51,9 +58,15 @@ export class Sender {
   dataFrames = 0;
   headerBlocks = 0;
 
-  constructor(writer: SocketWriter, peer: PeerSettings, onEnd: (stream: Http2Stream) => void) {
+  constructor(
+    writer: SocketWriter,
+    peer: PeerSettings,
+    clock: Clock,
+    onEnd: (stream: Http2Stream) => void,
+  ) {
     this.#writer = writer;
     this.#peer = peer;
+    this.#clock = clock;
     this.#onEnd = onEnd;
   }
 
@@ -134,6 +147,12 @@ export class Sender {
 
   /** Called at the end of an event-loop turn, after its output was handed to the socket. */
   turnEnded(): void {
+    if (this.#turnBytes > 0) {
+      const nowMs = this.#clock.monotonicMs();
+      const turns = Math.max(1, (nowMs - this.#turnEndMs) / USUAL_TURN_MS);
+      this.#turnBytesMax = Math.min(TURN_BYTES * turns, TURN_BYTES_MAX);
+      this.#turnEndMs = nowMs;
+    }
     this.#turnBytes = 0;
     this.pump();
   }
@@ -143,7 +162,7 @@ export class Sender {
     if (this.#isPumping) return;
     this.#isPumping = true;
     while (this.#window > 0 && !this.#writer.isBlocked) {
-      if (this.#turnBytes >= TURN_BYTES_MAX) {
+      if (this.#turnBytes >= this.#turnBytesMax) {
         this.#writer.requestFlush();
         break;
       }
@@ -242,7 +261,8 @@ export class Sender {
       this.headers(stream, trailers, true);
       this.#onEnd(stream);
     } else {
-      this.#writer.written();
+      // A TLS socket takes one write per turn, so that write must grow with the turn's allowance.
+      this.#writer.written(this.#turnBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);
   }

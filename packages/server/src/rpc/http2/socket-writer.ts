@@ -43,8 +43,8 @@ export class SocketWriter {
   }
 
   /** Must be called after each write to `output`. */
-  written(): void {
-    if (this.output.size >= FLUSH_BYTES) this.flush();
+  written(flushBytes: number = FLUSH_BYTES): void {
+    if (this.output.size >= flushBytes) this.flush();
     else this.requestFlush();
   }
 

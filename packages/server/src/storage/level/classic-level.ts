@@ -319,14 +319,14 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  flush(): Promise<void> {
+  async flush(): Promise<void> {
     // Every manual compaction begins with a flush, and no table overlaps this range.
-    return this.#compactRange(LAST_KEY, LAST_KEY);
+    await this.#compactRange(LAST_KEY, LAST_KEY);
+    await this.#followManifest();
   }
 
   async compact({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange = {}): Promise<void> {
     await this.flush();
-    await this.#followManifest();
     await this.#exclusively(async () => {
       await this.#write(await compactionMarkers(this, this.#manifest.tables.values(), { gte, lt }));
     });
@@ -371,6 +371,8 @@ class ClassicLevelEngine implements Engine {
   }
 
   async close(): Promise<void> {
+    // The next open starts a new manifest. A handle that has only read, such as a backup's, must not write.
+    if (this.#lookedMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes;
     await this.#sharing?.closing(this.#directory);

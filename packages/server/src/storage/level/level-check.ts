@@ -42,10 +42,12 @@ const TABLES_AT_ONCE = 4;
 /**
  * The files of the database; none if it has never held anything. Throws `CorruptionError` with file and offset
  * if a file is missing or damaged. Records of values are mostly left out (see `needsCheck`).
+ * The tables of a database that `isOpen` in this process are only listed, because writes wait for this check.
  */
 export async function checkLevelFiles(
   fs: FileSystem,
   directory: string,
+  isOpen = false,
 ): Promise<readonly LiveFile[]> {
   const names = await fs.readdir(directory);
   if (!names.includes(CURRENT)) {
@@ -56,7 +58,7 @@ export async function checkLevelFiles(
   const path = `${directory}/${manifestName}`;
   const manifest = decodeManifest(path, Buffer.from(await readFile(fs, path)));
   const database = { fs, directory, names, manifestName };
-  const tables = await checkTables(database, manifest);
+  const tables = await checkTables(database, manifest, isOpen);
   const logs = await checkLogs(database, manifest);
   return [current, liveFile(manifestName, manifest.patches, manifest.tornAt), ...tables, ...logs];
 }
@@ -136,7 +138,11 @@ function missing({ directory, manifestName }: Database, name: string): Corruptio
   return new CorruptionError(`${directory}/${name}`, 0, reason);
 }
 
-async function checkTables(database: Database, manifest: Manifest): Promise<LiveFile[]> {
+async function checkTables(
+  database: Database,
+  manifest: Manifest,
+  isOpen: boolean,
+): Promise<LiveFile[]> {
   const { fs, directory } = database;
   const { tables } = manifest;
   const needs = needsCheck(database.names, manifest);
@@ -153,6 +159,7 @@ async function checkTables(database: Database, manifest: Manifest): Promise<Live
   for (const table of waiting) {
     if (!present.has(table.number)) throw missing(database, nameOf(table, present));
   }
+  if (isOpen) return waiting.map((table) => ({ name: nameOf(table, present) }));
   await Promise.all(Array.from({ length: TABLES_AT_ONCE }, check));
   return files;
 }

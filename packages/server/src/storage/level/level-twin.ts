@@ -43,7 +43,7 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
     // When the write was refused, there may have been no room for this either.
     await noteRefusedWrite(fs, from);
     try {
-      await addFiles(options, await fs.readdir(from), from, into);
+      await addFiles(options, await fs.readdir(from), from, into, true);
     } catch (error) {
       if (noLinkCodes.has(errorCode(error))) return undefined;
       throw error;
@@ -84,9 +84,10 @@ async function addFiles(
   names: readonly string[],
   from: string,
   into: string,
+  isOpen = false,
 ): Promise<void> {
   const others = names.filter((name) => !isOfLevel(name) && !name.endsWith(".tmp"));
-  const files = await checkLevelFiles(fs, from);
+  const files = await checkLevelFiles(fs, from, isOpen);
   const all: readonly LiveFile[] = [...files, ...others.map((name) => ({ name }))];
   await allDone(all.map((file) => addFile(fs, file, from, into)));
   tellOfPatches(log, from, files);

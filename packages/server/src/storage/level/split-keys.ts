@@ -8,7 +8,7 @@
 import { bytesToKey } from "../../lib/bytes.ts";
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
 import type { TableFile } from "./level-manifest.ts";
-import { isTombstone, userKey } from "./manifest-follower.ts";
+import { userKey } from "./manifest-follower.ts";
 
 /** Between this many and twice as many deletions are remembered. */
 const DELETIONS_PER_GENERATION = 32_768;
@@ -20,8 +20,8 @@ export class SplitKeys {
    * noticed, so LevelDB cannot be trusted about these keys.
    */
   #deleted = [new Set<string>(), new Set<string>()] as const;
-  /** The newer version of each split key that is not repaired yet, as an internal key. */
-  #splits: Uint8Array[] = [];
+  /** Split keys that are not repaired yet. */
+  #splits: Buffer[] = [];
 
   constructor(engine: Pick<Engine, "iterate">) {
     this.#engine = engine;
@@ -41,20 +41,20 @@ export class SplitKeys {
   noteTables(tables: readonly TableFile[]): void {
     for (const [at, { firstKey }] of tables.entries()) {
       const before = tables[at - 1]?.lastKey;
-      if (before && userKey(before).equals(userKey(firstKey))) this.#splits.push(before);
+      if (before && userKey(before).equals(userKey(firstKey))) this.#splits.push(userKey(before));
     }
   }
 
   /** The batch that repairs all noted splits. No other write may run until it is written. */
   async repairs(): Promise<EngineBatch> {
     const batch = new ListBatch();
-    for (const newer of this.#splits.splice(0)) {
-      const key = userKey(newer);
+    for (const key of this.#splits) {
       const isDeleted = this.#deleted.some((keys) => keys.has(bytesToKey(key)));
       const value = isDeleted ? undefined : await this.#newestValue(key);
       if (value !== undefined) batch.put(key, value);
-      else if (isTombstone(newer)) batch.delete(key);
+      else batch.delete(key);
     }
+    this.#splits = [];
     return batch;
   }
 
