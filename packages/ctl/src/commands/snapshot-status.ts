@@ -8,7 +8,7 @@ import { choosePrinter } from "../session/choose-printer.ts";
 import { badArguments } from "./arguments.ts";
 
 const NO_DIGEST =
-  "snapshot has no digest, so its values cannot be verified; restoring it requires --skip-hash-check";
+  "snapshot has no digest, so its values cannot be verified: it is truncated, or a copy of etcd's database file; restoring it requires --skip-hash-check";
 
 export const snapshotStatus: Command = async ({ args, flags, host, path: command, print }) => {
   const [path] = args;

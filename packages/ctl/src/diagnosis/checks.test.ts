@@ -82,6 +82,16 @@ test("an alarm is one finding, though every member reports it", () => {
   assert.deepEqual(lastStep({ about: undefined }), [["m2", "kvorumctl alarm disarm"]]);
 });
 
+test("garbage does not count towards the quota of a member that reclaims it", () => {
+  const about = { version: "0.3.0", clusterVersion: "0.3.0", certificates: [] };
+  const findingsAt = (dbSizeInUse: number) => {
+    const status = { value: statusOf(1, { dbSize: 990, dbSizeInUse, dbSizeQuota: 1000 }) };
+    return diagnose(cluster([member(1, { about, status })]), CHECKS).findings;
+  };
+  assert.deepEqual(findingsAt(500), []);
+  assert.match(findingsAt(950)[0]!.next.join(), /delete keys.*quota-backend-bytes/);
+});
+
 test("a nearly full database is found by the status, or by the metrics of older members", () => {
   const full = { dbSize: 900, dbSizeQuota: 1000 };
   const newer = member(1, { status: { value: statusOf(1, full) } });

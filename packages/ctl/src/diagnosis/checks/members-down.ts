@@ -17,7 +17,10 @@ function examine(member: MemberFacts, facts: ClusterFacts): Finding[] {
   if ("value" in status || refusalOf(member, facts) !== undefined) return [];
   const finding = { where: name, severity: "critical" } as const;
   if (!hasStarted) {
-    const next = ["start it with the settings that member add printed, or take it out:"];
+    const next = [
+      "if it is running, see its log: after a restore from another snapshot, or on an old disk, it is refused",
+      "otherwise start it with the settings that member add printed, or take it out:",
+    ];
     const remove = `kvorumctl member remove ${hexId(id)}`;
     return [{ ...finding, problem: "was added and has not started yet", next: [...next, remove] }];
   }

@@ -13,12 +13,16 @@ export interface Space {
   readonly quota: number;
 }
 
+/** False for etcd and for Kvorum before 0.3, whose free space counts towards the quota until a defragmentation. */
+function reclaimsSpace({ about }: Pick<MemberFacts, "about">): boolean {
+  return about !== undefined && !/^0\.[12]\./.test(about.version);
+}
+
 /** Members before etcd 3.6 tell their quota in their metrics only. */
 export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
   if ("missing" in status) return status;
   const { dbSize, dbSizeInUse, dbSizeQuota } = status.value;
-  // etcd, and Kvorum before 0.3, count free space too.
-  const size = about === undefined || /^0\.[12]\./.test(about.version) ? dbSize : dbSizeInUse;
+  const size = reclaimsSpace({ about }) ? dbSizeInUse : dbSize;
   const quota = dbSizeQuota || valueOf(metrics)?.value("etcd_server_quota_backend_bytes");
   if (quota !== undefined) return { value: { size, quota } };
   return "missing" in metrics ? metrics : { missing: "its quota is not in its metrics" };
@@ -27,7 +31,10 @@ export function spaceOf({ about, status, metrics }: MemberFacts): Fact<Space> {
 /** Removes all history and frees its space. */
 export function makeRoom(facts: ClusterFacts): readonly string[] {
   const revisions = answering(facts).map(([, { header }]) => header?.revision ?? 0);
-  return [`kvorumctl compaction ${Math.max(...revisions)}`, "kvorumctl defrag --cluster"];
+  const then = answering(facts).every(([member]) => reclaimsSpace(member))
+    ? "if that frees too little, delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE"
+    : "kvorumctl defrag --cluster";
+  return [`kvorumctl compaction ${Math.max(...revisions)}`, then];
 }
 
 export const space: Check = {
