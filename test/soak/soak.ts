@@ -18,7 +18,7 @@ export interface SoakOptions {
 }
 
 const WRITERS = 32;
-const COMPACTIONS_PER_QUOTA = 8;
+const COMPACTIONS_PER_QUOTA = 6;
 const SAMPLES_PER_QUOTA = 64;
 const STALL = { timeoutMs: 600_000, intervalMs: 20 };
 

@@ -11,6 +11,8 @@ import { untilWritable } from "./until-writable.ts";
 
 /** etcd sends 32 KiB. Larger blobs are faster, because a message costs the client more than its content. */
 const BLOB_BYTES = 128 * 1024;
+/** Blobs are queued this far ahead of the socket, because a busy event loop rarely comes back for more. */
+const AHEAD_BYTES = 1024 * 1024;
 const DIGEST_BYTES = 32;
 /** Tag of the field `blob`; its length follows. */
 const BLOB_TAG = 0x1a;
@@ -92,6 +94,7 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
   const digest: Buffer[] = [];
   let received = 0;
   let sent = 0;
+  let sentWhenWritable = 0;
   const emit = (blob: Blob): void => {
     sent += blob.bytes;
     const remainingBytes = bodyBytes - sent;
@@ -105,7 +108,8 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
     if (cut < chunk.length) digest.push(Buffer.from(chunk.subarray(cut)));
     body.push(chunk, cut, emit);
     if (received >= bodyBytes) body.flush(emit);
-    if (!sink.isWritable) await untilWritable(call, sink);
+    if (!sink.isWritable && sent - sentWhenWritable >= AHEAD_BYTES) await untilWritable(call, sink);
+    if (sink.isWritable) sentWhenWritable = sent;
     if (call.isCanceled) return;
   }
   assert(received === backup.totalBytes, `a backup of ${backup.totalBytes} bytes had ${received}`);

@@ -24,9 +24,9 @@ const CHUNK_BYTES = 256 * 1024;
 /**
  * The main thread returns a chunk when it has sent the message with the chunk's end, which may need bytes of
  * the next chunk. At least one of two consecutive chunks is long, so these are always enough for a complete
- * message.
+ * message. More of them keep a busy event loop supplied for a whole turn.
  */
-const CHUNKS_OUT_MAX = 4;
+const CHUNKS_OUT_MAX = 12;
 /** Half the CPU share of other threads. With less, a busy member's backup pins garbage for minutes. */
 const NICENESS = 3;
 

@@ -7,6 +7,7 @@
  */
 import type { DiskRoom } from "../env/disk-room.ts";
 import { createDeferred } from "../lib/deferred.ts";
+import { Mutex } from "../lib/mutex.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import {
   type Engine,
@@ -114,9 +115,9 @@ export class LastingEngine implements Engine {
   #lowDiskCompaction: Promise<void> | undefined;
   /** False on a file system that allows no successor. */
   #canReopen = true;
-  #writes: Promise<void> = Promise.resolve();
+  readonly #writes = new Mutex();
   /** Manual compactions and hand-overs run one at a time, because a compaction changes the files. */
-  #compaction: Promise<unknown> = Promise.resolve();
+  readonly #compactions = new Mutex();
   /** Former engines that are still open, and when they are closed. */
   readonly #former = new Map<Reign, Promise<void>>();
   readonly getFormer?: NonNullable<Engine["getFormer"]>;
@@ -144,7 +145,7 @@ export class LastingEngine implements Engine {
   }
 
   write(batch: EngineBatch): Promise<void> {
-    return this.#exclusively(() => this.#write(batch));
+    return this.#writes.run(() => this.#write(batch));
   }
 
   snapshot(): EngineSnapshot {
@@ -165,13 +166,13 @@ export class LastingEngine implements Engine {
   }
 
   flush(): Promise<void> {
-    return this.#compacting((engine) => engine.flush());
+    return this.#compactions.run(() => this.#reign.engine.flush());
   }
 
   compact(range?: KeyRange): Promise<void> {
-    return this.#compacting(async (engine) => {
+    return this.#compactions.run(async () => {
       const hasSpace = (this.#options.room.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
-      const compaction = engine.compact(range);
+      const compaction = this.#reign.engine.compact(range);
       // LevelDB crashes if a write or a flush fails during a manual compaction.
       if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);
       await compaction;
@@ -185,7 +186,7 @@ export class LastingEngine implements Engine {
   async reopen(): Promise<void> {
     // This shortens the pause of writes: the successor has less log to replay.
     await this.flush();
-    await this.#exclusively(async () => {
+    await this.#writes.run(async () => {
       if (this.#isClosed || this.#isBroken || this.#options.standing() !== "live") return;
       this.#canReopen = await this.#succeed();
     });
@@ -201,25 +202,13 @@ export class LastingEngine implements Engine {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#writes;
-    await this.#compaction;
+    await this.#writes.idle;
+    await this.#compactions.idle;
     await this.#reign.engine.close();
     for (const [reign, closed] of this.#former) {
       reign.abandon();
       await closed;
     }
-  }
-
-  #exclusively(work: () => Promise<void>): Promise<void> {
-    const done = this.#writes.then(work);
-    this.#writes = done.catch(() => undefined);
-    return done;
-  }
-
-  #compacting<T>(work: (engine: Engine) => Promise<T>): Promise<T> {
-    const done = this.#compaction.then(() => work(this.#reign.engine));
-    this.#compaction = done.catch(() => undefined);
-    return done;
   }
 
   #at(snapshot: EngineSnapshot | undefined): readonly [Reign, EngineSnapshot | undefined] {
@@ -249,7 +238,7 @@ export class LastingEngine implements Engine {
 
   /** Resolves to false if the file system allows no successor. */
   #succeed(): Promise<boolean> {
-    return this.#compacting(async () => {
+    return this.#compactions.run(async () => {
       const successor = await this.#options.succeed();
       if (successor === undefined) return false;
       // If the commit fails, a write to the former engine could be lost.

@@ -3,6 +3,7 @@ import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { errorCode } from "../lib/error-code.ts";
+import { Mutex } from "../lib/mutex.ts";
 
 export const POINTER = "STORE";
 
@@ -45,7 +46,7 @@ export class LivePointer {
   /** The number that `STORE` names. */
   #named: number;
   #live: Place | undefined;
-  #last: Promise<void> = Promise.resolve();
+  readonly #mutex = new Mutex();
 
   constructor(fs: FileSystem, memberDir: string, named: number) {
     this.#fs = fs;
@@ -55,7 +56,7 @@ export class LivePointer {
 
   /** The store there is the live one from now on. */
   pointTo(place: Place): Promise<void> {
-    return this.#inOrder(async () => {
+    return this.#mutex.run(async () => {
       await this.#name(place.number);
       if (this.#live !== undefined) this.#live.standing = "replaced";
       place.standing = "live";
@@ -65,7 +66,7 @@ export class LivePointer {
 
   /** The store at this place has moved, be it the live one or not. */
   moved(place: Place, number: number): Promise<void> {
-    return this.#inOrder(async () => {
+    return this.#mutex.run(async () => {
       if (this.#live === place) await this.#name(number);
       place.number = number;
     });
@@ -75,12 +76,6 @@ export class LivePointer {
     if (this.#named === number) return;
     await writePointer(this.#fs, this.#memberDir, number);
     this.#named = number;
-  }
-
-  #inOrder(change: () => Promise<void>): Promise<void> {
-    const changed = this.#last.then(change);
-    this.#last = changed.catch(() => undefined);
-    return changed;
   }
 }
 

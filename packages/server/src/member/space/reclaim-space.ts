@@ -58,7 +58,7 @@ export class SpaceReclaimer {
   tick(nowMs: number): void {
     const { disk, maintenance, space, state } = this.#options;
     const { scan } = space.live;
-    // A backup keeps the tables that it reads, so rewriting them would only take more space.
+    // A backup pins all that is deleted while it runs, so a pass would rewrite it in vain.
     if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
     this.#garbageBeforeBackup = this.#garbageBytes;
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;

@@ -11,6 +11,7 @@ import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { buckets } from "../buckets.ts";
 import { type Engine, ListBatch } from "../engine.ts";
+import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
 import { NOT_SHARED_FURTHER } from "./classic-level.ts";
 import { classicLevels } from "./level-twin.ts";
@@ -53,6 +54,23 @@ for (const [count, valueBytes] of [
     assert.ok((await engine.sizeBytes()) < 10_000);
   });
 }
+
+test("a slow iterator keeps no second copy of compacted tables, and misses no key", async (t) => {
+  const engine = await engines.open(join(root, "iterated"));
+  t.after(() => engine.close());
+  await writeAll(engine, 400, () => 10_000);
+  await engine.flush();
+  const iterator = engine.iterate({ snapshot: engine.snapshot() });
+  const entries = [...(await iterator.next(7))];
+  await writeAll(engine, 400);
+  await engine.compact();
+  while ((await engine.sizeBytes()) > 5e6) await engine.flush();
+  for await (const batch of entryBatches(iterator)) entries.push(...batch);
+  assert.deepEqual(
+    entries.map(([key]) => key),
+    Array.from({ length: 400 }, (_, at) => keyOf(at)),
+  );
+});
 
 test("a deleted key stays deleted when its tombstone and its value were split between two tables", async (t) => {
   const directory = join(root, "split");

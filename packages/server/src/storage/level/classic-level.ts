@@ -17,6 +17,7 @@ import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/open-files.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
+import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
 import { EngineError } from "../engine.ts";
@@ -36,6 +37,7 @@ import { DirectorySize } from "./directory-size.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, type LiveFile, REFUSED_WRITE } from "./level-check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
+import { RenewingIterator } from "./renewing-iterator.ts";
 import { SplitKeys } from "./split-keys.ts";
 import { TableReads } from "./table-reads.ts";
 
@@ -235,7 +237,7 @@ class ClassicLevelEngine implements Engine {
   readonly #splitKeys = new SplitKeys(this);
   #lookedMs = -Infinity;
   readonly #sharing: EngineSharing | undefined;
-  #writes: Promise<void> = Promise.resolve();
+  readonly #writes = new Mutex();
   #failure: EngineError | undefined;
 
   constructor(db: Level, directory: string, options: ClassicLevelOptions) {
@@ -275,21 +277,13 @@ class ClassicLevelEngine implements Engine {
   }
 
   write(batch: EngineBatch): Promise<void> {
-    return this.#exclusively(async () => {
+    return this.#writes.run(async () => {
       await this.#write(batch);
       if (this.#clock.monotonicMs() < this.#lookedMs + LOOK_MS) return;
       // If this fails, new files are not held. The batch is written all the same, and `sizeBytes` reports the
       // error.
       await this.#look().catch(() => undefined);
     });
-  }
-
-  /** Runs work while nothing else writes. */
-  #exclusively(work: () => Promise<void>): Promise<void> {
-    const done = this.#writes.then(work);
-    // The caller handles a failure; the next write sees it in `#failure`.
-    this.#writes = done.catch(() => undefined);
-    return done;
   }
 
   snapshot(): EngineSnapshot {
@@ -301,6 +295,11 @@ class ClassicLevelEngine implements Engine {
   }
 
   iterate(options: IterateOptions = {}): EngineIterator {
+    if (options.snapshot === undefined || options.reverse === true) return this.#iterate(options);
+    return new RenewingIterator((rest) => this.#iterate(rest), options, this.#clock);
+  }
+
+  #iterate(options: IterateOptions): EngineIterator {
     const withoutKeys = options.valuesOnly === true;
     const withoutValues = options.keysOnly === true;
     try {
@@ -327,7 +326,7 @@ class ClassicLevelEngine implements Engine {
 
   async compact({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange = {}): Promise<void> {
     await this.flush();
-    await this.#exclusively(async () => {
+    await this.#writes.run(async () => {
       await this.#write(await compactionMarkers(this, this.#manifest.tables.values(), { gte, lt }));
     });
     await this.#compactRange(gte, lt);
@@ -344,7 +343,7 @@ class ClassicLevelEngine implements Engine {
 
   /** Learns of LevelDB's compactions, and repairs the keys that they have split. */
   #followManifest(): Promise<void> {
-    return this.#exclusively(async () => {
+    return this.#writes.run(async () => {
       if (this.#failure !== undefined) return;
       for (const tables of await this.#manifest.advance()) this.#splitKeys.noteTables(tables);
       const repairs = await this.#splitKeys.repairs();
@@ -374,7 +373,7 @@ class ClassicLevelEngine implements Engine {
     // The next open starts a new manifest. A handle that has only read, such as a backup's, must not write.
     if (this.#lookedMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
-    await this.#writes;
+    await this.#writes.idle;
     await this.#sharing?.closing(this.#directory);
     await this.#heldFiles.close();
     try {

@@ -1,0 +1,71 @@
+/**
+ * A forward iterator over a snapshot that does not hold on to tables. LevelDB keeps every table that existed when an
+ * iterator was created, so a backup would keep a second copy of all data that is compacted meanwhile. This one closes
+ * its inner iterator after a while, and continues with another after the last key.
+ */
+import type { Clock, Timer } from "../../env/env.ts";
+import { Mutex } from "../../lib/mutex.ts";
+import {
+  type EngineEntry,
+  EngineError,
+  type EngineIterator,
+  type IterateOptions,
+} from "../engine.ts";
+
+const LIFETIME_MS = 500;
+const NO_KEY = new Uint8Array(0);
+
+type Opener = (options: IterateOptions) => EngineIterator;
+
+export class RenewingIterator implements EngineIterator {
+  readonly #open: Opener;
+  readonly #options: IterateOptions;
+  readonly #clock: Clock;
+  #gte: Uint8Array | undefined;
+  #inner: EngineIterator | undefined;
+  #expiry: Timer | undefined;
+  #isClosed = false;
+  readonly #mutex = new Mutex();
+
+  constructor(open: Opener, options: IterateOptions, clock: Clock) {
+    this.#open = open;
+    this.#options = options;
+    this.#clock = clock;
+    this.#gte = options.gte;
+  }
+
+  next(maxItems: number): Promise<readonly EngineEntry[]> {
+    return this.#mutex.run(async () => {
+      const entries = await (this.#inner ?? this.#renew()).next(maxItems);
+      const [lastKey] = entries.at(-1) ?? [];
+      if (lastKey !== undefined) this.#gte = Buffer.concat([lastKey, Uint8Array.of(0)]);
+      return this.#options.valuesOnly === true
+        ? entries.map(([, value]) => [NO_KEY, value])
+        : entries;
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#mutex.run(() => {
+      this.#isClosed = true;
+      return this.#release();
+    });
+  }
+
+  #renew(): EngineIterator {
+    if (this.#isClosed) throw new EngineError("engine/closed", "the iterator is closed");
+    this.#inner = this.#open({ ...this.#options, gte: this.#gte, valuesOnly: false });
+    this.#expiry = this.#clock.setTimer(
+      LIFETIME_MS,
+      () => void this.#mutex.run(() => this.#release()),
+    );
+    return this.#inner;
+  }
+
+  async #release(): Promise<void> {
+    const inner = this.#inner;
+    this.#inner = undefined;
+    this.#expiry?.cancel();
+    await inner?.close();
+  }
+}
