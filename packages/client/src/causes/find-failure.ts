@@ -6,6 +6,7 @@ import { isIP, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { addressOf, type Endpoint, shortAddress } from "../endpoint.ts";
 import type { TlsOptions } from "../options.ts";
+import { verifyHost } from "../tls-credentials.ts";
 import { certificateFinding } from "./certificate-finding.ts";
 import { dial } from "./dial.ts";
 import type { Finding } from "./finding.ts";
@@ -79,6 +80,7 @@ function shakeHands(raw: Socket, host: string, tls: TlsOptions): Promise<Handsha
       servername: isIP(host) === 0 ? host : "",
       ALPNProtocols: ["h2"],
       rejectUnauthorized: false,
+      checkServerIdentity: verifyHost,
       ...(tls.ca !== undefined && { ca: tls.ca }),
       ...(tls.cert !== undefined && { cert: tls.cert }),
       ...(tls.key !== undefined && { key: tls.key }),

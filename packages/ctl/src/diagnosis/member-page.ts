@@ -3,8 +3,8 @@ import type { IncomingMessage, RequestOptions } from "node:http";
 import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { isIP } from "node:net";
-import { checkServerIdentity, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { parseEndpoint, type TlsOptions } from "@kvorum/client";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
+import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
 import type { Fact } from "./facts.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -22,7 +22,7 @@ export interface Page {
 /** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
 function expectName(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
   if (isIP(name) === 0) return { servername: name };
-  return { servername: "", checkServerIdentity: (_host, cert) => checkServerIdentity(name, cert) };
+  return { servername: "", checkServerIdentity: (_host, cert) => verifyHost(name, cert) };
 }
 
 function optionsFor(
@@ -36,7 +36,7 @@ function optionsFor(
     key,
     ca,
     rejectUnauthorized: !insecureSkipVerify,
-    ...(name === undefined ? {} : expectName(name)),
+    ...(name === undefined ? { checkServerIdentity: verifyHost } : expectName(name)),
   };
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   if (path !== undefined) return { socketPath: path, isSecure, ...trust };

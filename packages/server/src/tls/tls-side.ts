@@ -1,5 +1,6 @@
 /** The TLS configuration of one side, clients or peers: options for serving and for connecting to members. */
 import { constants, X509Certificate } from "node:crypto";
+import { isIPv6 } from "node:net";
 import {
   checkServerIdentity,
   type ConnectionOptions,
@@ -126,9 +127,14 @@ export class TlsSide implements SecurePort {
       // No authority vouches for a member's self-signed certificate.
       rejectUnauthorized: !this.#settings.isSelfMade,
       checkServerIdentity: (host, certificate) => {
-        const isMeant = isAllowed(new X509Certificate(certificate.raw), this.#settings);
-        if (!isMeant) return NOT_ALLOWED;
-        return this.#revocationProblem(certificate) ?? checkServerIdentity(host, certificate);
+        const parsed = new X509Certificate(certificate.raw);
+        if (!isAllowed(parsed, this.#settings)) return NOT_ALLOWED;
+        // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
+        const isListed = isIPv6(host) && !host.includes("%") && parsed.checkIP(host) !== undefined;
+        return (
+          this.#revocationProblem(certificate) ??
+          (isListed ? undefined : checkServerIdentity(host, certificate))
+        );
       },
     };
   }
