@@ -115,7 +115,8 @@ export class SimClock implements Clock {
    * wait.
    */
   work(durationMs: number): void {
-    this.#idleAtMs = this.#localMs() + durationMs;
+    // A continuation that runs just after `pause` must not end the pause.
+    this.#idleAtMs = Math.max(this.#idleAtMs, this.#localMs() + durationMs);
     this.#aheadOfMs = this.#time.nowMs;
   }
 
