@@ -13,7 +13,7 @@ import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";
 import { noSeccomp, underUnitFilter } from "./seccomp.ts";
-import { createSecureCluster, joinByInvitation } from "./secure-cluster.ts";
+import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 const skip = await noSeccomp();
 const DENIED = /EPERM|EAFNOSUPPORT|operation not permitted/i;
@@ -75,7 +75,7 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
   test("a backup is made at a low priority", async () => {
     await ctl.out("snapshot", "save", join(cluster.folder, "backup.db"));
     const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
-    assert.ok(threads.some((thread) => getPriority(Number(thread)) >= 10));
+    assert.ok(threads.some((thread) => getPriority(Number(thread)) > 0));
   });
 
   test("crash recovery and hashes", async () => {

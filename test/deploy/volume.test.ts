@@ -9,7 +9,7 @@ import { expectOutput, healthy } from "./compose.ts";
 import { ContainerHost, newVolume, noContainers } from "./containers.ts";
 import { applyFsGroup } from "./fs-group.ts";
 import { machineAsImage } from "./images.ts";
-import { createSecureCluster, joinByInvitation } from "./secure-cluster.ts";
+import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) => {
   const { cluster, ctl, secrets } = await createSecureCluster({ size: 1 });

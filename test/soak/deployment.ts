@@ -1,10 +1,10 @@
 /** Three members as production runs them: mTLS on both ports, and RBAC with users from certificates. */
 import { readFileSync } from "node:fs";
 import { type Client, createClient } from "@kvorum/client";
-import { Authority, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
-import { Cluster } from "../harness/cluster.ts";
-import { Ctl } from "../harness/ctl.ts";
-import { launcher } from "../harness/server-kind.ts";
+import type { IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
+import type { Cluster } from "../harness/cluster.ts";
+import type { Ctl } from "../harness/ctl.ts";
+import { createSecureCluster } from "../harness/secure-cluster.ts";
 
 export interface Deployment {
   readonly cluster: Cluster;
@@ -19,23 +19,7 @@ export interface Deployment {
 }
 
 export async function deploy(flags: Readonly<Record<string, string>>): Promise<Deployment> {
-  const cluster = await Cluster.create({ size: 3, flags });
-  const ca = new Authority();
-  const caFile = ca.writeFile(cluster.folder);
-  const issue = (commonName: string): IssuedFiles =>
-    ca.issueFiles(cluster.folder, commonName, { commonName });
-  for (const { name, flags: own } of cluster.members) {
-    for (const [flag, value] of Object.entries(own)) {
-      own[flag] = value.replaceAll("http:", "https:");
-    }
-    const { certFile, keyFile } = issue(name);
-    for (const side of ["", "peer-"]) {
-      own[`${side}cert-file`] = certFile;
-      own[`${side}key-file`] = keyFile;
-      own[`${side}trusted-ca-file`] = caFile;
-      own[`${side}client-cert-auth`] = "true";
-    }
-  }
+  const { caFile, cluster, ctl: first, issue } = await createSecureCluster({ size: 3, flags });
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const connect = ({ certFile, keyFile }: IssuedFiles): Client => {
@@ -47,16 +31,7 @@ export async function deploy(flags: Readonly<Record<string, string>>): Promise<D
     return createClient({ endpoints, tls, commandTimeoutMs: 30_000 });
   };
   const rootFiles = issue("root");
-  const tlsFlags = [
-    `--cacert=${caFile}`,
-    `--cert=${rootFiles.certFile}`,
-    `--key=${rootFiles.keyFile}`,
-  ];
-  const ctl = new Ctl(
-    "kvorumctl",
-    [...launcher("kvorumctl"), ...tlsFlags, "--dial-timeout=30s"],
-    endpoints.join(),
-  );
+  const ctl = first.at(endpoints.join());
   for (const line of [
     "user add root --no-password",
     "user add app --no-password",

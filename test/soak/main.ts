@@ -21,6 +21,7 @@ if (kubeApiserver === undefined) {
 const samples = await soak({
   quotaBytes: Number(values["quota-mib"]) * 1024 * 1024,
   quotas: Number(values.quotas),
+  faultInterval: 1,
   seed: Number(values.seed),
   kubeApiserver,
   log: (line) => console.log(`${Math.round(performance.now() / 1000)} s: ${line}`),

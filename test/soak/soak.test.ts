@@ -4,13 +4,14 @@ import { soak } from "./soak.ts";
 
 const skip = process.platform !== "linux" && "measuring members needs /proc";
 
-test("churn of several quotas raises no alarm and loses no write", {
+test("churn beyond the quota raises no alarm and loses no write", {
   skip,
   timeout: 280_000,
 }, async (t) => {
   await soak({
     quotaBytes: 256 * 1024 * 1024,
-    quotas: 3,
+    quotas: 1.75,
+    faultInterval: 0.2,
     seed: 1,
     log: (line) => t.diagnostic(line),
   });

@@ -11,6 +11,8 @@ export interface SoakOptions {
   readonly quotaBytes: number;
   /** The run ends when it has written this many times the quota. */
   readonly quotas: number;
+  /** Quotas written between a kill and a snapshot, which alternate. */
+  readonly faultInterval: number;
   readonly seed: number;
   /** The program; without it, the run has no Kubernetes load. */
   readonly kubeApiserver?: string | undefined;
@@ -65,7 +67,7 @@ class SoakRun {
   }
 
   async load(): Promise<void> {
-    const { kubeApiserver, seed } = this.#options;
+    const { faultInterval, kubeApiserver, seed } = this.#options;
     await this.#kubernetes?.start(kubeApiserver!);
     const writers = Array.from({ length: WRITERS }, (_, at) =>
       this.#churn.write(at, seed, this.#isRunning),
@@ -77,7 +79,9 @@ class SoakRun {
       this.#kubernetes?.write(this.#isRunning),
       this.#every(1 / COMPACTIONS_PER_QUOTA, () => this.#compact()),
       this.#every(1 / SAMPLES_PER_QUOTA, () => this.#sample()),
-      this.#every(1, (round) => (round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot())),
+      this.#every(faultInterval, (round) =>
+        round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot(),
+      ),
       this.#every(1, () => this.#report()),
     ]);
   }
@@ -147,7 +151,7 @@ class SoakRun {
     }
     const member = cluster.member(at);
     await member.kill();
-    await this.#afterWriting(round % 3 === 2 ? 1.25 : 0.25);
+    await this.#afterWriting(round % 3 === 2 ? 1.25 : this.#options.faultInterval / 4);
     member.spawn();
     await member.ready(STALL.timeoutMs);
     this.#options.log(`${member.name} was killed and has caught up`);
@@ -157,7 +161,9 @@ class SoakRun {
     const { cluster, ctl, endpoints } = this.#deployment;
     const file = join(cluster.folder, "snapshot.db");
     for (const command of ["save", "status"]) {
-      const { code, stderr } = await ctl.at(endpoints[0]!).run(["snapshot", command, file], STALL);
+      const { code, stderr } = await ctl
+        .at(endpoints[0]!)
+        .run(["snapshot", command, file, "--command-timeout=10m"], STALL);
       assert.equal(code, 0, stderr);
       this.#options.log(`snapshot ${command} succeeded`);
     }

@@ -120,6 +120,15 @@ test("clusters of the same members and token are told apart, even if one learns 
   await sendWhenUp(one, heartbeat(1n, 2n));
 });
 
+test("a member that does not know its origin yet learns the origin of each sender", async () => {
+  const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
+  one.host.originId = 0xan;
+  one.transport.addPeer(2n, [two.url]);
+  await sendWhenUp(one, heartbeat(1n, 2n));
+  await two.host.messages.next();
+  assert.equal(two.host.senderOriginId, 0xan);
+});
+
 test("a server outside the cluster cannot tell a member that it was removed", async () => {
   const one = await startPeer({ id: 1n, clock: hasty });
   const good = await startPeer({ id: 2n });

@@ -68,7 +68,11 @@ export class RecordingHost implements PeerHost {
     this.foreign.add({ id, clusterId });
   }
 
-  receive(messages: Message[]): void {
+  /** The origin id that came with the last messages. */
+  senderOriginId: bigint | undefined;
+
+  receive(messages: Message[], originId?: bigint): void {
+    this.senderOriginId = originId;
     for (const message of messages) this.messages.add(message);
   }
 

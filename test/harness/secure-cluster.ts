@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { Authority, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
 import { promoted } from "../e2e/invited.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
-import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
-import { Ctl } from "../harness/ctl.ts";
-import type { Member } from "../harness/member.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { temporaryFolder } from "./cleanup.ts";
+import { Cluster, type ClusterOptions } from "./cluster.ts";
+import { Ctl } from "./ctl.ts";
+import type { Member } from "./member.ts";
+import { launcher } from "./server-kind.ts";
 
 export interface SecureCluster {
   readonly cluster: Cluster;
@@ -14,6 +14,9 @@ export interface SecureCluster {
   readonly ctl: Ctl;
   /** The folder of all certificates and keys. */
   readonly secrets: string;
+  readonly caFile: string;
+  /** Issues a client certificate for a user. */
+  readonly issue: (user: string) => IssuedFiles;
 }
 
 /** Creates members with mutual TLS on both ports and with the key of their CA. Does not start them. */
@@ -42,6 +45,8 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   return {
     cluster,
     secrets,
+    caFile: ca,
+    issue: (commonName) => authority.issueFiles(secrets, `user-${commonName}`, { commonName }),
     ctl: new Ctl("kvorumctl", command, `https://${cluster.member(0).endpoint}`),
   };
 }

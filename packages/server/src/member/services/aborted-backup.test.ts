@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { nodeClock } from "../../env/node-env.ts";
+import { TestStore } from "../../mvcc/testing/test-store.ts";
+import { nextTurn } from "../../mvcc/turn.ts";
+import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
+
+test("an aborted backup ends without its reader, who then gets the reason instead of a short file", async (t) => {
+  const state = await TestStore.open();
+  async function* endless() {
+    for (;;) yield Buffer.alloc(1);
+  }
+  const file = { chunks: endless(), leftOut: [], close: t.mock.fn() };
+  const measurements = { backup: { observe: () => undefined } };
+  const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
+  const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);
+  const chunks = (await service.backup()).chunks[Symbol.asyncIterator]();
+  await chunks.next();
+  assert.equal(service.isBackingUp, true);
+  service.abortBackups(new Error("low disk"));
+  while (service.isBackingUp) await nextTurn(nodeClock);
+  assert.equal(file.close.mock.callCount(), 1);
+  await assert.rejects(chunks.next(), /low disk/);
+});
