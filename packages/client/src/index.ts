@@ -64,5 +64,5 @@ export { type Proxy, proxyFor } from "./proxy.ts";
 export type { Balancing } from "./rotation.ts";
 export type { RetryPolicy } from "./retry.ts";
 export { lookUpService, type ServiceAddress } from "./srv-records.ts";
-export { verifyHost } from "./tls-credentials.ts";
+export { verifyHost } from "./verify-host.ts";
 export { WatchCompactedError, Watcher, type WatchOptions } from "./watcher.ts";

@@ -1,19 +1,10 @@
 /** The gRPC channel credentials for a TLS connection. */
-import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from "node:tls";
+import type { ConnectionOptions } from "node:tls";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { GrpcJs } from "./grpc-js.ts";
 import type { TlsOptions } from "./options.ts";
-
-/** Like `checkServerIdentity`, which rejects every IPv6 address in some releases of Node.js, such as 22.23. */
-export function verifyHost(host: string, certificate: PeerCertificate): Error | undefined {
-  const isListed =
-    isIP(host) === 6 &&
-    !host.includes("%") &&
-    new X509Certificate(certificate.raw).checkIP(host) !== undefined;
-  return isListed ? undefined : checkServerIdentity(host, certificate);
-}
+import { verifyHost } from "./verify-host.ts";
 
 export function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
   const { ca = null, key = null, cert = null } = tls;

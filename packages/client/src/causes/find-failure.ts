@@ -6,7 +6,7 @@ import { isIP, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { addressOf, type Endpoint, shortAddress } from "../endpoint.ts";
 import type { TlsOptions } from "../options.ts";
-import { verifyHost } from "../tls-credentials.ts";
+import { verifyHost } from "../verify-host.ts";
 import { certificateFinding } from "./certificate-finding.ts";
 import { dial } from "./dial.ts";
 import type { Finding } from "./finding.ts";
