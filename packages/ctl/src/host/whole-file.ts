@@ -16,6 +16,8 @@ import { removeOnExit } from "./remove-on-exit.ts";
 /** Values may be secret. */
 const OWNER_ONLY = 0o600;
 const COPY_BYTES = 1024 * 1024;
+/** On Windows, an unlinked file can keep its name for as long as another process has it open. */
+const CREATE_ATTEMPTS = 100;
 const UNIQUE_SUFFIX = /^\.[0-9a-f]{16}\.part$/;
 /** Windows and some network file systems cannot sync a directory, and a write-only one cannot be opened. */
 const NO_DIRECTORY_SYNC = ["EPERM", "EINVAL", "ENOTSUP", "ENOSYS", "EISDIR", "EBADF", "EACCES"];
@@ -28,11 +30,12 @@ function ignore(...codes: readonly string[]): (error: unknown) => undefined {
 }
 
 async function recreate(path: string): Promise<FileHandle> {
-  for (;;) {
+  for (let attempt = 1; attempt < CREATE_ATTEMPTS; attempt++) {
     const file = await open(path, "wx+", OWNER_ONLY).catch(ignore("EEXIST"));
     if (file !== undefined) return file;
     await unlink(path).catch(ignore("ENOENT"));
   }
+  return open(path, "wx+", OWNER_ONLY);
 }
 
 /** Removes the files of runs that were killed during their commit. */
