@@ -89,7 +89,7 @@ describe("snapshots in pipelines", () => {
     );
   });
 
-  test("status and restore reject the same input", async () => {
+  test("status, restore and diff reject corrupt input", async () => {
     const good = readFileSync(join(cwd, "good.db"));
     const changed = (at: number): Buffer => Buffer.from(good).fill("X", at, at + 1);
     writeFileSync(join(cwd, "value.db"), changed(good.indexOf("PRECIOUS")));
@@ -107,6 +107,9 @@ describe("snapshots in pipelines", () => {
       await shell(`${producer} | k snapshot restore - --data-dir=never`, 1);
     }
     await shell("test ! -e never");
+    for (const files of ["good.db value.db", "value.db good.db", "value.db value.db"]) {
+      assert.match((await shell(`k diff ${files}`, 1)).stderr, /^Error: value\.db is corrupt/);
+    }
   });
 
   test("a database from etcd's data directory is accepted with warnings", async () => {

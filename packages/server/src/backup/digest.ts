@@ -28,7 +28,7 @@ export function imageBytesOf(fileBytes: number): number {
 }
 
 /** The file has no digest, or its digest does not match its content. Texts are etcd's. */
-class SnapshotDigestError extends Error {
+export class SnapshotDigestError extends Error {
   override readonly name = "SnapshotDigestError";
 }
 

@@ -4,11 +4,12 @@
  */
 import { KeyValue } from "@kvorum/proto";
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import { FileSource } from "../backup/random-access-source.ts";
+import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { isTombstoneKey } from "../mvcc/revision.ts";
+import { readVerified } from "./verified-snapshot.ts";
 import { walk } from "./walk-file.ts";
 
 /** A key, and its newest version in each file: undefined where the key does not exist. */
@@ -25,7 +26,7 @@ interface Newest {
 }
 
 /** The newest version of each key. */
-async function newestVersions(source: FileSource): Promise<Map<string, Newest>> {
+async function newestVersions(source: RandomAccessSource): Promise<Map<string, Newest>> {
   const newest = new Map<string, Newest>();
   await walk(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
@@ -45,7 +46,7 @@ function unlike(own: ReadonlyMap<string, Newest>, other: ReadonlyMap<string, New
 }
 
 async function load(
-  source: FileSource,
+  source: RandomAccessSource,
   newest: ReadonlyMap<string, Newest>,
   keys: readonly string[],
 ): Promise<Map<string, KeyValue>> {
@@ -61,25 +62,18 @@ async function load(
 }
 
 /** In the order of keys. Leases, and how often a key was written, do not count. */
-export async function compareFiles(
+export function compareFiles(
   fs: FileSystem,
   before: string,
   after: string,
 ): Promise<FileDifference[]> {
-  const old = await FileSource.open(fs, before);
-  try {
-    const now = await FileSource.open(fs, after);
-    try {
-      return await compare(old, now);
-    } finally {
-      await now.close();
-    }
-  } finally {
-    await old.close();
-  }
+  return readVerified(fs, before, (old) => readVerified(fs, after, (now) => compare(old, now)));
 }
 
-async function compare(before: FileSource, after: FileSource): Promise<FileDifference[]> {
+async function compare(
+  before: RandomAccessSource,
+  after: RandomAccessSource,
+): Promise<FileDifference[]> {
   const [old, now] = [await newestVersions(before), await newestVersions(after)];
   const [left, right] = [unlike(old, now), unlike(now, old)];
   const [a, b] = [await load(before, old, left), await load(after, now, right)];

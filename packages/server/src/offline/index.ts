@@ -39,7 +39,7 @@ export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
   return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path);
 }
 
-/** The hash of a snapshot file's history at a revision, 0 for the newest. Throws as `snapshotStatus`. */
+/** The hash of a snapshot file's history at a revision, 0 for the newest. Like etcdutl, it ignores the digest. */
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
   const { readHashKv } = await import("./hash-kv.ts");
   return readHashKv(createNodeEnv({ logLevel: "warn" }).fs, path, revision);

@@ -2,11 +2,11 @@
 import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
 import { ImageReader } from "../backup/bolt/image-reader.ts";
 import { PageUse } from "../backup/bolt/page-use.ts";
-import type { FileSource } from "../backup/random-access-source.ts";
+import type { RandomAccessSource } from "../backup/random-access-source.ts";
 
 /** Calls `visit` with every entry of a bucket, in order, and checks the file's structure. */
 export async function walk(
-  source: FileSource,
+  source: RandomAccessSource,
   visit: (bucket: string, entry: BucketEntry) => void,
 ): Promise<void> {
   const image = await ImageReader.open(source);

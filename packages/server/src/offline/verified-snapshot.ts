@@ -1,0 +1,33 @@
+/** Reads a snapshot file and verifies its digest in the same pass. */
+import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../backup/digest.ts";
+import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
+import type { FileSystem } from "../env/file-system.ts";
+import { CorruptionError } from "../lib/corruption-error.ts";
+
+/** Resolves to the result of `read` unless the digest is wrong. A copy of etcd's database file has none, and passes. */
+export async function readVerified<T>(
+  fs: FileSystem,
+  path: string,
+  read: (source: RandomAccessSource) => Promise<T>,
+): Promise<T> {
+  const source = await FileSource.open(fs, path);
+  try {
+    if (isBareImage(source.size)) return await read(source);
+    if (!hasDigest(source.size)) {
+      const reason = "the file is truncated or has extra bytes; use another backup";
+      throw new CorruptionError(path, source.size, reason);
+    }
+    const digest = new DigestSource(source);
+    try {
+      return await read(digest);
+    } finally {
+      // A wrong digest explains any other error, so it takes precedence.
+      await digest.verify().catch((cause: unknown) => {
+        if (!(cause instanceof SnapshotDigestError)) throw cause;
+        throw new Error(`${path} is corrupt; use another backup: ${cause.message}`, { cause });
+      });
+    }
+  } finally {
+    await source.close();
+  }
+}
