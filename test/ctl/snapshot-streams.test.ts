@@ -23,7 +23,7 @@ describe("snapshots in pipelines", () => {
     const options = { cwd, env: bareEnvironment({ TMPDIR }), timeoutMs: 55_000 };
     const result = await runCommand(
       "bash",
-      ["-c", `${prelude}; ${script}`, "bash", ...ctl],
+      ["--norc", "-c", `${prelude}; ${script}`, "bash", ...ctl],
       options,
     );
     assert.equal(result.code, status, `${script}\n${result.stderr}`);
