@@ -3,10 +3,13 @@ import assert from "node:assert/strict";
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
+import { readWal } from "../../packages/server/src/wal/wal-reader.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
+import { waitFor } from "../harness/wait-for.ts";
 
 async function stoppedMember(t: TestContext, hasWalDir = false): Promise<Member> {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
@@ -46,6 +49,12 @@ test("an unreadable tail of LevelDB's log is replayed from the WAL, or refused o
   overwriteLog();
   Object.assign(member.flags, { "snapshot-count": "1", "snapshot-catchup-entries": "1" });
   await assertServes(member);
+  // The WAL is compacted only after a checkpoint, and records that with its next write.
+  await waitFor(async () => {
+    await kvorumctl(member.endpoint).out("put", "other", "value");
+    const { content } = await readWal(new NodeFileSystem(), join(member.dataDir, "member/wal"));
+    return content.checkpoint.index > 0;
+  }, "a compaction of the WAL");
   await member.stop();
   overwriteLog();
   member.spawn();

@@ -482,8 +482,10 @@ test("messages that are encoded while they are sent arrive whole, side by side",
     { receiveBytesMax: 4_000_000 },
   ));
 
-test("an event-loop turn sends only a part of the queued data, however much the client takes", async () => {
-  const toy = await startToy([unary(LONG_ECHO, () => "x".repeat(4 * MIB))]);
+/** Sends a long response to a client that takes any amount. Returns the most bytes written in one turn. */
+async function largestTurn(turnMs: number): Promise<number> {
+  const clock = new ManualClock();
+  const toy = await startToy([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
   const [ours, theirs] = heldSocketPair();
   toy.server.accept(theirs.asSocket());
   const client = RawClient.greet(ours.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
@@ -492,11 +494,23 @@ test("an event-loop turn sends only a part of the queued data, however much the 
   let most = 0;
   for (let before = 0; before < 4 * MIB; ) {
     await turn();
+    clock.advance(turnMs);
     most = Math.max(most, theirs.bytesWritten - before);
     before = theirs.bytesWritten;
   }
-  assert.ok(most < MIB / 2, `${most} bytes in a turn`);
   assert.equal((await client.trailers(1))["grpc-status"], "0");
+  ours.asSocket().destroy();
+  return most;
+}
+
+test("an event-loop turn sends only a part of the queued data, however much the client takes", async () => {
+  const most = await largestTurn(1);
+  assert.ok(most < MIB / 2, `${most} bytes in a turn`);
+});
+
+test("slow event-loop turns send larger parts, up to a bound", async () => {
+  const most = await largestTurn(50);
+  assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in a turn`);
 });
 
 test("a stream that the client resets is forgotten, with all it had queued", () => {
