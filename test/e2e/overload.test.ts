@@ -1,10 +1,21 @@
 /** A member with few file descriptors and little memory, and clients that want more of both. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { createConnection } from "node:net";
+import { text } from "node:stream/consumers";
 import { after, before, describe, test, type TestContext } from "node:test";
-import { KV, type MethodDefinition, PutRequest, RangeRequest, RequestOp } from "@kvorum/proto";
+import { createClient, getOp, prefixRange } from "@kvorum/client";
+import {
+  History,
+  KV,
+  Maintenance,
+  type MethodDefinition,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+} from "@kvorum/proto";
 import { grpcMessage } from "../../packages/server/src/rpc/testing/raw-client.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -47,7 +58,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   before(async () => {
     [metricsPort = 0] = await freePorts(1);
-    const flags = { "listen-metrics-urls": `http://127.0.0.1:${metricsPort}` };
+    const flags = { "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`, "enable-v2": "true" };
     cluster = await Cluster.create({ size: 1, kind: "kvorum", flags });
     member = cluster.member(0);
     member.command = ["prlimit", `--nofile=${OPEN_FILES}`, ...member.command];
@@ -66,10 +77,20 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
   }
 
   async function metric(name: string): Promise<number> {
-    const text = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
-    return Number(text.split(`\nkvorum_${name} `)[1]?.split("\n")[0]);
+    const page = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+    return Number(page.split(`\nkvorum_${name} `)[1]?.split("\n")[0]);
   }
 
+  function http1(t: TestContext, path: string, options = {}): ClientRequest {
+    const sent = httpRequest(member.clientUrl + path, { agent: false, ...options });
+    t.after(() => sent.destroy());
+    return sent.on("error", () => undefined);
+  }
+
+  const responseOf = async (sent: ClientRequest) =>
+    (await once(sent, "response"))[0] as IncomingMessage;
+  const rejections = (reason: string) => metric(`overload_rejections_total{reason="${reason}"}`);
+  const queued = () => waitFor(async () => (await metric("reads_queued")) > 0, "queued calls");
   const released = () =>
     waitFor(async () => (await metric("read_memory_bytes")) === 0, "the release of all memory");
 
@@ -79,12 +100,15 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     "read-only Txn": (session) => start(session, KV.txn, { success: [LIST_OP] }),
     "writing Txn": (session) =>
       start(session, KV.txn, { success: [RequestOp.create({ requestPut: PUT }), LIST_OP] }),
+    "history at a revision": (session) => start(session, History.rangeAt, LIST),
+    "history of changes": (session) => start(session, History.changes, LIST),
+    Snapshot: (session) => start(session, Maintenance.snapshot, {}),
   };
   for (const [name, list] of Object.entries(lists)) {
     test(`${name}: lists above the budget queue, small requests pass, and all succeed`, async (t) => {
       const session = open(t);
       const streams = Array.from({ length: 8 }, () => list(session));
-      await waitFor(async () => (await metric("reads_queued")) > 0, "queued reads");
+      await queued();
       assert.ok((await metric("read_memory_bytes")) <= MEMORY_BYTES / 8);
       await read(start(session, KV.put, PUT));
       await read(start(session, KV.range, { key: Buffer.from("k1") }));
@@ -103,10 +127,97 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     const { kvs, count } = (await response.json()) as { kvs: { value: string }[]; count: string };
     assert.equal(count, String(KEYS));
     assert.equal(kvs.filter(({ value }) => value === VALUE.toString("base64")).length, KEYS);
-    assert.ok((await metric('overload_rejections_total{reason="unread_response"}')) > 0);
+    assert.ok((await rejections("unread_response")) > 0);
     await member.waitForLog("does not read the response");
     for (const stream of unread) stream.destroy();
     await released();
+  });
+
+  test("v2: listings queue for memory, and all arrive whole", async (t) => {
+    const unread = start(open(t), KV.range, { ...LIST, sortOrder: 2 });
+    await once(unread, "response");
+    const responses = Array.from({ length: 6 }, async () =>
+      text(await responseOf(http1(t, "/v2/keys/?recursive=true").end())),
+    );
+    await queued();
+    await read(start(open(t), KV.put, PUT));
+    unread.destroy();
+    for (const body of await Promise.all(responses)) {
+      const listing = JSON.parse(body) as { node: { nodes: { value: string }[] } };
+      assert.equal(body, `${JSON.stringify(listing)}\n`);
+      assert.equal(
+        listing.node.nodes.filter(({ value }) => value === VALUE.toString()).length,
+        KEYS,
+      );
+    }
+    await released();
+  });
+
+  test("JSON: a large body waits for memory until stalled uploads are canceled", async (t) => {
+    const body = JSON.stringify({ key: btoa("upload"), value: btoa("x".repeat(1_000_000)) });
+    const headers = { "content-length": body.length };
+    const put = () => http1(t, "/v3/kv/put", { method: "POST", headers });
+    const before = await rejections("unread_response");
+    for (let count = 0; count < 9; count++) put().write(body.slice(0, 100));
+    await queued();
+    await read(start(open(t), KV.put, PUT));
+    assert.equal((await responseOf(put().end(body))).statusCode, 200);
+    assert.ok((await rejections("unread_response")) > before);
+  });
+
+  test("a burst of large puts above the budget is held back by flow control, and all succeed", async (t) => {
+    const sessions = Array.from({ length: 12 }, () => open(t));
+    const put = { key: Buffer.from("burst"), value: Buffer.alloc(1_000_000) };
+    const burst = (session: ClientHttp2Session) =>
+      Array.from({ length: 16 }, () => read(start(session, KV.put, put)));
+    await Promise.all(sessions.flatMap(burst));
+    assert.equal(await rejections("connection_limits"), 0);
+  });
+
+  test("JSON: watches that are not read are closed when their memory is needed", async (t) => {
+    const before = await rejections("unread_response");
+    const body = JSON.stringify({ create_request: { key: btoa("burst"), start_revision: 1 } });
+    for (let count = 0; count < 45; count++) {
+      const watch = http1(t, "/v3/watch", { method: "POST" });
+      watch.write(body);
+      (await responseOf(watch)).on("error", () => undefined);
+    }
+    await waitFor(async () => (await rejections("unread_response")) > before, "closed watches");
+    await read(start(open(t), KV.put, PUT));
+  });
+
+  test("a read that would exhaust the memory is refused, and its transaction has no effect", async (t) => {
+    const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
+    t.after(() => client.close());
+    const tooLarge = /needs more than 128 MiB.*read the keys in pages/;
+    const put = RequestOp.create({ requestPut: { ...PUT, key: Buffer.from("refused") } });
+    const ranges = Array.from({ length: 20 }, () => LIST_OP);
+    await assert.rejects(client.kv.txn({ success: ranges }), tooLarge);
+    await assert.rejects(client.kv.txn({ success: [put, ...ranges] }), tooLarge);
+    assert.equal((await client.kv.range({ key: "refused" })).count, 0);
+
+    const value = Buffer.alloc(1_000_000, "v");
+    for (let key = 0; key < 140; key++) await client.kv.put({ key: `large/${key}`, value });
+    await assert.rejects(client.kv.range(prefixRange("large/")), tooLarge);
+    assert.match(await (await fetch(`${member.clientUrl}/v2/keys/large`)).text(), tooLarge);
+    assert.equal(await rejections("read_too_large"), 4);
+    assert.equal((await client.kv.range({ ...prefixRange("large/"), limit: 20 })).kvs.length, 20);
+    await released();
+  });
+
+  test("a few large values among small ones do not get a read refused", async (t) => {
+    const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
+    t.after(() => client.close());
+    const keys = Array.from({ length: 1600 }, (_, at) => `skewed/${1000 + at}`);
+    // The first two values and every hundredth are those from which the member extrapolates.
+    const isLarge = (at: number): boolean => at < 2 || at % 100 === 50;
+    await Promise.all(
+      keys.map((key, at) => client.kv.put({ key, value: Buffer.alloc(isLarge(at) ? 200_000 : 1) })),
+    );
+    const range = prefixRange("skewed/");
+    assert.equal((await client.kv.range(range)).kvs.length, keys.length);
+    const { responses } = await client.txn().success(getOp(range)).commit();
+    assert.equal(responses[0]?.responseRange?.kvs.length, keys.length);
   });
 
   test("connections leak on every port: established and new clients are served", async (t) => {
@@ -125,7 +236,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await read(start(established, KV.put, PUT));
     await read(start(open(t), KV.put, PUT));
     for (const name of Object.keys(ports)) {
-      assert.ok((await metric(`overload_rejections_total{reason="${name}_connections"}`)) > 0);
+      assert.ok((await rejections(`${name}_connections`)) > 0);
       await member.waitForLog(`${name}_connections`);
     }
   });

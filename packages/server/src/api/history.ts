@@ -2,6 +2,7 @@ import { History } from "@kvorum/proto";
 import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
+import { admitScan } from "./long-calls.ts";
 import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
 import { refuseBefore } from "./release-gate.ts";
 import { untilWritable } from "./until-writable.ts";
@@ -41,6 +42,7 @@ async function sendAll<Response extends Parameters<Headers["completeExisting"]>[
   headers: Headers,
   { call, sink }: ResponseStream<Response>,
 ): Promise<void> {
+  await admitScan(call);
   for await (const response of responses) {
     if (!sink.write(headers.completeExisting(response))) await untilWritable(call, sink);
     if (call.isCanceled) return;

@@ -17,6 +17,7 @@ import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import { Headers } from "./header.ts";
+import { admitScan } from "./long-calls.ts";
 import { serverStreamFor, unaryFor } from "./on-behalf.ts";
 import { sendSnapshot } from "./snapshot.ts";
 import { checkDowngrade } from "./validate.ts";
@@ -46,8 +47,18 @@ export function maintenanceMethods(
       complete,
     ),
     unaryFor(member, Maintenance.defragment, (own) => defragment(own, log)),
-    unaryFor(member, Maintenance.hash, (own) => own.hash(), complete),
-    unaryFor(member, Maintenance.hashKV, (own, request) => own.hashKV(request), complete),
+    unaryFor(
+      member,
+      Maintenance.hash,
+      (own, _request, call) => admitScan(call).then(() => own.hash()),
+      complete,
+    ),
+    unaryFor(
+      member,
+      Maintenance.hashKV,
+      (own, request, call) => admitScan(call).then(() => own.hashKV(request)),
+      complete,
+    ),
     serverStreamFor(member, Maintenance.snapshot, (own, _request, stream) =>
       sendSnapshot(own, log, stream),
     ),

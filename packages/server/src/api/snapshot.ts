@@ -6,6 +6,7 @@ import type { LongMessage } from "../lib/long-message.ts";
 import { PartsMessage } from "../lib/parts-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { BackupStream, MemberPort } from "../member/ports.ts";
+import { admitBackup } from "./long-calls.ts";
 import type { ResponseStream } from "./on-behalf.ts";
 import { untilWritable } from "./until-writable.ts";
 
@@ -74,6 +75,7 @@ function blobMessage(
 }
 
 export async function sendSnapshot(member: MemberPort, log: Log, stream: Stream): Promise<void> {
+  await admitBackup(stream.call);
   const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
   if (backup.leftOut !== "") {
     log.warn("database snapshot without damaged records", { "left-out": backup.leftOut });

@@ -2,10 +2,12 @@
 import { type AutoCompaction, parseCompaction } from "../config/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
+import { memoryBytesMax } from "../env/process-usage.ts";
 import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import type { FoundingOptions } from "../member/founding/founding.ts";
 import type { MemberSettings } from "../member/member-options.ts";
+import { memoryBudgets } from "./overload.ts";
 import { UrlResolver } from "./url-resolver.ts";
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
@@ -20,6 +22,7 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     strictReconfigCheck: config.strictReconfigCheck,
     snapshotCount: config.snapshotCount,
     catchupEntries: config.snapshotCatchupEntries,
+    logBytesMax: memoryBudgets(memoryBytesMax()).raftLog,
     quotaBytes: config.quotaBackendBytes,
     txnOpsMax: config.maxTxnOps,
     requestBytesMax: config.maxRequestBytes,

@@ -2,6 +2,7 @@
 import type { Env } from "../env/env.ts";
 import { openFilesMax } from "../env/open-files.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
+import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
 import { counter, type Family, gauge, labels } from "../metrics/family.ts";
 import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
 import { ConnectionLimit } from "../rpc/connection-limit.ts";
@@ -36,8 +37,12 @@ export function connectionLimits(openFiles: number): Record<Port, number> {
 }
 
 /** The budgets leave most of the memory to the index, the caches, and buffers that await collection. */
-export function memoryBudgets(availableBytes: number): { reads: number; connections: number } {
+export function memoryBudgets(
+  availableBytes: number,
+): Record<"reads" | "oneRead" | "connections" | "raftLog", number> {
   return {
+    oneRead: availableBytes / 2,
+    raftLog: clamp(availableBytes / 8, 32 * MIB, LOG_BYTES_MAX),
     reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
     connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
   };
@@ -54,7 +59,12 @@ export class Overload {
     this.#rejections = new Rejections(clock, log.withCaller("rpc/rejections.ts:1"));
     const onRejection = this.#rejections.add;
     this.onRejection = onRejection;
-    this.reads = new ReadAdmission({ bytesMax: this.budgets.reads, clock, onRejection });
+    this.reads = new ReadAdmission({
+      bytesMax: this.budgets.reads,
+      readBytesMax: this.budgets.oneRead,
+      clock,
+      onRejection,
+    });
     const max = connectionLimits(Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX));
     const limit = (port: Port): ConnectionLimit =>
       new ConnectionLimit(max[port], (address) => onRejection(`${port}_connections`, address));
@@ -80,7 +90,7 @@ export class Overload {
       gauge("kvorum_connections_limit", "Limit of incoming connections.", byPort("max")),
       gauge("kvorum_read_memory_bytes", "Memory reserved for reads.", reads.reservedBytes),
       gauge("kvorum_read_memory_limit_bytes", "Memory budget for reads.", budgets.reads),
-      gauge("kvorum_reads_queued", "Reads that wait for memory.", reads.queued),
+      gauge("kvorum_reads_queued", "Calls that wait for memory.", reads.queued),
     ];
   }
 }

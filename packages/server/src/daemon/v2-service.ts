@@ -21,6 +21,7 @@ import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
 import { Numbers } from "../v2/keys/numbers.ts";
 import { waitForEvents } from "../v2/waiting/wait-for-events.ts";
+import type { Overload } from "./overload.ts";
 
 /** A byte takes up to three in a form. */
 const EXPANSION = 3;
@@ -28,6 +29,7 @@ const EXPANSION = 3;
 export interface V2ServiceOptions {
   readonly config: Config;
   readonly env: Env;
+  readonly overload: Overload;
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly errorToStatus: (error: unknown) => RpcError;
 }
@@ -60,6 +62,8 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
       ["/v2/auth", authRoute],
     ]),
     errorToStatus,
+    clock: env.clock,
+    reads: options.overload.reads,
     bodyBytesMax: EXPANSION * (config.maxRequestBytes + REQUEST_OVERHEAD_BYTES),
   });
   return service;

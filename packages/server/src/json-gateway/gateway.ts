@@ -117,7 +117,7 @@ export class Gateway {
       interceptors,
       reads,
       onAbort,
-      delivery: sink,
+      delivery: sink.delivery,
     });
     this.#calls.add(call);
     response.on("close", () => {

@@ -14,6 +14,7 @@ class FakeResponse extends EventEmitter {
   writableEnded = false;
   headersSent = false;
   text = "";
+  req = { socket: {} };
   writeHead(): this {
     this.headersSent = true;
     return this;
@@ -37,7 +38,7 @@ function setUp(headers: Record<string, string>) {
   const call: HttpCall = new HttpCall({
     registration,
     request: { headers } as IncomingMessage,
-    delivery: { progress: () => sink.progress(), cancel: () => sink.cancel() },
+    delivery: { progress: () => 0, waitsForClient: () => false, cancel: () => undefined },
     clock,
     interceptors: [{ end: (_call, code) => void ended.push(code) }],
     onAbort: (status: RpcError) => sink.end(status),

@@ -78,8 +78,12 @@ export class HttpCall extends CallLife {
     this.cancel(status, this.context.onAbort);
   }
 
-  override reserve(bytes: number): void {
-    super.reserve(bytes * COPIES);
+  override get readBytesMax(): number {
+    return super.readBytesMax / COPIES;
+  }
+
+  override reserve(bytes: number, certainBytes = 0): void {
+    super.reserve(bytes * COPIES, certainBytes * COPIES);
   }
 
   /** Called before a message of so many bytes in wire form is written. */

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
 import { answerWhole } from "../rpc/http1-answer.ts";
-import type { Delivery } from "../rpc/read-admission.ts";
+import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, httpStatusOf } from "./http-status.ts";
@@ -13,8 +13,6 @@ export const JSON_TYPE = { "content-type": "application/json" };
 
 /** A longer message is converted while it is sent: its text at once would block the event loop and fill the heap. */
 const WHOLE_BYTES_MAX = 1024 * 1024;
-/** Text written in one turn of the event loop. */
-const SLICE_LENGTH = 128 * 1024;
 
 export interface JsonSinkOptions {
   readonly clock: Pick<Clock, "defer">;
@@ -25,15 +23,16 @@ export interface JsonSinkOptions {
 }
 
 /** Sends the response to one request: a single message, or a stream with one message in each line. */
-export class JsonSink implements ResponseSink<unknown>, Delivery {
+export class JsonSink implements ResponseSink<unknown> {
+  readonly delivery: Http1Delivery;
   readonly #response: ServerResponse;
   readonly #method: AnyMethod;
   readonly #options: JsonSinkOptions;
-  #progress = 0;
   #drained: (() => void) | undefined = undefined;
 
   constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
     this.#response = response;
+    this.delivery = new Http1Delivery(response, options.clock);
     this.#method = method;
     this.#options = options;
     response.on("drain", () => this.#drained?.());
@@ -82,38 +81,11 @@ export class JsonSink implements ResponseSink<unknown>, Delivery {
     }
     this.#options.onEnd(undefined);
     this.#response.writeHead(200, JSON_TYPE);
-    this.#writeSlices(jsonPieces(responseType, decoded));
-  }
-
-  progress(): number {
-    const bytes = this.#progress;
-    this.#progress = 0;
-    return bytes;
-  }
-
-  cancel(): void {
-    this.#response.destroy();
+    this.delivery.endWith(jsonPieces(responseType, decoded));
   }
 
   refuse(status: RpcError): void {
     this.#send(httpStatusOf(status), errorBody(status), status);
-  }
-
-  #writeSlices(pieces: Iterator<string>): void {
-    let text = "";
-    while (text.length < SLICE_LENGTH) {
-      const piece = pieces.next();
-      if (piece.done === true) {
-        this.#response.end(text);
-        return;
-      }
-      text += piece.value;
-    }
-    this.#response.write(text, (error) => {
-      if (error instanceof Error) return;
-      this.#progress += text.length;
-      this.#options.clock.defer(() => this.#writeSlices(pieces));
-    });
   }
 
   #send(httpStatus: number, body: object, status: RpcError | undefined): void {
@@ -125,6 +97,6 @@ export class JsonSink implements ResponseSink<unknown>, Delivery {
   #writeLine(line: object): boolean {
     if (this.#response.writableEnded) return false;
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
-    return this.#response.write(`${JSON.stringify(line)}\n`);
+    return this.delivery.write(`${JSON.stringify(line)}\n`);
   }
 }

@@ -6,8 +6,13 @@
 import type { Later } from "./reply.ts";
 
 export interface ReadMemory {
-  /** Reserves `bytes` in total for the next response. Throws `ReadQueued`, or the status of a canceled call. */
-  reserve(bytes: number): void;
+  /** The most memory that one read may take. */
+  readonly readBytesMax: number;
+  /**
+   * Reserves `bytes` in total for the next response. Throws `ReadQueued`, or the status of a canceled call.
+   * `certainBytes` is the part that is measured rather than estimated; above `readBytesMax` the read is refused.
+   */
+  reserve(bytes: number, certainBytes?: number): void;
 }
 
 /** Interrupts a read that has to wait for memory. */

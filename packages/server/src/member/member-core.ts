@@ -164,6 +164,7 @@ export class MemberCore {
       checkpoint: () => timed(clock, measurements.checkpoint, () => state.checkpoint()),
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
+      logBytesMax: settings.logBytesMax,
       onRelieved: () => this.applyQueue.resume(),
       onFatal,
     });

@@ -25,6 +25,8 @@ export interface MemberSettings {
   readonly strictReconfigCheck: boolean;
   readonly snapshotCount: number;
   readonly catchupEntries: number;
+  /** The limit of the Raft log in memory. Default 256 MiB. */
+  readonly logBytesMax?: number;
   /** 0: no quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;

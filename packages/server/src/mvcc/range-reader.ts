@@ -66,6 +66,20 @@ export function estimateRange(state: StoreState, request: RangeRequest): number 
   return decodedBytes(count, count * meanBytes);
 }
 
+/** Measures the memory that `estimateRange` estimates. Keeps no record, and stops once the sum exceeds `bytesMax`. */
+export function measureRange(state: StoreState, request: RangeRequest, bytesMax: number): number {
+  const plan = planRange(state, request, state.currentRevision, false);
+  const selection = new Selection(plan, state.cache);
+  selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  const { keys, mains, subs, records } = selection;
+  let bytes = decodedBytes(selection.size, 0);
+  for (let i = 0; i < records.length && bytes <= bytesMax; i++) {
+    const record = records[i] ?? state.readRecord(keys[i]!, mains[i]!, subs[i]!);
+    bytes += decodedBytes(0, record.length);
+  }
+  return bytes;
+}
+
 /** A read that did not end in its first slice. */
 interface BegunRead {
   readonly selection: Selection;
@@ -125,7 +139,7 @@ async function readSliced(
 
 function reserve(budget: ReadMemory | undefined, selection: Selection, unreadBytes = 0): void {
   try {
-    budget?.reserve(selection.memoryBytes(unreadBytes));
+    budget?.reserve(selection.memoryBytes(unreadBytes), selection.memoryBytes());
   } catch (error) {
     selection.long?.release();
     throw error;

@@ -153,8 +153,13 @@ export class Selection {
 
   /** Memory for the result, if the records that are still to be read have `unreadBytes`. */
   memoryBytes(unreadBytes = 0): number {
-    if (this.long === undefined) return decodedBytes(this.size, this.#recordBytes + unreadBytes);
-    return Math.ceil(this.size * STORED_KEY_BYTES + this.long.fieldBytes + unreadBytes);
+    if (this.long !== undefined) {
+      return Math.ceil(this.size * STORED_KEY_BYTES + this.long.fieldBytes + unreadBytes);
+    }
+    const { limit, request } = this.#plan;
+    // If the limit applies after sorting or filtering, the records are read but few are encoded.
+    const isCutLate = limit === 0 && request.limit > 0;
+    return decodedBytes(this.size, (this.#recordBytes + unreadBytes) / (isCutLate ? 2 : 1));
   }
 
   /** From here on keeps records in slabs of the pool, and no keys. */

@@ -10,7 +10,7 @@ import {
   type TxnRequest,
 } from "@kvorum/proto";
 import { DamagedRecordError } from "./damaged-records.ts";
-import { estimateRange } from "./range-reader.ts";
+import { estimateRange, measureRange } from "./range-reader.ts";
 import type { Store } from "./store.ts";
 
 /** A transaction that reads no more single keys, such as a compare-and-swap, is not worth an estimate. */
@@ -31,30 +31,43 @@ function addKeysRead(sum: number, op: RequestOp): number {
   return read.rangeEnd.length === 0 ? sum + 1 : Infinity;
 }
 
+export function estimateTxn(store: Store, request: TxnRequest): number {
+  return sumOfReads(request, Infinity, (read) => estimateRange(store.state, read));
+}
+
+/** Reads the records to find their real size, and stops once that exceeds `bytesMax`. */
+export function measureTxn(store: Store, request: TxnRequest, bytesMax: number): number {
+  return sumOfReads(request, bytesMax, (read, left) => measureRange(store.state, read, left));
+}
+
+type SizeOf = (read: RangeRequest, bytesMax: number) => number;
+
 /** Takes the larger branch, because the comparisons may have another outcome when they are applied. */
-export function estimateTxn(store: Store, { success, failure }: TxnRequest): number {
+function sumOfReads({ success, failure }: TxnRequest, bytesMax: number, sizeOf: SizeOf): number {
   const sizes = [success, failure].map((ops) => {
     let bytes = 0;
-    for (const { requestRange, requestDeleteRange, requestTxn } of ops) {
-      if (requestRange !== undefined) bytes += estimate(store, requestRange);
-      if (requestDeleteRange !== undefined) bytes += estimateDeletion(store, requestDeleteRange);
-      if (requestTxn !== undefined) bytes += estimateTxn(store, requestTxn);
+    for (const op of ops) {
+      if (bytes > bytesMax) break;
+      bytes += sizeOfOp(op, bytesMax - bytes, sizeOf);
     }
     return bytes;
   });
   return Math.max(...sizes);
 }
 
-function estimateDeletion(store: Store, { key, rangeEnd, prevKv }: DeleteRangeRequest): number {
-  return prevKv ? estimate(store, RangeRequest.create({ key, rangeEnd })) : 0;
-}
-
-function estimate(store: Store, request: RangeRequest): number {
+function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: SizeOf): number {
+  if (op.requestTxn !== undefined) return sumOfReads(op.requestTxn, bytesMax, sizeOf);
+  const read = op.requestRange ?? previousKeysOf(op.requestDeleteRange);
   try {
-    return request.countOnly ? 0 : estimateRange(store.state, request);
+    return read === undefined || read.countOnly ? 0 : sizeOf(read, bytesMax);
   } catch (error) {
     // The request itself reports these, if its branch runs.
     if (error instanceof EtcdError || error instanceof DamagedRecordError) return 0;
     throw error;
   }
+}
+
+function previousKeysOf(deletion: DeleteRangeRequest | undefined): RangeRequest | undefined {
+  if (deletion?.prevKv !== true) return undefined;
+  return RangeRequest.create({ key: deletion.key, rangeEnd: deletion.rangeEnd });
 }

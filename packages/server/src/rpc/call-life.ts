@@ -1,9 +1,10 @@
 /** The life of a call over any transport: it is open until its handler ends it or it is canceled. */
 import type { Clock } from "../env/env.ts";
+import { whenAdmitted } from "../lib/read-memory.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { MethodCounts } from "./method-counts.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
-import type { Call, CallClient, Exchange } from "./service.ts";
+import type { Call, CallClient, Exchange, LongCall } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
@@ -80,13 +81,24 @@ export abstract class CallLife implements Call {
     else if (this.#state === "open") (this.#listeners ??= []).push(listener);
   }
 
-  reserve(bytes: number): void {
+  get readBytesMax(): number {
+    return this.context.reads?.readBytesMax ?? Infinity;
+  }
+
+  reserve(bytes: number, certainBytes?: number): void {
     if (bytes <= SMALL_READ_BYTES && this.reservation === undefined) return;
+    this.#reservation()?.reserve(bytes, certainBytes);
+  }
+
+  async hold(kind: LongCall, bytes: number): Promise<void> {
+    await whenAdmitted(() => this.#reservation()?.hold(kind, bytes));
+  }
+
+  #reservation(): Reservation | undefined {
     const { reads } = this.context;
-    if (reads === undefined) return;
+    if (reads === undefined) return undefined;
     if (!this.isOpen) throw CANCELED;
-    this.reservation ??= this.openReservation(reads);
-    this.reservation.reserve(bytes);
+    return (this.reservation ??= this.openReservation(reads));
   }
 
   /** Runs the interceptors. Throws the error of one that refuses the call. */

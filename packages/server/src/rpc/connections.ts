@@ -10,6 +10,7 @@ import type { SlabPool } from "../lib/slab-pool.ts";
 import { clientAddress } from "./client-address.ts";
 import { type Client, assignClient } from "./client.ts";
 import { duplexPair } from "./duplex-pair.ts";
+import { openAccount, withBodyAdmission } from "./http1-memory.ts";
 import { createHttp1Server } from "./http1-server.ts";
 import {
   type ConnectionOptions,
@@ -81,7 +82,10 @@ export class Connections implements ConnectionServer {
     this.reads = options.reads;
     this.onRejection = options.onRejection;
     this.openStream = options.openStream;
-    if (options.onHttp1 !== undefined) this.#http1 = createHttp1Server(options.onHttp1, options);
+    const { onHttp1, reads } = options;
+    if (onHttp1 === undefined) return;
+    this.#http1 = createHttp1Server(reads ? withBodyAdmission(onHttp1, reads) : onHttp1, options);
+    this.#http1.on("connection", (socket) => openAccount(socket, this.memory, this.onRejection));
   }
 
   /** Serves a socket, plain or TLS. */

@@ -1,4 +1,5 @@
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
+import { countUnsent } from "./http1-memory.ts";
 
 /**
  * Sends a complete response. Without `content-length` Node would send it in chunks, which HTTP/1.0 does
@@ -12,4 +13,5 @@ export function answerWhole(
 ): void {
   const length = typeof body === "string" ? Buffer.byteLength(body) : body.length;
   response.writeHead(status, { ...headers, "content-length": length }).end(body);
+  countUnsent(response.req.socket);
 }

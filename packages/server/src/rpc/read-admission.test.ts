@@ -14,10 +14,16 @@ function setUp() {
   const clock = new ManualClock();
   const rejections: string[] = [];
   const onRejection = (reason: string): void => void rejections.push(reason);
-  const admission = new ReadAdmission({ bytesMax: 192 * MIB, clock, onRejection });
+  const admission = new ReadAdmission({
+    bytesMax: 192 * MIB,
+    readBytesMax: 1024 * MIB,
+    clock,
+    onRejection,
+  });
   const start = async (mebibytes: number, client = newClient(), bytesPerSecond = 0) => {
     const reservation = admission.open(client, {
       progress: () => bytesPerSecond,
+      waitsForClient: () => true,
       cancel: () => void (read.state = "canceled"),
     });
     const read = { reservation, state: "queued" };
@@ -31,6 +37,16 @@ function setUp() {
     return read;
   };
   return { admission, clock, rejections, start };
+}
+
+function idleDelivery() {
+  const delivery = {
+    isCanceled: false,
+    progress: () => 0,
+    waitsForClient: (): boolean => false,
+    cancel: (): void => void (delivery.isCanceled = true),
+  };
+  return delivery;
 }
 
 async function statesOf(...reads: readonly { state: string }[]): Promise<string> {
@@ -73,4 +89,30 @@ test("a call that ends in the queue is reported and leaves nothing behind", asyn
   first.reservation.release();
   assert.equal(await statesOf(second), "failed");
   assert.deepEqual([admission.reservedBytes, admission.queued, rejections], [0, 0, ["read_queue"]]);
+});
+
+test("a read is refused for its measured size, never for an estimate", () => {
+  const { admission, rejections } = setUp();
+  const reservation = admission.open(newClient(), idleDelivery());
+  reservation.reserve(5000 * MIB, 1024 * MIB);
+  assert.throws(() => reservation.reserve(5000 * MIB, 1025 * MIB), /more than 1024 MiB.*in pages/);
+  assert.deepEqual(rejections, ["read_too_large"]);
+});
+
+test("a long call keeps its memory across messages, and stalls only while it waits for its client", async () => {
+  const { admission, clock, start } = setUp();
+  const delivery = idleDelivery();
+  const running = admission.open(newClient(), delivery);
+  running.hold("backup", 40 * MIB);
+  running.sending(1);
+  const next = admission.open(newClient(), idleDelivery());
+  const admitted = whenAdmitted(() => next.hold("backup", 40 * MIB));
+  admission.open(newClient(), idleDelivery()).hold("scan", MIB);
+  assert.equal(await statesOf(await start(100)), "sending");
+  clock.advance(10 * STALL_MS);
+  assert.deepEqual([admission.queued, delivery.isCanceled], [1, false]);
+  delivery.waitsForClient = () => true;
+  clock.advance(STALL_MS);
+  await admitted;
+  assert.ok(delivery.isCanceled);
 });

@@ -33,11 +33,15 @@ const REASONS = {
     "send fewer large requests at a time, or give the member more memory",
   ],
   unread_response: [
-    "canceled a call whose client does not read the response: the memory is needed",
+    "canceled a call whose client does not read the response or finish the request: the memory is needed",
     "make the client read or cancel its calls, or give the member more memory",
   ],
+  read_too_large: [
+    "refused a read: its response would exhaust the member's memory",
+    "read large ranges in pages, or give the member more memory",
+  ],
   read_queue: [
-    "a read timed out or was canceled while it waited for memory",
+    "a call timed out or was canceled while it waited for memory",
     "read large ranges in pages, or give the member more memory",
   ],
 } as const;

@@ -40,6 +40,9 @@ export interface CallClient {
   readonly certificateName: string | undefined;
 }
 
+/** Calls that keep their working memory until they end. A scan walks the whole store or a history. */
+export type LongCall = "backup" | "scan" | "upload";
+
 /** The call, as its handler sees it. */
 export interface Call extends ReadMemory {
   readonly path: string;
@@ -76,6 +79,8 @@ export interface Call extends ReadMemory {
   sendInitialMetadata(): void;
   /** Ends the call from outside its handler, which sees it as canceled. */
   abort(status: RpcError): void;
+  /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
+  hold(kind: LongCall, bytes: number): Promise<void>;
   /** Set for a unary call whose request has arrived, unless the call waits for other clients. */
   readonly exchange: Exchange | undefined;
   /** An interceptor sets this to see each request before the handler does. */

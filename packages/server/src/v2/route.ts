@@ -1,4 +1,5 @@
 /** The parts of etcd v2's API all take a request that was read whole, and return an answer. */
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { MemberPort } from "../member/ports.ts";
 
 export interface V2Request {
@@ -11,6 +12,7 @@ export interface V2Request {
   readonly body: string;
   /** The member as this client may use it. */
   readonly member: MemberPort;
+  readonly memory?: ReadMemory;
 }
 
 export interface V2Answer {

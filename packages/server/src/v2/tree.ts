@@ -2,6 +2,7 @@
  * The keys as etcd v2 shows them: a tree of directories and texts. `/app` is the directory of all keys that begin
  * with `/app/`. Indexes are revisions.
  */
+import type { ReadMemory } from "../lib/read-memory.ts";
 
 /** A directory or a text, with the names that its JSON has. */
 export interface TreeNode {
@@ -73,7 +74,7 @@ export interface DeleteOptions extends Omit<Conditions, "prevExist"> {
 
 /** Every method rejects with a `TreeError` for anything that a client may see. */
 export interface Tree {
-  get(path: string, options: GetOptions): Promise<TreeAnswer>;
+  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeAnswer>;
   set(path: string, options: SetOptions): Promise<TreeAnswer>;
   /** Creates a node in the directory. Its name sorts after those that were created before. */
   createInOrder(

@@ -1,9 +1,11 @@
 const BYTES = 512 * 1024;
 const VERSIONS_MAX = 1024;
+const GROWTH_MAX = 4;
 
 /** Chooses how many versions to read at a time, so that they take about half a megabyte. */
 export class PartSize {
-  #versions = 16;
+  /** The first part is small, because the size of the records is unknown. */
+  #versions = 2;
 
   get versions(): number {
     return this.#versions;
@@ -13,7 +15,7 @@ export class PartSize {
   adapt(records: Iterable<Uint8Array>): void {
     let bytes = 0;
     for (const record of records) bytes += record.length;
-    if (bytes > 2 * BYTES) this.#versions = Math.max(1, this.#versions >>> 1);
-    else if (bytes < BYTES) this.#versions = Math.min(VERSIONS_MAX, this.#versions * 2);
+    const factor = Math.min(BYTES / bytes, GROWTH_MAX);
+    this.#versions = Math.min(Math.ceil(this.#versions * factor), VERSIONS_MAX);
   }
 }

@@ -29,7 +29,7 @@ import {
   isReadOnlyTxn,
   isSerializableTxn,
 } from "../../mvcc/txn-check.ts";
-import { estimateTxn, mayReadMuch } from "../../mvcc/txn-size.ts";
+import { estimateTxn, mayReadMuch, measureTxn } from "../../mvcc/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
@@ -161,7 +161,12 @@ export class KvService {
       if (error instanceof EtcdError) return;
       throw error;
     }
-    memory?.reserve(estimateTxn(state.store, request));
+    if (memory === undefined) return;
+    const estimate = estimateTxn(state.store, request);
+    if (estimate <= memory.readBytesMax) return memory.reserve(estimate);
+    // One large value in the sample inflates the estimate, so only a measurement may refuse the request.
+    const bytes = measureTxn(state.store, request, memory.readBytesMax);
+    memory.reserve(bytes, bytes);
   }
 
   /**

@@ -21,7 +21,7 @@ interface Fixture {
 }
 
 /** Entries 1 to 100; a checkpoint takes 50 ms and covers what was applied when it began. */
-function setUp(entryBytes = 0, catchupEntries = 5): Fixture {
+function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
   const state = { pendingBytes: 0, applied: 0, fails: false };
@@ -58,6 +58,7 @@ function setUp(entryBytes = 0, catchupEntries = 5): Fixture {
     },
     snapshotCount: 20,
     catchupEntries,
+    logBytesMax,
     onRelieved: () => events.push("relieved"),
     onFatal: (error) => events.push(`fatal: ${(error as Error).message}`),
   });
@@ -85,6 +86,14 @@ test("a log that is too large keeps its newer entries for followers", async () =
   checkpointer.applied();
   await time.run(1_000);
   assert.equal(stableLog.bytes, 192 * MIB);
+});
+
+test("a member with little memory keeps a shorter log", async () => {
+  const { time, checkpointer, stableLog, state } = setUp(MIB, 5000, 32 * MIB);
+  state.applied = 100;
+  checkpointer.applied();
+  await time.run(1_000);
+  assert.equal(stableLog.bytes, 24 * MIB);
 });
 
 test("a large backlog is written at once, and applying waits for it", async () => {

@@ -21,6 +21,8 @@ export interface CheckpointerOptions {
   readonly snapshotCount: number;
   /** `--snapshot-catchup-entries`: entries kept before the checkpoint for lagging followers. */
   readonly catchupEntries: number;
+  /** The limit of the log in memory. Default `LOG_BYTES_MAX`. */
+  readonly logBytesMax?: number | undefined;
   /** Called when applying may continue. */
   readonly onRelieved: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -38,8 +40,8 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  * If the log in memory is larger than this, a checkpoint releases even entries that are kept for followers. It retains
  * the newer ones: otherwise a follower that lags by a moment, or is receiving a snapshot, would need another snapshot.
  */
-const LOG_BYTES_MAX = 256 * 1024 * 1024;
-const LOG_BYTES_RETAINED = 192 * 1024 * 1024;
+export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
+const RETAINED_SHARE = 3 / 4;
 
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
@@ -124,10 +126,13 @@ export class Checkpointer {
   #compactLog(checkpoint: SnapshotMetadata): void {
     const { stableLog, wal, snapshotCount, catchupEntries, onFatal } = this.#options;
     const { index, term } = checkpoint;
-    const isLarge = stableLog.bytes > LOG_BYTES_MAX;
+    const { logBytesMax = LOG_BYTES_MAX } = this.#options;
+    const isLarge = stableLog.bytes > logBytesMax;
     if (index - this.#compactedAt < snapshotCount && !isLarge) return;
     this.#compactedAt = index;
-    const bySize = isLarge ? Math.min(index, stableLog.indexRetaining(LOG_BYTES_RETAINED)) : 0;
+    const bySize = isLarge
+      ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_SHARE))
+      : 0;
     const compactTo = Math.max(bySize, index - catchupEntries);
     if (compactTo < stableLog.firstIndex()) return;
     stableLog.compact(compactTo);

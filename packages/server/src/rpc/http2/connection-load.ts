@@ -28,8 +28,6 @@ export class ConnectionLoad {
   readonly #reservedBytes: () => number;
   /** Reservations of closed streams, whose memory the socket may still be sending from. */
   #finished: Reservation[] = [];
-  /** Size of all requests whose handlers are running, including those whose stream has closed. */
-  #runningBytes = 0;
   #abandonedHandlers = 0;
   #isClosed = false;
 
@@ -64,12 +62,12 @@ export class ConnectionLoad {
 
   /** Called when a handler has started on a request of so many bytes. */
   handlerStarted(bytes: number): void {
-    this.#runningBytes += bytes;
+    this.#parts.flow.run(bytes);
   }
 
   /** Called when the handler has settled; `isLate` if its stream had closed before. */
   handlerSettled(bytes: number, isLate: boolean): void {
-    this.#runningBytes -= bytes;
+    this.#parts.flow.run(-bytes);
     if (isLate) this.recount();
   }
 
@@ -104,7 +102,7 @@ export class ConnectionLoad {
   /** Reports the memory in use to the server's budget. */
   recount(): void {
     const { flow, sender, writer } = this.#parts;
-    let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
+    let bytes = this.#streamBytes + flow.runningBytes + flow.heldBytes;
     let responseBytes = 0;
     if (this.#finished.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
       for (const reservation of this.#finished) reservation.release();
@@ -120,6 +118,8 @@ export class ConnectionLoad {
       }
     }
     this.#account.set(bytes + responseBytes, responseBytes);
+    this.#account.setLoaned(this.#isClosed ? 0 : flow.loanedBytes);
+    flow.isThrottled = this.#account.isThrottled;
   }
 
   /** Called when the socket has closed. Running handlers continue, and their requests still count. */

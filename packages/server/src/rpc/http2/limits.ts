@@ -104,10 +104,12 @@ export const STREAM_WINDOW_BYTES: number = 64 * KIB - 1;
 /** Receive window of a connection: what all its streams may send before the server acknowledges it. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
 /**
- * Extra receive window for long messages, in total. Further messages wait for their turn. A single
- * message always gets the window it needs.
+ * Extra receive window for long messages, together with the requests that are being handled. Further messages wait
+ * for their turn. A single message gets the window it needs, whatever its size.
  */
 export const LOANED_BYTES_MAX: number = 16 * MIB;
+/** The same while requests and loans take `THROTTLE_SHARE` of the server's budget. */
+export const THROTTLED_LOANED_BYTES_MAX: number = MIB;
 /**
  * Buffered bytes of requests that are incomplete or wait for their handler, in addition to one message
  * of full length, or close.
@@ -121,6 +123,8 @@ export const WAITING_MESSAGE_BYTES = 256;
  * memory-budget.ts.
  */
 export const SERVER_BYTES_MAX: number = 1024 * MIB;
+/** The share is small, because a write is copied several times on its way to the disk. */
+export const THROTTLE_SHARE = 0.25;
 /** When requests take this share of the budget, connections that keep much are refused new streams. */
 export const TIGHT_SHARE = 0.75;
 /** A connection that keeps no more than this is never refused or closed to save the server's memory. */

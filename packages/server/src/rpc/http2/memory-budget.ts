@@ -3,13 +3,14 @@
  * unsent responses. Each connection has limits of its own; this budget stops many connections that stay
  * just below theirs.
  *
- * When requests take three quarters of the budget, connections that keep more than `SPARED_BYTES` are
- * refused new streams. Above the whole budget, streams with unsent responses are reset; if that is not
- * enough, the connection that keeps the most is closed, then the next. Smaller connections are spared, so
- * the total is bounded by the budget plus `SPARED_BYTES` for each connection.
+ * When requests take a quarter of the budget, flow control holds long messages back. At three quarters,
+ * connections that keep more than `SPARED_BYTES` are refused new streams. Above the whole budget, streams
+ * with unsent responses are reset; if that is not enough, the connection that keeps the most is closed, then
+ * the next. Smaller connections are spared, so the total is bounded by the budget plus `SPARED_BYTES` for
+ * each connection.
  */
 import type { Clock } from "../../env/env.ts";
-import { SPARED_BYTES, TIGHT_SHARE } from "./limits.ts";
+import { SPARED_BYTES, THROTTLE_SHARE, TIGHT_SHARE } from "./limits.ts";
 
 /** The ways in which a connection can free memory. */
 export interface MemoryHolder {
@@ -24,6 +25,7 @@ export class MemoryAccount {
   readonly #budget: MemoryBudget;
   readonly holder: MemoryHolder;
   #responseBytes = 0;
+  #loanedBytes = 0;
   #bytes = 0;
 
   constructor(budget: MemoryBudget, holder: MemoryHolder) {
@@ -45,6 +47,16 @@ export class MemoryAccount {
     this.#budget.grow(grown);
   }
 
+  /** Updates the receive window that the connection has lent to long messages. */
+  setLoaned(bytes: number): void {
+    this.#budget.loanedBytes += bytes - this.#loanedBytes;
+    this.#loanedBytes = bytes;
+  }
+
+  get isThrottled(): boolean {
+    return this.#budget.isThrottled;
+  }
+
   /** Called when the connection has closed. Memory that its running handlers keep still counts. */
   drop(): void {
     this.#budget.drop(this);
@@ -63,6 +75,8 @@ export class MemoryBudget {
   #used = 0;
   /** For accounts: the part of the memory that resetting streams would free. */
   responseBytes = 0;
+  /** For accounts: data that clients have been invited to send. */
+  loanedBytes = 0;
   #isReliefDue = false;
 
   constructor(bytesMax: number, clock: Pick<Clock, "defer">) {
@@ -72,6 +86,10 @@ export class MemoryBudget {
 
   get usedBytes(): number {
     return this.#used;
+  }
+
+  get isThrottled(): boolean {
+    return this.#used - this.responseBytes + this.loanedBytes > this.#bytesMax * THROTTLE_SHARE;
   }
 
   get isTight(): boolean {

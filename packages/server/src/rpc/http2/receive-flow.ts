@@ -3,7 +3,8 @@
  * replenished; the streams' windows bound the memory. A stream gets more than the usual window only if
  * its message is known to be longer: it is then lent the rest, so that the message arrives without a
  * round trip for each window. Loans are limited in total and granted in order, so that some of many long
- * messages can always complete.
+ * messages can always complete. Requests whose handlers are running count against that limit, so a client that
+ * writes faster than the cluster commits is held back.
  */
 import { calm } from "./error-codes.ts";
 import { encodeWindowUpdate } from "./frames.ts";
@@ -12,6 +13,7 @@ import {
   HELD_REQUEST_BYTES_MAX,
   LOANED_BYTES_MAX,
   STREAM_WINDOW_BYTES,
+  THROTTLED_LOANED_BYTES_MAX,
 } from "./limits.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
@@ -27,6 +29,10 @@ export class ReceiveFlow {
   #unacknowledged = 0;
   #loaned = 0;
   #held = 0;
+  /** Size of all requests whose handlers are running, including those whose stream has closed. */
+  #runningBytes = 0;
+  /** While the server is short of memory, the connection gets about one long message at a time. */
+  isThrottled = false;
 
   constructor(writer: SocketWriter, messageBytesMax: number) {
     this.#writer = writer;
@@ -36,6 +42,20 @@ export class ReceiveFlow {
   /** Buffered bytes of requests that are incomplete or wait for their handler. */
   get heldBytes(): number {
     return this.#held;
+  }
+
+  get runningBytes(): number {
+    return this.#runningBytes;
+  }
+
+  get loanedBytes(): number {
+    return this.#loaned;
+  }
+
+  /** Counts a request whose handler has started; negative when it has settled. */
+  run(bytes: number): void {
+    this.#runningBytes += bytes;
+    if (bytes < 0 && this.#waiting.size > 0) this.#lend();
   }
 
   /** Opens the connection's window to its full size. */
@@ -99,8 +119,10 @@ export class ReceiveFlow {
   }
 
   #lend(): void {
+    const limit = this.isThrottled ? THROTTLED_LOANED_BYTES_MAX : LOANED_BYTES_MAX;
     for (const stream of this.#waiting) {
-      if (this.#loaned > 0 && this.#loaned + stream.wanted > LOANED_BYTES_MAX) return;
+      const loans = this.#loaned === 0 ? 0 : this.#loaned + stream.wanted;
+      if (loans + this.#runningBytes > limit) return;
       this.#waiting.delete(stream);
       const bytes = stream.wanted;
       stream.wanted = 0;

@@ -27,6 +27,7 @@ export function deliveryOf(stream: Http2Stream, sender: Sender): Delivery {
       connectionBytes = sender.dequeuedBytes;
       return bytes;
     },
+    waitsForClient: () => stream.isClosed || stream.queuedBytes + stream.unflushedBytes > 0,
     cancel: () => cancelUnread(stream),
   };
 }

@@ -1,4 +1,5 @@
 /** `/v2/keys`: reads and changes the tree, and waits for changes of it. */
+import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { EventSource, V2Answer, V2Request, V2Route } from "../route.ts";
@@ -39,7 +40,7 @@ export function createKeysRoute(options: KeysOptions): V2Route {
       const events = await wait(member, wanted);
       return { status: 200, headers: headersFor(member, index), events };
     }
-    const answer = await counts.count(wanted, carryOut(treeOf(member), wanted));
+    const answer = await counts.count(wanted, carryOut(treeOf(member), wanted, request.memory));
     const { index, ...event } = answer;
     const isBrief = wanted.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);
     return {
@@ -50,12 +51,12 @@ export function createKeysRoute(options: KeysOptions): V2Route {
   };
 }
 
-function carryOut(tree: Tree, request: KeyRequest): Promise<TreeAnswer> {
+function carryOut(tree: Tree, request: KeyRequest, memory?: ReadMemory): Promise<TreeAnswer> {
   const { method, path } = request;
   if (method === "PUT") return tree.set(path, request);
   if (method === "POST") return tree.createInOrder(path, request);
   if (method === "DELETE") return tree.delete(path, request);
-  return tree.get(path, request);
+  return tree.get(path, request, memory);
 }
 
 function isNew({ action, prevNode }: TreeAnswer): boolean {

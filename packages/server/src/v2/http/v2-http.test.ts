@@ -4,7 +4,9 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type ScriptedMember, scriptMember } from "../../api/testing/scripted-member.ts";
+import { nodeClock } from "../../env/node-env.ts";
 import { createDeferred } from "../../lib/deferred.ts";
+import { ReadAdmission } from "../../rpc/read-admission.ts";
 import { RpcError } from "../../rpc/status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { EventSource } from "../route.ts";
@@ -39,6 +41,13 @@ async function serve(tree: Partial<Tree>, events?: EventSource): Promise<Fixture
     routes: new Map([["/v2/keys", keys]]),
     errorToStatus: (error) => RpcError.from(error),
     bodyBytesMax: 1000,
+    clock: nodeClock,
+    reads: new ReadAdmission({
+      bytesMax: 1e9,
+      readBytesMax: 1e9,
+      clock: nodeClock,
+      onRejection: assert.fail,
+    }),
   });
   const server = createServer((request, response) => http.serve("", request, response));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

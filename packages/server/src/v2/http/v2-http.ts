@@ -1,20 +1,27 @@
 /** etcd v2's API at the client ports: reads requests, passes them to the part that answers them, and sends the answer. */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Clock } from "../../env/env.ts";
+import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { ClientConnection, MemberPort } from "../../member/ports.ts";
 import { clientOf } from "../../rpc/client.ts";
 import { answerWhole } from "../../rpc/http1-answer.ts";
+import { Http1Delivery } from "../../rpc/http1-delivery.ts";
+import type { ReadAdmission } from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";
 import { toTreeError } from "../keys/member-errors.ts";
 import type { EventSource, V2Answer, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 import { readBody } from "./read-body.ts";
+import { ResponseMemory } from "./response-memory.ts";
 
 const PREFIX = "/v2/";
 const KEYS = "/v2/keys";
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NOT_FOUND: V2Answer = { status: 404, body: "404 page not found\n" };
+/** A listing that keeps more memory is converted while it is sent: its text at once would block the event loop. */
+const WHOLE_BYTES_MAX = 3 * 1024 * 1024;
 
 export interface V2HttpOptions {
   readonly member: MemberPort;
@@ -27,6 +34,14 @@ export interface V2HttpOptions {
   readonly routes: ReadonlyMap<string, V2Route>;
   readonly errorToStatus: (error: unknown) => RpcError;
   readonly bodyBytesMax: number;
+  readonly clock: Pick<Clock, "defer">;
+  readonly reads: ReadAdmission;
+}
+
+interface Output {
+  readonly response: ServerResponse;
+  readonly delivery: Http1Delivery;
+  readonly memory: ResponseMemory;
 }
 
 export class V2Http {
@@ -48,8 +63,10 @@ export class V2Http {
   }
 
   serve(_path: string, request: IncomingMessage, response: ServerResponse): void {
-    this.#answer(request)
-      .then((answer) => this.#send(answer, response))
+    const delivery = new Http1Delivery(response, this.#options.clock);
+    const memory = new ResponseMemory(this.#options.reads, response, delivery);
+    this.#answer(request, memory)
+      .then((answer) => this.#send(answer, { response, delivery, memory }))
       .catch((error: unknown) => {
         // The client may have left in the middle of its request, or be too slow for the history of the keys.
         const isExpected = error === request.errored || error instanceof TreeError;
@@ -64,20 +81,24 @@ export class V2Http {
     for (const events of this.#streams) events.close();
   }
 
-  async #answer(request: IncomingMessage): Promise<V2Answer> {
+  async #answer(request: IncomingMessage, memory: ReadMemory): Promise<V2Answer> {
     const { member, bodyBytesMax } = this.#options;
     const wasOpen = !member.isAuthEnabled;
     const body = readBody(request, bodyBytesMax);
-    const answer = await this.#attempt(request, body);
+    const answer = await this.#attempt(request, body, memory);
     // Another member has switched authentication on, and this one heard of it too late to ask who the client is.
     const isLate = answer.status === 401 && wasOpen && member.isAuthEnabled;
     const isNamed = request.headers.authorization !== undefined;
-    return isLate && isNamed ? this.#attempt(request, body) : answer;
+    return isLate && isNamed ? this.#attempt(request, body, memory) : answer;
   }
 
-  async #attempt(request: IncomingMessage, body: Promise<string>): Promise<V2Answer> {
+  async #attempt(
+    request: IncomingMessage,
+    body: Promise<string>,
+    memory: ReadMemory,
+  ): Promise<V2Answer> {
     try {
-      return await this.#dispatch(request, body);
+      return await this.#dispatch(request, body, memory);
     } catch (error) {
       if (error === request.errored) throw error;
       const failure = this.#toTreeError(error);
@@ -98,7 +119,11 @@ export class V2Http {
     return new TreeError(300, this.#options.errorToStatus(error).message);
   }
 
-  async #dispatch(request: IncomingMessage, reading: Promise<string>): Promise<V2Answer> {
+  async #dispatch(
+    request: IncomingMessage,
+    reading: Promise<string>,
+    memory: ReadMemory,
+  ): Promise<V2Answer> {
     const { method = "", url = "", headers, socket } = request;
     const [pathText = "", search = ""] = url.split(/\?(.*)/s);
     const path = decodePath(pathText);
@@ -107,7 +132,7 @@ export class V2Http {
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
     const member = await this.#options.signIn(headers.authorization, clientOf(socket));
-    return route({ method, path, query, headers, body, member });
+    return route({ method, path, query, headers, body, member, memory });
   }
 
   #routeOf(path: string): V2Route | undefined {
@@ -117,32 +142,54 @@ export class V2Http {
     return undefined;
   }
 
-  async #send({ status, body, events, ...answer }: V2Answer, response: ServerResponse) {
+  async #send({ status, body, events, ...answer }: V2Answer, output: Output) {
+    const { response, delivery, memory } = output;
+    memory.sending();
     const { clusterId } = this.#options.member.headerFields();
     const own = { "X-Etcd-Cluster-Id": clusterId.toString(16), ...answer.headers };
     if (events !== undefined) {
       response.writeHead(status, { ...JSON_TYPE, ...own });
-      await this.#stream(events, response);
+      await this.#stream(events, output);
     } else if (body === undefined) response.writeHead(status, own).end();
     else if (typeof body === "string") answerWhole(response, status, { ...TEXT, ...own }, body);
-    else answerWhole(response, status, { ...JSON_TYPE, ...own }, `${JSON.stringify(body)}\n`);
+    else if (status === 200 && memory.bytes > WHOLE_BYTES_MAX) {
+      response.writeHead(status, { ...JSON_TYPE, ...own });
+      delivery.endWith(jsonPieces(body, "\n"));
+    } else answerWhole(response, status, { ...JSON_TYPE, ...own }, `${JSON.stringify(body)}\n`);
   }
 
   /** Sends the headers at once, and each event as it comes. */
-  async #stream(events: EventSource, response: ServerResponse): Promise<void> {
+  async #stream(events: EventSource, { response, delivery }: Output): Promise<void> {
     this.#streams.add(events);
     response.on("close", () => events.close());
     if (response.closed || this.#isStopped) events.close();
     response.flushHeaders();
     try {
       for await (const event of events) {
-        if (!response.write(`${JSON.stringify(event)}\n`)) await untilWritable(response);
+        if (!delivery.write(`${JSON.stringify(event)}\n`)) await untilWritable(response);
       }
     } finally {
       this.#streams.delete(events);
     }
     response.end();
   }
+}
+
+/** The text of `JSON.stringify` for a listing, in pieces with at most one value each, and then `end`. */
+function* jsonPieces(object: object, end = ""): Generator<string> {
+  const fields = Object.entries(object).filter(([, value]) => value !== undefined);
+  if (fields.every(([, value]) => typeof value !== "object")) {
+    yield JSON.stringify(object) + end;
+    return;
+  }
+  const isArray = Array.isArray(object);
+  yield isArray ? "[" : "{";
+  for (const [index, [name, value]] of fields.entries()) {
+    yield (index > 0 ? "," : "") + (isArray ? "" : `"${name}":`);
+    if (typeof value === "object") yield* jsonPieces(value as object);
+    else yield JSON.stringify(value);
+  }
+  yield (isArray ? "]" : "}") + end;
 }
 
 /** Throws a `TreeError` for bytes that are not UTF-8. */

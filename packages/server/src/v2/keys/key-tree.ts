@@ -1,5 +1,6 @@
 /** The tree of etcd v2 over the keys of v3, for one caller. Every change is one transaction. */
 import type { Clock } from "../../env/env.ts";
+import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeAnswer } from "../tree.ts";
@@ -14,7 +15,7 @@ import { Numbers } from "./numbers.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
 import { setNode } from "./set-node.ts";
-import { Snapshot } from "./snapshot.ts";
+import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 
 export type KeyPort = Pick<MemberPort, "range"> & WritePort & LeasePort;
 export type KeyClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
@@ -36,14 +37,15 @@ export class KeyTree implements Tree {
     this.#lifetimes = new Lifetimes(member, clock);
   }
 
-  get(path: string, options: GetOptions): Promise<TreeAnswer> {
+  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeAnswer> {
     const isLocal = !options.quorum;
     const lifetimes = new Lifetimes(this.#member, this.#clock, isLocal);
-    return this.#repeat(new RequestLease(lifetimes), async () => {
-      const snapshot = this.#snapshot(isLocal);
+    const read = async (): Promise<TreeAnswer> => {
+      const snapshot = this.#snapshot({ isLocal, memory });
       const node = await getNode(toPath(path), options, { snapshot, lifetimes });
       return { action: "get", node, index: snapshot.revision };
-    });
+    };
+    return this.#repeat(new RequestLease(lifetimes), async () => whenAdmitted(read));
   }
 
   set(path: string, options: SetOptions): Promise<TreeAnswer> {
@@ -65,8 +67,8 @@ export class KeyTree implements Tree {
     return this.#change((request) => deleteNode(toPath(path), options, request));
   }
 
-  #snapshot(isLocal = false): Snapshot {
-    return new Snapshot({ member: this.#member, clock: this.#clock, isLocal });
+  #snapshot(options?: Pick<SnapshotOptions, "isLocal" | "memory">): Snapshot {
+    return new Snapshot({ member: this.#member, clock: this.#clock, ...options });
   }
 
   #change(decide: (request: SetRequest) => Promise<Change>, ttl?: number): Promise<TreeAnswer> {

@@ -18,6 +18,10 @@ interface Directory {
 const LEVELS_MAX = 1000;
 /** Nodes made between looks at other requests. */
 const NODES_IN_TURN = 512;
+/** The objects of one node. */
+const NODE_BYTES = 512;
+/** Keys and values are kept as bytes, and as strings of up to two bytes per character. */
+const COPIES = 3;
 
 /** `lease` is that of the directory, which the nodes in it do not show as their own. */
 export async function listDirectory(
@@ -35,7 +39,9 @@ export async function listDirectory(
       return isEntered ? `${key}\0` : `${prefix}${name}0`;
     };
     for await (const kvs of snapshot.pages(prefix, next)) {
+      const before = listing.bytes;
       for (const kv of kvs) listing.add(kv, prefix);
+      snapshot.keep(listing.bytes - before);
     }
   }
   const left = await lifetimes.secondsLeft(listing.leases);
@@ -47,6 +53,8 @@ export async function listDirectory(
 class Listing {
   readonly root: Directory = emptyDirectory();
   readonly leases = new Set<bigint>();
+  /** Estimates the memory of the listing and of the nodes made from it. */
+  bytes = 0;
   readonly #levels: number;
 
   constructor(levels: number) {
@@ -65,14 +73,19 @@ class Listing {
       const known = directory.directories.get(name) ?? emptyDirectory();
       directory.directories.set(name, known);
       directory = known;
-      directory.first ??= kv;
+      directory.first ??= this.#keep(kv);
     }
     if (last === "") {
       this.leases.add(kv.lease);
     } else if (names.length < this.#levels && isName(last) && !directory.texts.has(last)) {
-      directory.texts.set(last, kv);
+      directory.texts.set(last, this.#keep(kv));
       this.leases.add(kv.lease);
     }
+  }
+
+  #keep(kv: KeyValue): KeyValue {
+    this.bytes += NODE_BYTES + COPIES * (kv.key.length + kv.value.length);
+    return kv;
   }
 }
 

@@ -2,6 +2,7 @@
 import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
+import { type ReadMemory, ReadQueued } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { unlessDenied } from "./member-errors.ts";
 import { keysBelow } from "./paths.ts";
@@ -19,6 +20,8 @@ export interface SnapshotOptions {
   readonly clock: Pick<Clock, "defer">;
   /** True if this member's own state will do, even if it is not the newest. */
   readonly isLocal?: boolean;
+  /** With it, `pages` and `keep` may throw `ReadQueued`; the caller then starts again with a new snapshot. */
+  readonly memory?: ReadMemory | undefined;
 }
 
 const PAGE_KEYS_MIN = 32;
@@ -27,6 +30,7 @@ const PAGE_KEYS_MAX = 512;
 export class Snapshot {
   readonly #options: SnapshotOptions;
   #revision = 0;
+  #keptBytes = 0;
 
   constructor(options: SnapshotOptions) {
     this.#options = options;
@@ -38,7 +42,7 @@ export class Snapshot {
   }
 
   /** Returns undefined if the caller may not read these keys. Without `limit` it reads all. */
-  async read(target: KeyTarget, limit = 0): Promise<Page | undefined> {
+  async read(target: KeyTarget, limit = 0, memory?: ReadMemory): Promise<Page | undefined> {
     const { member, isLocal = false } = this.#options;
     const isFirst = this.#revision === 0;
     const request = toRangeRequest({
@@ -47,7 +51,7 @@ export class Snapshot {
       revision: this.#revision,
       serializable: isLocal || !isFirst,
     });
-    const response = await unlessDenied(() => member.range(request));
+    const response = await unlessDenied(() => member.range(request, memory));
     if (isFirst && response !== undefined) this.#revision = response.header!.revision;
     return response;
   }
@@ -64,7 +68,7 @@ export class Snapshot {
     let start = key;
     let limit = PAGE_KEYS_MIN;
     for (;;) {
-      const page = await this.read({ key: start, rangeEnd }, limit);
+      const page = await this.#readPage({ key: start, rangeEnd }, limit);
       const last = page?.kvs.at(-1);
       if (page === undefined || last === undefined) return;
       yield page.kvs;
@@ -76,6 +80,30 @@ export class Snapshot {
       start = keyToBytes(following);
       await this.pause();
     }
+  }
+
+  /** Reserves further memory for what the caller keeps of the pages. */
+  keep(bytes: number): void {
+    this.#keptBytes += bytes;
+    this.#options.memory?.reserve(this.#keptBytes, this.#keptBytes);
+  }
+
+  async #readPage(target: KeyTarget, limit: number): Promise<Page | undefined> {
+    const { memory } = this.#options;
+    const pageMemory = memory && {
+      readBytesMax: memory.readBytesMax,
+      reserve: (bytes: number, certainBytes = 0): void => {
+        try {
+          memory.reserve(this.#keptBytes + bytes, this.#keptBytes + certainBytes);
+        } catch (cause) {
+          // The member would queue this page alone, while the earlier ones keep their memory.
+          throw cause instanceof ReadQueued ? new Error(cause.message, { cause }) : cause;
+        }
+      },
+    };
+    return this.read(target, limit, pageMemory).catch((error: Error) => {
+      throw error.cause instanceof ReadQueued ? error.cause : error;
+    });
   }
 
   /** Gives the event loop a turn. */

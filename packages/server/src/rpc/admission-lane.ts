@@ -1,0 +1,182 @@
+/** One part of the memory budget of `read-admission.ts`, with its queue. */
+import type { Clock } from "../env/env.ts";
+import { createDeferred, type Deferred } from "../lib/deferred.ts";
+import { ReadQueued } from "../lib/read-memory.ts";
+import type { OnRejection } from "./rejections.ts";
+import type { CallClient } from "./service.ts";
+import { RpcError, StatusCode } from "./status.ts";
+
+/** Of the reads above this size, a lane starts one per event-loop turn. */
+export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
+/** The share of a lane that one connection may reserve. */
+const CLIENT_SHARE = 1 / 2;
+export const CHECK_INTERVAL_MS = 1_000;
+
+const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+
+/** A call that has memory in a lane, or waits for it. */
+export interface Holder {
+  readonly client: CallClient;
+  readonly isStalled: boolean;
+  /** Called every `CHECK_INTERVAL_MS`. */
+  checkProgress(): void;
+  /** Frees the memory and ends the call. */
+  cancel(): void;
+}
+
+export interface LaneOptions {
+  readonly bytesMax: number;
+  readonly clock: Clock;
+  readonly onRejection: OnRejection;
+}
+
+interface Waiter extends Deferred<void> {
+  readonly holder: Holder;
+  readonly bytes: number;
+}
+
+/** Connections take turns; the reads of each are admitted in order. */
+export class Lane {
+  reservedBytes = 0;
+  queued = 0;
+  readonly #options: LaneOptions;
+  readonly #holders = new Map<Holder, number>();
+  readonly #clientBytes = new Map<CallClient, number>();
+  readonly #queues = new Map<CallClient, Map<Holder, Waiter>>();
+  /** Set when a large read has started in this turn: transactions read synchronously, so the next one waits. */
+  #isTurnUsed = false;
+  #isAdmissionDue = false;
+  #isCheckDue = false;
+
+  constructor(options: LaneOptions) {
+    this.#options = options;
+  }
+
+  heldBy(holder: Holder): number {
+    return this.#holders.get(holder) ?? 0;
+  }
+
+  reservedFor(client: CallClient): number {
+    return this.#clientBytes.get(client) ?? 0;
+  }
+
+  reserve(holder: Holder, bytes: number): void {
+    const held = this.heldBy(holder);
+    const fits = this.#fitsLane(holder, bytes) && this.#fitsShare(holder, bytes);
+    if (fits && held > 0) return this.set(holder, bytes);
+    if (fits && this.queued === 0 && !this.#isTurnUsed) return this.#admit(holder, bytes);
+    // Doubling bounds the restarts of a read whose estimate keeps growing.
+    const waiter = { ...createDeferred<void>(), holder, bytes: Math.max(bytes, 2 * held) };
+    const queue = this.#queues.get(holder.client) ?? new Map<Holder, Waiter>();
+    this.#queues.set(holder.client, queue.set(holder, waiter));
+    this.queued += 1;
+    this.set(holder, 0);
+    throw new ReadQueued(waiter.promise);
+  }
+
+  set(holder: Holder, bytes: number): void {
+    const { client } = holder;
+    const grown = bytes - this.heldBy(holder);
+    this.reservedBytes += grown;
+    setUnlessZero(this.#holders, holder, bytes);
+    setUnlessZero(this.#clientBytes, client, this.reservedFor(client) + grown);
+    if (this.queued > 0) this.#scheduleAdmission();
+    this.#scheduleCheck();
+  }
+
+  remove(holder: Holder): void {
+    const waiter = this.#queues.get(holder.client)?.get(holder);
+    if (waiter !== undefined) {
+      this.#dequeue(holder);
+      this.#options.onRejection("read_queue", holder.client.address);
+      waiter.reject(CANCELED);
+    }
+    this.set(holder, 0);
+  }
+
+  /** A read that exceeds the whole lane runs alone. */
+  #fitsLane(holder: Holder, bytes: number): boolean {
+    const others = this.reservedBytes - this.heldBy(holder);
+    return others === 0 || others + bytes <= this.#options.bytesMax;
+  }
+
+  #fitsShare(holder: Holder, bytes: number): boolean {
+    const others = this.reservedFor(holder.client) - this.heldBy(holder);
+    return others === 0 || others + bytes <= this.#options.bytesMax * CLIENT_SHARE;
+  }
+
+  #admit(holder: Holder, bytes: number): void {
+    this.set(holder, bytes);
+    if (bytes <= MEDIUM_READ_BYTES) return;
+    this.#isTurnUsed = true;
+    this.#scheduleAdmission();
+  }
+
+  /** Also moves the connection behind all others. */
+  #dequeue(holder: Holder): void {
+    const queue = this.#queues.get(holder.client)!;
+    queue.delete(holder);
+    this.queued -= 1;
+    this.#queues.delete(holder.client);
+    if (queue.size > 0) this.#queues.set(holder.client, queue);
+  }
+
+  /** The first waiter of each connection. */
+  *#heads(): Generator<Waiter> {
+    for (const queue of this.#queues.values()) yield queue.values().next().value!;
+  }
+
+  #scheduleAdmission(): void {
+    if (this.#isAdmissionDue) return;
+    this.#isAdmissionDue = true;
+    this.#options.clock.defer(() => {
+      this.#isAdmissionDue = false;
+      this.#isTurnUsed = false;
+      this.#admitQueued();
+    });
+  }
+
+  #admitQueued(): void {
+    for (const { holder, bytes, resolve } of this.#heads()) {
+      if (!this.#fitsShare(holder, bytes)) continue;
+      // Smaller reads must not overtake this one, or it could wait for ever.
+      if (this.#isTurnUsed || !this.#fitsLane(holder, bytes)) return;
+      this.#dequeue(holder);
+      this.#admit(holder, bytes);
+      resolve();
+    }
+  }
+
+  #scheduleCheck(): void {
+    if (this.#isCheckDue || this.#holders.size === 0) return;
+    this.#isCheckDue = true;
+    this.#options.clock.setTimer(CHECK_INTERVAL_MS, () => {
+      this.#isCheckDue = false;
+      for (const holder of this.#holders.keys()) holder.checkProgress();
+      if (this.queued > 0) this.#cancelStalled();
+      this.#scheduleCheck();
+    });
+  }
+
+  /** Cancels the stalled responses that keep a queued read waiting. */
+  #cancelStalled(): void {
+    const isLaneFull = [...this.#heads()].some(
+      ({ holder, bytes }) => this.#fitsShare(holder, bytes) && !this.#fitsLane(holder, bytes),
+    );
+    const holders = [...this.#holders.keys()];
+    // A client that reads one response after the other frees its own share.
+    const reading = new Set(holders.filter((one) => !one.isStalled).map((one) => one.client));
+    for (const holder of holders) {
+      const { client } = holder;
+      const blocksClient = this.#queues.has(client) && !reading.has(client);
+      if (!holder.isStalled || !(isLaneFull || blocksClient)) continue;
+      this.#options.onRejection("unread_response", client.address);
+      holder.cancel();
+    }
+  }
+}
+
+function setUnlessZero<Key>(map: Map<Key, number>, key: Key, value: number): void {
+  if (value === 0) map.delete(key);
+  else map.set(key, value);
+}

@@ -1,0 +1,59 @@
+import type { ServerResponse } from "node:http";
+import type { Clock } from "../env/env.ts";
+import { countUnsent } from "./http1-memory.ts";
+import type { Delivery } from "./read-admission.ts";
+
+/** Text written in one turn of the event loop. */
+const SLICE_LENGTH = 128 * 1024;
+
+/** Writes the body of an HTTP/1 response in parts, and lets read admission observe and cancel it. */
+export class Http1Delivery implements Delivery {
+  readonly #response: ServerResponse;
+  readonly #clock: Pick<Clock, "defer">;
+  #progress = 0;
+
+  constructor(response: ServerResponse, clock: Pick<Clock, "defer">) {
+    this.#response = response;
+    this.#clock = clock;
+  }
+
+  /** Returns false if the caller should wait for `drain`. */
+  write(text: string, onSent?: () => void): boolean {
+    const { length } = text;
+    const isWritable = this.#response.write(text, (error) => {
+      if (error instanceof Error) return;
+      this.#progress += length;
+      onSent?.();
+    });
+    if (!isWritable) countUnsent(this.#response.req.socket);
+    return isWritable;
+  }
+
+  /** Sends the pieces as fast as the client reads them, then ends the response. */
+  endWith(pieces: Iterator<string>): void {
+    let text = "";
+    while (text.length < SLICE_LENGTH) {
+      const piece = pieces.next();
+      if (piece.done === true) {
+        this.#response.end(text);
+        return;
+      }
+      text += piece.value;
+    }
+    this.write(text, () => this.#clock.defer(() => this.endWith(pieces)));
+  }
+
+  progress(): number {
+    const bytes = this.#progress;
+    this.#progress = 0;
+    return bytes;
+  }
+
+  waitsForClient(): boolean {
+    return this.#response.writableLength > 0;
+  }
+
+  cancel(): void {
+    this.#response.destroy();
+  }
+}

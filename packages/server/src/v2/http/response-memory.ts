@@ -1,0 +1,44 @@
+import type { ServerResponse } from "node:http";
+import type { ReadMemory } from "../../lib/read-memory.ts";
+import { clientOf } from "../../rpc/client.ts";
+import {
+  type Delivery,
+  type ReadAdmission,
+  type Reservation,
+  SMALL_READ_BYTES,
+} from "../../rpc/read-admission.ts";
+import { TreeError } from "../tree-error.ts";
+
+/** The memory that one response has reserved. It is released when the response is complete or its client has left. */
+export class ResponseMemory implements ReadMemory {
+  readonly #reads: ReadAdmission;
+  readonly #response: ServerResponse;
+  readonly #delivery: Delivery;
+  #reservation: Reservation | undefined;
+  /** The memory that the result keeps. */
+  bytes = 0;
+
+  constructor(reads: ReadAdmission, response: ServerResponse, delivery: Delivery) {
+    this.#reads = reads;
+    this.#response = response;
+    this.#delivery = delivery;
+    response.once("close", () => this.#reservation?.release());
+  }
+
+  get readBytesMax(): number {
+    return this.#reads.readBytesMax;
+  }
+
+  reserve(bytes: number, certainBytes = 0): void {
+    this.bytes = certainBytes;
+    if (bytes <= SMALL_READ_BYTES) return;
+    if (this.#response.closed) throw new TreeError(300, "the client has closed the connection");
+    this.#reservation ??= this.#reads.open(clientOf(this.#response.req.socket), this.#delivery);
+    this.#reservation.reserve(bytes, certainBytes);
+  }
+
+  /** Call it before the response is written. */
+  sending(): void {
+    if (!this.#response.closed) this.#reservation?.sending(this.bytes);
+  }
+}
