@@ -165,6 +165,39 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.ok((await rejections("unread_response")) > before);
   });
 
+  test("JSON: an oversized body is refused, with or without a declared length", async (t) => {
+    const body = Buffer.from(JSON.stringify({ key: btoa("a"), value: "A".repeat(6_000_000) }));
+    const chunked = http1(t, "/v3/kv/put", { method: "POST" });
+    chunked.write(body.subarray(0, 100));
+    const whole = http1(t, "/v3/kv/put", { method: "POST" }).end(body);
+    assert.equal((await responseOf(whole)).statusCode, 429);
+    assert.equal((await responseOf(chunked.end(body.subarray(100)))).statusCode, 429);
+    await read(start(open(t), KV.put, PUT));
+  });
+
+  test("JSON: a watch with a large request outlives uploads that need its memory", async (t) => {
+    const create = JSON.stringify({ create_request: { key: btoa("watched") } });
+    const body = create + " ".repeat(3_000_000);
+    const watches: IncomingMessage[] = [];
+    for (let count = 0; count < 4; count++) {
+      watches.push(await responseOf(http1(t, "/v3/watch", { method: "POST" }).end(body)));
+    }
+    await read(start(open(t), KV.put, { ...PUT, key: Buffer.from("watched") }));
+    for (const watch of watches) {
+      let lines = "";
+      watch.on("data", (chunk) => (lines += chunk)).on("error", () => undefined);
+      await waitFor(() => lines.includes('"events"'), "the event");
+    }
+  });
+
+  test("v2: a value counts once, however deep its directory", async (t) => {
+    const key = Buffer.from(`/deep${"/d".repeat(100)}`);
+    await read(start(open(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }));
+    const response = await responseOf(http1(t, "/v2/keys/deep?recursive=true").end());
+    assert.equal(response.statusCode, 200);
+    assert.ok((await text(response)).includes("v".repeat(1_000_000)));
+  });
+
   test("a burst of large puts above the budget is held back by flow control, and all succeed", async (t) => {
     const sessions = Array.from({ length: 12 }, () => open(t));
     const put = { key: Buffer.from("burst"), value: Buffer.alloc(1_000_000) };
@@ -176,12 +209,19 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
 
   test("JSON: watches that are not read are closed when their memory is needed", async (t) => {
     const before = await rejections("unread_response");
-    const body = JSON.stringify({ create_request: { key: btoa("burst"), start_revision: 1 } });
-    for (let count = 0; count < 45; count++) {
+    const session = open(t);
+    const value = Buffer.alloc(1_000_000);
+    for (const key of "abcdefgh")
+      await read(start(session, KV.put, { key: Buffer.from(`w/${key}`), value }));
+    const create = { key: btoa("w/"), range_end: btoa("w0"), prev_kv: true };
+    for (let count = 0; count < 20; count++) {
       const watch = http1(t, "/v3/watch", { method: "POST" });
-      watch.write(body);
+      watch.write(JSON.stringify({ create_request: create }));
       (await responseOf(watch)).on("error", () => undefined);
     }
+    await read(
+      start(session, KV.deleteRange, { key: Buffer.from("w/"), rangeEnd: Buffer.from("w0") }),
+    );
     await waitFor(async () => (await rejections("unread_response")) > before, "closed watches");
     await read(start(open(t), KV.put, PUT));
   });

@@ -14,7 +14,6 @@ class FakeResponse extends EventEmitter {
   writableEnded = false;
   headersSent = false;
   text = "";
-  req = { socket: {} };
   writeHead(): this {
     this.headersSent = true;
     return this;

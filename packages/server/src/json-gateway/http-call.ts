@@ -1,5 +1,6 @@
 /** Presents an HTTP request as a gRPC call to handlers and interceptors. */
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
 import { type CallSurroundings, CallLife } from "../rpc/call-life.ts";
 import { clientOf } from "../rpc/client.ts";
@@ -30,11 +31,14 @@ export class HttpCall extends CallLife {
   protected readonly context: HttpCallOptions;
   protected readonly startedMs: number;
   readonly #deadline: Timer | undefined;
+  /** Node detaches a request from its socket when its body is abandoned. */
+  readonly #socket: Socket;
 
   constructor(options: HttpCallOptions) {
     super(options.registration.counts);
     const { registration, request, clock } = options;
     this.context = options;
+    this.#socket = request.socket;
     this.path = registration.method.path;
     this.isStream = registration.kind !== "unary";
     this.isOpenEnded = registration.kind !== "unary" || registration.isOpenEnded === true;
@@ -49,7 +53,7 @@ export class HttpCall extends CallLife {
   }
 
   get peer(): string {
-    return clientOf(this.context.request.socket).address;
+    return clientOf(this.#socket).address;
   }
 
   get client(): CallClient {
@@ -98,7 +102,7 @@ export class HttpCall extends CallLife {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    return reads.open(clientOf(this.context.request.socket), this.context.delivery, this.isStream);
+    return reads.open(clientOf(this.#socket), this.context.delivery, this.isStream);
   }
 
   protected closed(): void {

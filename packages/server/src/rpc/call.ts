@@ -132,7 +132,7 @@ export abstract class ServerCall extends CallLife implements Expiring {
   /** Called when a handler has returned a promise; `bytes` is the size of its request. */
   protected handlerStarted(bytes: number): void {
     this.#running += 1;
-    this.connection.load.handlerStarted(bytes);
+    this.connection.load.handlerStarted(bytes, this.isOpenEnded);
   }
 
   /** Called when that promise has settled. */
@@ -140,7 +140,7 @@ export abstract class ServerCall extends CallLife implements Expiring {
     this.#running -= 1;
     const { load } = this.connection;
     if (this.#isAbandoned) load.abandoned(-1);
-    load.handlerSettled(bytes, !this.isOpen);
+    load.handlerSettled(bytes, this.isOpenEnded, !this.isOpen);
   }
 
   /** Sends one message, and the headers before it if they have not been sent. */

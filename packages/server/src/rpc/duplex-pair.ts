@@ -3,6 +3,8 @@ import { Duplex } from "node:stream";
 
 class Side extends Duplex {
   peer: Side = this;
+  /** As on a socket. */
+  bytesRead = 0;
   /** Completes the peer's pending write once this side's reader wants more data. */
   #resumePeer: (() => void) | undefined;
 
@@ -16,6 +18,7 @@ class Side extends Duplex {
     // An empty chunk triggers no read, so its write would never complete.
     if (chunk.length === 0) return done();
     this.peer.#resumePeer = done;
+    this.peer.bytesRead += chunk.length;
     this.peer.push(chunk);
   }
 

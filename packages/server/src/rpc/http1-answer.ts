@@ -13,5 +13,5 @@ export function answerWhole(
 ): void {
   const length = typeof body === "string" ? Buffer.byteLength(body) : body.length;
   response.writeHead(status, { ...headers, "content-length": length }).end(body);
-  countUnsent(response.req.socket);
+  countUnsent(response);
 }

@@ -19,13 +19,15 @@ export class Http1Delivery implements Delivery {
 
   /** Returns false if the caller should wait for `drain`. */
   write(text: string, onSent?: () => void): boolean {
-    const { length } = text;
-    const isWritable = this.#response.write(text, (error) => {
+    // Unsent text would be kept twice, as a string and as the socket's copy.
+    const bytes = Buffer.from(text);
+    const { length } = bytes;
+    const isWritable = this.#response.write(bytes, (error) => {
       if (error instanceof Error) return;
       this.#progress += length;
       onSent?.();
     });
-    if (!isWritable) countUnsent(this.#response.req.socket);
+    if (!isWritable) countUnsent(this.#response);
     return isWritable;
   }
 

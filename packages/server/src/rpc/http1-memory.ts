@@ -1,16 +1,16 @@
 /** Puts HTTP/1 under the memory budgets that HTTP/2 has: request bodies are admitted, and unsent responses count. */
-import type { RequestListener } from "node:http";
+import type { RequestListener, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { whenAdmitted } from "../lib/read-memory.ts";
 import { clientOf } from "./client.ts";
 import type { MemoryAccount, MemoryBudget } from "./http2/memory-budget.ts";
-import { type ReadAdmission, SMALL_READ_BYTES } from "./read-admission.ts";
+import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
 
 /** A body is kept as received, as text, and decoded. */
 const BODY_COPIES = 3;
-/** Unsent text is kept as a string and in the socket's buffer. */
-const UNSENT_COPIES = 2;
+/** A longer body is usually refused before its end, and must not have the lane to itself. */
+const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 const ACCOUNTS = new WeakMap<Duplex, MemoryAccount>();
 
@@ -31,11 +31,10 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
 }
 
 /** Call it after a write that may be large. */
-export function countUnsent(socket: Duplex): void {
+export function countUnsent({ socket }: ServerResponse): void {
   // Without a later `drain` or `close`, the bytes would count for ever.
-  if (!socket.writableNeedDrain) return;
-  const bytes = socket.writableLength * UNSENT_COPIES;
-  ACCOUNTS.get(socket)?.set(bytes, bytes);
+  if (socket?.writableNeedDrain !== true) return;
+  ACCOUNTS.get(socket)?.set(socket.writableLength, socket.writableLength);
 }
 
 /** Delays requests with a large declared body until there is memory for it. TCP holds the client back meanwhile. */
@@ -48,20 +47,22 @@ export function withBodyAdmission(
     if (bytes <= SMALL_READ_BYTES) return listener(request, response);
     const { socket } = request;
     let readBefore = 0;
-    const reservation = reads.open(clientOf(socket), {
+    const reservation: Reservation = reads.open(clientOf(socket), {
       progress() {
-        // An in-process connection does not count its bytes.
-        const read = (socket.bytesRead || 0) - readBefore;
+        // A streaming response, such as a watch, outlives its request. No event tells that it has begun.
+        if (request.complete && response.headersSent) reservation.release();
+        const read = socket.bytesRead - readBefore;
         readBefore += read;
         return read;
       },
-      waitsForClient: () => !request.complete || response.headersSent,
+      waitsForClient: () => !request.complete,
       cancel: () => socket.destroy(),
     });
     response.once("close", () => reservation.release());
     const admit = async (): Promise<void> =>
       whenAdmitted(() => {
-        if (!response.closed) reservation.hold("upload", bytes * BODY_COPIES);
+        if (!socket.destroyed)
+          reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
       });
     // Admission fails only when the client has left.
     admit().then(

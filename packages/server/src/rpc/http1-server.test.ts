@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { RequestListener } from "node:http";
+import type { RequestListener, ServerResponse } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
+import { createDeferred } from "../lib/deferred.ts";
 import { createHttp1Server, type Http1ServerOptions } from "./http1-server.ts";
 
 const echoTarget: RequestListener = ({ url, headers }, response) => {
@@ -129,3 +130,21 @@ test("idle connections close with the server", () =>
     close();
     await closed;
   }));
+
+test("a pipelined response is closed when its client leaves", async () => {
+  const responses: ServerResponse[] = [];
+  const received = createDeferred<void>();
+  await serve(
+    async (open) => {
+      const socket = await open();
+      socket.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n".repeat(2));
+      await received.promise;
+      assert.equal(responses[1]!.socket, null);
+      socket.destroy();
+      await Promise.all(responses.map((response) => once(response, "close")));
+    },
+    (_request, response) => {
+      if (responses.push(response) === 2) received.resolve();
+    },
+  );
+});

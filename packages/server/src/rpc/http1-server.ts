@@ -77,6 +77,20 @@ function cutUnlessWaiting(socket: Socket): void {
   if (responseOn(socket) === undefined || socket.writableLength > 0) socket.destroy();
 }
 
+/** The responses of each connection that wait behind another one. */
+const PIPELINED = new WeakMap<Socket, Set<ServerResponse>>();
+
+/** Node emits no `close` for a pipelined response whose connection ends first, so its handler would never clean up. */
+function closeWithSocket(response: ServerResponse, socket: Socket): void {
+  const waiting = PIPELINED.get(socket) ?? new Set();
+  if (!PIPELINED.has(socket)) {
+    PIPELINED.set(socket, waiting);
+    socket.once("close", () => waiting.forEach((each) => each.emit("close")));
+  }
+  waiting.add(response);
+  response.once("socket", () => waiting.delete(response));
+}
+
 export interface Http1ServerOptions {
   readonly clock: Clock;
   /** Time limit for receiving the head of a request. Default 10 seconds. */
@@ -102,6 +116,7 @@ export function createHttp1Server(
   };
   const server = createServer(options, (request, response) => {
     trackRequest(request, response, clock.monotonicMs());
+    if (response.socket === null) closeWithSocket(response, request.socket);
     readAbsoluteForm(request);
     listener(request, response);
   });

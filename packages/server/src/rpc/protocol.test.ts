@@ -513,6 +513,30 @@ test("slow event-loop turns send larger parts, up to a bound", async () => {
   assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in a turn`);
 });
 
+test("a long message arrives while many short requests are being handled", () => {
+  const longArrived = createDeferred<void>();
+  const allStarted = createDeferred<void>();
+  const shortTexts = Array.from({ length: 290 }, () => "x".repeat(60_000));
+  let started = 0;
+  const handler = unary(Toy.echo, async (text) => {
+    if (++started === shortTexts.length) allStarted.resolve();
+    if (text.length > MIB) longArrived.resolve();
+    await longArrived.promise;
+    return "done";
+  });
+  return converse(
+    async (_client, toy) => {
+      const short = shortTexts.map((text) => ask(toy.client, Toy.echo.path, text));
+      await allStarted.promise;
+      const long = ask(toy.client, Toy.echo.path, "x".repeat(2 * MIB));
+      for (const { response } of await Promise.all([long, ...short]))
+        assert.equal(response, "done");
+    },
+    [handler],
+    { receiveBytesMax: 4 * MIB, concurrentStreamsMax: 0 },
+  );
+});
+
 test("a stream that the client resets is forgotten, with all it had queued", () => {
   const canceled = createDeferred<void>();
   return converse(

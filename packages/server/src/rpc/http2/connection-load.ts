@@ -28,6 +28,8 @@ export class ConnectionLoad {
   readonly #reservedBytes: () => number;
   /** Reservations of closed streams, whose memory the socket may still be sending from. */
   #finished: Reservation[] = [];
+  /** Size of all requests whose handlers are running, including those whose stream has closed. */
+  #runningBytes = 0;
   #abandonedHandlers = 0;
   #isClosed = false;
 
@@ -60,14 +62,19 @@ export class ConnectionLoad {
     this.#parts.writer.requestFlush();
   }
 
-  /** Called when a handler has started on a request of so many bytes. */
-  handlerStarted(bytes: number): void {
-    this.#parts.flow.run(bytes);
+  /**
+   * Called when a handler has started on a request of so many bytes. An open-ended call does not hold back later
+   * requests, because it may be waiting for one of them.
+   */
+  handlerStarted(bytes: number, isOpenEnded: boolean): void {
+    this.#runningBytes += bytes;
+    if (!isOpenEnded) this.#parts.flow.run(bytes);
   }
 
   /** Called when the handler has settled; `isLate` if its stream had closed before. */
-  handlerSettled(bytes: number, isLate: boolean): void {
-    this.#parts.flow.run(-bytes);
+  handlerSettled(bytes: number, isOpenEnded: boolean, isLate: boolean): void {
+    this.#runningBytes -= bytes;
+    if (!isOpenEnded) this.#parts.flow.run(-bytes);
     if (isLate) this.recount();
   }
 
@@ -102,7 +109,7 @@ export class ConnectionLoad {
   /** Reports the memory in use to the server's budget. */
   recount(): void {
     const { flow, sender, writer } = this.#parts;
-    let bytes = this.#streamBytes + flow.runningBytes + flow.heldBytes;
+    let bytes = this.#streamBytes + this.#runningBytes + flow.heldBytes;
     let responseBytes = 0;
     if (this.#finished.length > 0 && (this.#isClosed || writer.output.borrowedBytes === 0)) {
       for (const reservation of this.#finished) reservation.release();

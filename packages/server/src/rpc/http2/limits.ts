@@ -104,7 +104,7 @@ export const STREAM_WINDOW_BYTES: number = 64 * KIB - 1;
 /** Receive window of a connection: what all its streams may send before the server acknowledges it. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
 /**
- * Extra receive window for long messages, together with the requests that are being handled. Further messages wait
+ * Extra receive window for long messages, together with those that are being handled. Further messages wait
  * for their turn. A single message gets the window it needs, whatever its size.
  */
 export const LOANED_BYTES_MAX: number = 16 * MIB;

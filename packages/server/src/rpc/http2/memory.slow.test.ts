@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createDeferred } from "../../lib/deferred.ts";
-import { bidi, type RequestReceiver, unary } from "../service.ts";
+import { bidi, openEnded, type RequestReceiver, unary } from "../service.ts";
 import { assertCalmed, attack, flood, openHeld, turn } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "../testing/raw-client.ts";
 import { ask, EXTRA_KEPT_BYTES, LONG_ECHO, startToy, Toy } from "../testing/toy-service.ts";
@@ -271,7 +271,7 @@ test("many long messages at once get extra window in turn, and all complete", as
   for (const answer of await Promise.all(texts)) assert.equal(answer.response, String(size));
 });
 
-test("long requests whose handlers run at the same time do not count as unfinished", async () => {
+test("long requests whose handlers wait for each other do not count as unfinished", async () => {
   const CALLS = 60;
   const size = 1_200_000;
   assert.ok(CALLS * size > limits.HELD_REQUEST_BYTES_MAX + size);
@@ -282,7 +282,7 @@ test("long requests whose handlers run at the same time do not count as unfinish
     if (running === CALLS) all.resolve("together");
     return all.promise;
   });
-  const toy = await startToy([slow], { receiveBytesMax: size });
+  const toy = await startToy([openEnded(slow)], { receiveBytesMax: size });
   const request = Buffer.alloc(size, 97);
   const answers = Array.from({ length: CALLS }, () => ask(toy.client, Toy.echo.path, request));
   for (const { response } of await Promise.all(answers)) assert.equal(response, "together");

@@ -3,8 +3,8 @@
  * replenished; the streams' windows bound the memory. A stream gets more than the usual window only if
  * its message is known to be longer: it is then lent the rest, so that the message arrives without a
  * round trip for each window. Loans are limited in total and granted in order, so that some of many long
- * messages can always complete. Requests whose handlers are running count against that limit, so a client that
- * writes faster than the cluster commits is held back.
+ * messages can always complete. Long messages count against that limit until their handlers have settled, so a
+ * client that writes faster than the cluster commits is held back.
  */
 import { calm } from "./error-codes.ts";
 import { encodeWindowUpdate } from "./frames.ts";
@@ -29,7 +29,7 @@ export class ReceiveFlow {
   #unacknowledged = 0;
   #loaned = 0;
   #held = 0;
-  /** Size of all requests whose handlers are running, including those whose stream has closed. */
+  /** Size of the long messages whose handlers are running. */
   #runningBytes = 0;
   /** While the server is short of memory, the connection gets about one long message at a time. */
   isThrottled = false;
@@ -44,18 +44,16 @@ export class ReceiveFlow {
     return this.#held;
   }
 
-  get runningBytes(): number {
-    return this.#runningBytes;
-  }
-
   get loanedBytes(): number {
     return this.#loaned;
   }
 
   /** Counts a request whose handler has started; negative when it has settled. */
   run(bytes: number): void {
+    // Short requests cannot be held back, so counting them would starve long ones.
+    if (Math.abs(bytes) <= STREAM_WINDOW_BYTES) return;
     this.#runningBytes += bytes;
-    if (bytes < 0 && this.#waiting.size > 0) this.#lend();
+    this.#lend();
   }
 
   /** Opens the connection's window to its full size. */

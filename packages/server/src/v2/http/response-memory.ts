@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import { clientOf } from "../../rpc/client.ts";
 import {
@@ -12,7 +13,7 @@ import { TreeError } from "../tree-error.ts";
 /** The memory that one response has reserved. It is released when the response is complete or its client has left. */
 export class ResponseMemory implements ReadMemory {
   readonly #reads: ReadAdmission;
-  readonly #response: ServerResponse;
+  readonly #socket: Socket;
   readonly #delivery: Delivery;
   #reservation: Reservation | undefined;
   /** The memory that the result keeps. */
@@ -20,7 +21,7 @@ export class ResponseMemory implements ReadMemory {
 
   constructor(reads: ReadAdmission, response: ServerResponse, delivery: Delivery) {
     this.#reads = reads;
-    this.#response = response;
+    this.#socket = response.req.socket;
     this.#delivery = delivery;
     response.once("close", () => this.#reservation?.release());
   }
@@ -32,13 +33,13 @@ export class ResponseMemory implements ReadMemory {
   reserve(bytes: number, certainBytes = 0): void {
     this.bytes = certainBytes;
     if (bytes <= SMALL_READ_BYTES) return;
-    if (this.#response.closed) throw new TreeError(300, "the client has closed the connection");
-    this.#reservation ??= this.#reads.open(clientOf(this.#response.req.socket), this.#delivery);
+    if (this.#socket.destroyed) throw new TreeError(300, "the client has closed the connection");
+    this.#reservation ??= this.#reads.open(clientOf(this.#socket), this.#delivery);
     this.#reservation.reserve(bytes, certainBytes);
   }
 
   /** Call it before the response is written. */
   sending(): void {
-    if (!this.#response.closed) this.#reservation?.sending(this.bytes);
+    if (!this.#socket.destroyed) this.#reservation?.sending(this.bytes);
   }
 }

@@ -20,7 +20,7 @@ const LEVELS_MAX = 1000;
 const NODES_IN_TURN = 512;
 /** The objects of one node. */
 const NODE_BYTES = 512;
-/** Keys and values are kept as bytes, and as strings of up to two bytes per character. */
+/** A value is kept as bytes, and as a string of up to two bytes per character. */
 const COPIES = 3;
 
 /** `lease` is that of the directory, which the nodes in it do not show as their own. */
@@ -56,6 +56,7 @@ class Listing {
   /** Estimates the memory of the listing and of the nodes made from it. */
   bytes = 0;
   readonly #levels: number;
+  #lastKept: KeyValue | undefined;
 
   constructor(levels: number) {
     this.#levels = levels;
@@ -73,18 +74,21 @@ class Listing {
       const known = directory.directories.get(name) ?? emptyDirectory();
       directory.directories.set(name, known);
       directory = known;
-      directory.first ??= this.#keep(kv);
+      directory.first ??= this.#keepForNode(kv);
     }
     if (last === "") {
       this.leases.add(kv.lease);
     } else if (names.length < this.#levels && isName(last) && !directory.texts.has(last)) {
-      directory.texts.set(last, this.#keep(kv));
+      directory.texts.set(last, this.#keepForNode(kv));
       this.leases.add(kv.lease);
     }
   }
 
-  #keep(kv: KeyValue): KeyValue {
-    this.bytes += NODE_BYTES + COPIES * (kv.key.length + kv.value.length);
+  /** The value counts once, even if its key also creates directories. */
+  #keepForNode(kv: KeyValue): KeyValue {
+    const valueBytes = kv === this.#lastKept ? 0 : kv.value.length;
+    this.bytes += NODE_BYTES + kv.key.length + COPIES * valueBytes;
+    this.#lastKept = kv;
     return kv;
   }
 }
