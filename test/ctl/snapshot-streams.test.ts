@@ -70,6 +70,25 @@ describe("snapshots in pipelines", () => {
     assert.match(stdout, /cannot be written to a terminal/);
   });
 
+  for (const command of [
+    "export",
+    "get key",
+    "get key -o raw",
+    "history key",
+    "member list",
+    "snapshot status good.db",
+  ]) {
+    test(`output that the disk refuses is a failure: ${command}`, async () => {
+      const { stderr } = await shell(`k ${command} >/dev/full`, 6);
+      assert.match(stderr, /^Error: write stdout: no space left on device\b.*\n$/);
+    });
+  }
+
+  test("output that fits only in part is a failure", async () => {
+    const { stderr } = await shell("trap '' XFSZ; ulimit -f 1024; k get key >out", 6);
+    assert.match(stderr, /the output is incomplete/);
+  });
+
   test("export streams too", async () => {
     await shell("k export -o stdout | cmp - <(k export); test -L stdout");
   });

@@ -2,9 +2,12 @@
  * The process as the commands see it: arguments, environment, and the three streams. Tests put
  * another one in its place.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { ExitCode } from "../exit-codes.ts";
 import { fromBytes } from "../go/byte-string.ts";
+import { osErrorText } from "./os-error.ts";
+import { isStdoutFile, STDOUT } from "./stdout.ts";
 import { type Style, styleOf } from "./style.ts";
 
 export interface Host {
@@ -56,7 +59,23 @@ const SIGPIPE_STATUS = 141;
 
 function endOnClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code === "EPIPE") process.exit(SIGPIPE_STATUS);
-  throw error;
+}
+
+/** Lost output is a failure, or a script would go on with a truncated file. */
+function endOnLostOutput(error: NodeJS.ErrnoException): void {
+  endOnClosedPipe(error);
+  process.stderr.write(
+    `Error: ${osErrorText("write", error, "stdout")}; the output is incomplete\n`,
+  );
+  process.exit(ExitCode.io);
+}
+
+function writeToFile(data: string | Uint8Array): void {
+  try {
+    writeFileSync(STDOUT, data);
+  } catch (error) {
+    endOnLostOutput(error as NodeJS.ErrnoException);
+  }
 }
 
 function taken(stream: NodeJS.WriteStream): Promise<void> {
@@ -73,7 +92,7 @@ function hasAudience(stream: NodeJS.WriteStream): boolean {
 }
 
 export function processHost(): Host {
-  process.stdout.on("error", endOnClosedPipe);
+  process.stdout.on("error", endOnLostOutput);
   process.stderr.on("error", endOnClosedPipe);
   return {
     args: processArguments(),
@@ -89,7 +108,7 @@ export function processHost(): Host {
       return hasAudience(process.stdout) ? process.stdout.columns : undefined;
     },
     stderrHasAudience: hasAudience(process.stderr),
-    out: (data) => void process.stdout.write(data),
+    out: isStdoutFile() ? writeToFile : (data) => void process.stdout.write(data),
     err: (text) => void process.stderr.write(text),
     flush: async () => {
       await taken(process.stdout);

@@ -4,8 +4,8 @@ import { open } from "node:fs/promises";
 import { isatty } from "node:tty";
 import { followLinks, isDescriptorPath, isOpenAs, tryStat } from "./file-identity.ts";
 import { withOsError } from "./os-error.ts";
+import { isStdoutFile, STDOUT } from "./stdout.ts";
 
-const STDOUT = 1;
 const STDERR = 2;
 
 export interface Destination {
@@ -54,9 +54,7 @@ function streamOn(fd: number, name: string, file: Omit<Destination, "commit">): 
 }
 
 async function writeStdout(data: string | Uint8Array): Promise<void> {
-  const stats = fstatSync(STDOUT);
-  // process.stdout ignores a short write to a file, which is how a full disk first shows.
-  if (!stats.isFIFO() && !stats.isSocket() && !isatty(STDOUT)) return writeFileSync(STDOUT, data);
+  if (isStdoutFile()) return writeFileSync(STDOUT, data);
   return new Promise((resolve, reject) => {
     process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
   });
