@@ -211,8 +211,9 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     const before = await rejections("unread_response");
     const session = open(t);
     const value = Buffer.alloc(1_000_000);
-    for (const key of "abcdefgh")
+    for (const key of "abcdefgh") {
       await read(start(session, KV.put, { key: Buffer.from(`w/${key}`), value }));
+    }
     const create = { key: btoa("w/"), range_end: btoa("w0"), prev_kv: true };
     for (let count = 0; count < 20; count++) {
       const watch = http1(t, "/v3/watch", { method: "POST" });

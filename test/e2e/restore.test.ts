@@ -7,6 +7,7 @@ import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
+import { waitFor } from "../harness/wait-for.ts";
 
 const folder = temporaryFolder("restore");
 const REMEDY = "restore every member into an empty data directory from the same snapshot";
@@ -78,6 +79,37 @@ test("a second restore of a snapshot has a higher term, and refuses members of t
   old.spawn();
   await old.waitForLog(REMEDY);
   assert.equal(await cluster.clientOf(added).get("a").string(), "late");
+});
+
+test("a member of the first restore that comes up later does not undo the second", async (t) => {
+  const cluster = await createCluster(t, 3);
+  const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await restoreAndStart("late", [old, kept]);
+  await cluster.clientOf(old).put("a").value("first");
+  await Promise.all([old.stop(), kept.stop()]);
+  kept.wipe();
+  await Promise.all([restore("late", kept), restore("late", added)]);
+  kept.spawn();
+  await waitFor(async () => (await fetch(`${kept.peerUrl}/members`)).ok, "the peer port");
+  old.spawn();
+  await kept.waitForLog("still runs an earlier restore");
+  await old.kill();
+  await added.start();
+  assert.equal(await cluster.clientOf(added).get("a").string(), "late");
+});
+
+test("a member that was restored without the cluster's flags does not run beside the others", async (t) => {
+  const cluster = await createCluster(t, 3);
+  const [first, second] = [cluster.member(0), cluster.member(1)];
+  for (const { dataDir } of [first, second]) {
+    await kvorumctl("").out("snapshot", "restore", join(folder, "late"), `--data-dir=${dataDir}`);
+  }
+  await first.start();
+  assert.ok(first.hasLogged("the restored membership applies"));
+  await assertStartRefused(second, "runs as a separate cluster");
+  await first.kill();
+  await restoreAndStart("late", [first, cluster.member(2)]);
+  await assertStartRefused(second, REMEDY);
 });
 
 test("an interrupted restore prevents a start, and exactly one of concurrent reruns succeeds", async (t) => {

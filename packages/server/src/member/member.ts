@@ -125,20 +125,12 @@ export class Member {
     this.#settings = settings;
     this.#world = world;
     this.#opened = opened;
-    const { measurements, state } = opened;
+    const { state } = opened;
     this.#core = new MemberCore({
       settings,
       world,
       opened,
-      host: new PeerService({
-        member: () => this,
-        state,
-        stableLog: opened.stableLog,
-        clock: world.env.clock,
-        log: world.env.log,
-        measurements,
-        onRemoved: () => this.#removed(),
-      }),
+      host: this.#createPeerService(),
       onTick: (nowMs) => this.#tick(nowMs),
       isApplyThrottled: () => this.#space.throttlesApply,
       onSnapshotApplied: () => this.#publisher.snapshotApplied(),
@@ -368,6 +360,18 @@ export class Member {
       () => this.#world.onStopped(failure),
       (error: unknown) => this.#world.onStopped(failure ?? toError(error)),
     );
+  }
+
+  #createPeerService(): PeerService {
+    const { env, founding } = this.#world;
+    return new PeerService({
+      ...this.#opened,
+      member: () => this,
+      fetchMembership: founding.fetchMembership,
+      clock: env.clock,
+      log: env.log,
+      onRemoved: () => this.#removed(),
+    });
   }
 
   #createWatches(onFatal: (error: unknown) => void): WatchableStore {

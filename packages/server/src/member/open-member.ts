@@ -18,7 +18,8 @@ import { forceNewCluster } from "./founding/force-new-cluster.ts";
 import { forceOnce, type ForceOptions } from "./founding/force-once.ts";
 import { found, StartError } from "./founding/founding.ts";
 import { refuseLeftBehind } from "./founding/left-behind.ts";
-import { refuseEarlierRestore } from "./founding/repeated-restore.ts";
+import { isUnusedRestore, refuseEarlierRestore } from "./founding/repeated-restore.ts";
+import { checkRestoredMembership } from "./founding/restored-membership.ts";
 import { refuseUnfinishedRestore } from "./founding/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
@@ -197,7 +198,11 @@ async function restart(
   const stableLog = await continueLog(wal, content, loaded.state.applied);
   const identity = { memberId, clusterId };
   const { fetchMembership } = world.founding;
-  await refuseEarlierRestore(identity, stableLog, loaded.state.cluster.members(), fetchMembership);
+  if (isUnusedRestore(stableLog)) {
+    const members = loaded.state.cluster.members();
+    await refuseEarlierRestore(identity, members, fetchMembership);
+    await checkRestoredMembership({ clusterId, members }, world.founding, world.env.log);
+  }
   const unfounded = stableLog.lastIndex() === 0;
   const remotes = unfounded ? await foundAgain(world, identity, { wal, stableLog }) : [];
   await forceOnce({

@@ -61,8 +61,8 @@ export function withBodyAdmission(
     response.once("close", () => reservation.release());
     const admit = async (): Promise<void> =>
       whenAdmitted(() => {
-        if (!socket.destroyed)
-          reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
+        if (socket.destroyed) return;
+        reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
       });
     // Admission fails only when the client has left.
     admit().then(

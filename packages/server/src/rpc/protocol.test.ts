@@ -529,8 +529,9 @@ test("a long message arrives while many short requests are being handled", () =>
       const short = shortTexts.map((text) => ask(toy.client, Toy.echo.path, text));
       await allStarted.promise;
       const long = ask(toy.client, Toy.echo.path, "x".repeat(2 * MIB));
-      for (const { response } of await Promise.all([long, ...short]))
+      for (const { response } of await Promise.all([long, ...short])) {
         assert.equal(response, "done");
+      }
     },
     [handler],
     { receiveBytesMax: 4 * MIB, concurrentStreamsMax: 0 },

@@ -92,7 +92,11 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
 
   # From stdin, with or without gzip
   kvorumctl snapshot status - < backup.db.gz`,
-  "snapshot restore": `  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum
+  "snapshot restore": `  # A cluster of one
+  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum
+
+  # Each member of a larger cluster, with its own name and URL
+  kvorumctl snapshot restore backup.db --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
 
   # From stdin, with or without gzip
   kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz`,

@@ -2,6 +2,7 @@
  * Keeps apart clusters that were restored from the same data. Their cluster ids are equal, because each member
  * computes the id offline. They differ in their terms, and in the origin id that the first leader commits.
  */
+import type { Log } from "../../env/env.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
@@ -11,6 +12,7 @@ import {
   type FoundingOptions,
   hasStarted,
   PROBE_TIMEOUT_MS,
+  type RemoteMembership,
   StartError,
 } from "./founding.ts";
 import { howToReplace } from "./rejoin.ts";
@@ -33,28 +35,85 @@ function isNewlyRestored(log: StableLog): boolean {
   return log.firstIndex() > 1 && log.term(log.lastIndex()) === FOUNDING_TERM;
 }
 
+/** True for a restored member that has neither voted nor followed a leader. */
+export function isUnusedRestore(log: StableLog): boolean {
+  return isNewlyRestored(log) && log.initialState().hardState.term === FOUNDING_TERM;
+}
+
 /**
- * Rejects with StartError if a peer has seen this newly restored member run. That peer belongs to an earlier restore,
- * and would win the election with its longer log and undo this one.
+ * This member in the peer's cluster, if that has seen it run. For an unused restore, such a peer belongs to an earlier
+ * restore: it would win the election with its longer log, and undo this one.
  */
-export async function refuseEarlierRestore(
+function earlierSelf(
   { memberId, clusterId }: Identity,
-  log: StableLog,
+  remote: RemoteMembership | undefined,
+): Member | undefined {
+  if (remote?.clusterId !== clusterId) return undefined;
+  return remote.members.find((member) => member.id === memberId && hasStarted(member));
+}
+
+function earlierRestoreText(self: Member, url: string): string {
+  return (
+    `member ${formatId(self.id)} was restored, but ${url} still runs an earlier restore of the same snapshot: ` +
+    `stop and restore all members; to rejoin the running cluster instead, ${howToReplace(self)}`
+  );
+}
+
+/** For an unused restore. Rejects with StartError if a peer belongs to an earlier one. */
+export async function refuseEarlierRestore(
+  identity: Identity,
   members: readonly Member[],
   fetchMembership: FoundingOptions["fetchMembership"],
 ): Promise<void> {
-  if (!isNewlyRestored(log) || log.initialState().hardState.term !== FOUNDING_TERM) return;
   const probe = async (url: string): Promise<void> => {
-    const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
-    const self = remote?.members.find(({ id }) => id === memberId);
-    if (remote?.clusterId !== clusterId || self === undefined || !hasStarted(self)) return;
-    throw new StartError(
-      `member ${formatId(memberId)} was restored, but ${url} still runs an earlier restore of the same snapshot: ` +
-        `stop and restore all members; to rejoin the running cluster instead, ${howToReplace(self)}`,
-    );
+    const self = earlierSelf(identity, await fetchMembership(url, PROBE_TIMEOUT_MS));
+    if (self !== undefined) throw new StartError(earlierRestoreText(self, url));
   };
-  const peers = members.filter(({ id }) => id !== memberId);
+  const peers = members.filter(({ id }) => id !== identity.memberId);
   await Promise.all(peers.flatMap(({ peerURLs }) => peerURLs).map(probe));
+}
+
+export interface EarlierRestoreFilterOptions {
+  readonly identity: Identity;
+  /** `isUnusedRestore`, and no leader is known: the log shows a new term only once that is durable. */
+  readonly isUnused: () => boolean;
+  readonly fetchMembership: FoundingOptions["fetchMembership"];
+  readonly log: Pick<Log, "error">;
+}
+
+/** Repeats the check of `refuseEarlierRestore` for peers that come up after this member. */
+export class EarlierRestoreFilter {
+  readonly #options: EarlierRestoreFilterOptions;
+  readonly #origins = new Map<bigint, "checking" | "own" | "earlier">();
+
+  constructor(options: EarlierRestoreFilterOptions) {
+    this.#options = options;
+  }
+
+  /** False if the messages of a peer with this origin id must be dropped. Raft sends them again. */
+  accepts(originId: bigint, peer: Member | undefined): boolean {
+    const state = this.#origins.get(originId);
+    if (state === "earlier") return false;
+    // A member that was added after the restore cannot be checked, because its URL is unknown here.
+    if (state === "own" || peer === undefined || !this.#options.isUnused()) return true;
+    if (state === undefined) void this.#check(originId, peer);
+    return false;
+  }
+
+  async #check(originId: bigint, { peerURLs }: Member): Promise<void> {
+    const { fetchMembership, identity, isUnused, log } = this.#options;
+    this.#origins.set(originId, "checking");
+    for (const url of peerURLs) {
+      const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
+      // If this member has followed a leader meanwhile, the peer may have seen this very run.
+      if (remote === undefined || !isUnused()) continue;
+      const self = earlierSelf(identity, remote);
+      this.#origins.set(originId, self === undefined ? "own" : "earlier");
+      if (self !== undefined) log.error(earlierRestoreText(self, url));
+      return;
+    }
+    this.#origins.delete(originId);
+  }
 }
 
 export interface LocalOrigin {

@@ -10,8 +10,13 @@ import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
+import type { FoundingOptions } from "../founding/founding.ts";
 import { HOW_TO_RESTORE, howToReplace } from "../founding/rejoin.ts";
-import { isOtherOrigin } from "../founding/repeated-restore.ts";
+import {
+  EarlierRestoreFilter,
+  isOtherOrigin,
+  isUnusedRestore,
+} from "../founding/repeated-restore.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
@@ -35,10 +40,12 @@ interface ReachedMember {
 }
 
 export interface PeerServiceOptions {
+  readonly identity: Identity;
+  readonly stableLog: StableLog;
+  readonly fetchMembership: FoundingOptions["fetchMembership"];
   /** A function, because this service is created before the member is complete. */
   readonly member: () => ReachedMember;
   readonly state: StateMachine;
-  readonly stableLog: StableLog;
   readonly clock: Clock;
   readonly log: Log;
   readonly measurements: Measurements;
@@ -84,9 +91,14 @@ export class PeerService implements PeerHost {
   readonly #options: PeerServiceOptions;
   /** Peers that have said, wrongly, that this member was removed. */
   readonly #disputed = new Set<bigint>();
+  readonly #earlierRestores: EarlierRestoreFilter;
 
   constructor(options: PeerServiceOptions) {
     this.#options = options;
+    this.#earlierRestores = new EarlierRestoreFilter({
+      ...options,
+      isUnused: () => options.member().leaderId === NONE && isUnusedRestore(options.stableLog),
+    });
   }
 
   get clusterVersion(): string | undefined {
@@ -142,12 +154,16 @@ export class PeerService implements PeerHost {
     if (peer === undefined) return;
     const own = this.#options.member().identity.clusterId;
     const { msg, remedy } = describeForeign(peer, clusterId === own);
+    // A restored member that has never had a leader is probably the mismatched one, and would split the cluster.
+    const lastResort = isUnusedRestore(this.#options.stableLog)
+      ? ""
+      : "; if no majority is left, start this member once with --force-new-cluster";
     log.error(msg, {
       "remote-peer-id": formatId(id),
       "remote-peer-urls": peer.peerURLs,
       "remote-peer-cluster-id": formatId(clusterId),
       "local-member-cluster-id": formatId(own),
-      remedy: `${remedy}; if no majority is left, start this member once with --force-new-cluster`,
+      remedy: remedy + lastResort,
       "remedy-after-restore": HOW_TO_RESTORE,
     });
   }
@@ -157,7 +173,12 @@ export class PeerService implements PeerHost {
     const { core, isLeader } = this.#options.member();
     const { state, stableLog: log } = this.#options;
     const local = { cluster: state.cluster, isLeader, log };
-    if (originId !== undefined && isOtherOrigin(originId, local)) return;
+    if (originId !== undefined) {
+      const sender = state.cluster.member(messages[0]?.from ?? NONE);
+      if (isOtherOrigin(originId, local) || !this.#earlierRestores.accepts(originId, sender)) {
+        return;
+      }
+    }
     core.driver.receive(messages.filter(({ type }) => type !== "MsgSnap"));
   }
 
