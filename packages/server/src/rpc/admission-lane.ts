@@ -6,7 +6,7 @@ import type { OnRejection } from "./rejections.ts";
 import type { CallClient } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
-/** Of the reads above this size, a lane starts one per event-loop turn. */
+/** A lane starts at most one read above this size per event-loop turn. */
 export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
 /** The share of a lane that one connection may reserve. */
 const CLIENT_SHARE = 1 / 2;
