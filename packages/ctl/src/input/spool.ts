@@ -1,0 +1,92 @@
+/** An append-only list of byte records that spills to a temporary file, so that memory does not grow with its length. */
+import { type FileHandle, open } from "node:fs/promises";
+import { createSpoolFile, type SpoolFile } from "./spool-file.ts";
+
+const MIB = 1024 * 1024;
+const LENGTH_BYTES = 4;
+/** Records are packed into blocks of about this size, which are written and read as a whole. */
+const BLOCK_BYTES = MIB / 4;
+/** Input of the usual size needs no writable temporary directory. */
+const MEMORY_BYTES_MAX = 16 * MIB;
+
+export class Spool {
+  readonly #memoryBytesMax: number;
+  /** The first blocks. Later ones are in the file. */
+  readonly #blocks: Buffer[] = [];
+  #memoryBytes = 0;
+  readonly #spilledLengths: number[] = [];
+  #file: SpoolFile | undefined;
+  #block: Buffer = Buffer.alloc(0);
+  #used = 0;
+
+  constructor(memoryBytesMax: number = MEMORY_BYTES_MAX) {
+    this.#memoryBytesMax = memoryBytesMax;
+  }
+
+  /** Copies the parts as one record. Calls must not overlap. */
+  async add(...parts: readonly Uint8Array[]): Promise<void> {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    if (this.#used + LENGTH_BYTES + length > this.#block.length) {
+      await this.#seal();
+      this.#block = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, LENGTH_BYTES + length));
+    }
+    this.#used = this.#block.writeUInt32BE(length, this.#used);
+    for (const part of parts) {
+      this.#block.set(part, this.#used);
+      this.#used += part.length;
+    }
+  }
+
+  /** All records in order, a block at a time. A record keeps its block alive: copy what is kept for long. */
+  async *read(): AsyncGenerator<Buffer[], void, void> {
+    for (const block of this.#blocks) yield recordsOf(block);
+    if (this.#file !== undefined) {
+      const file = await open(this.#file.path);
+      try {
+        for (const length of this.#spilledLengths) yield recordsOf(await readBlock(file, length));
+      } finally {
+        await file.close();
+      }
+    }
+    if (this.#used > 0) yield recordsOf(this.#block.subarray(0, this.#used));
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.close();
+    this.#file = undefined;
+  }
+
+  async #seal(): Promise<void> {
+    if (this.#used === 0) return;
+    const block = this.#block.subarray(0, this.#used);
+    this.#used = 0;
+    this.#memoryBytes += this.#block.length;
+    if (this.#memoryBytes <= this.#memoryBytesMax) {
+      this.#blocks.push(block);
+      return;
+    }
+    this.#file ??= await createSpoolFile(["."]);
+    await this.#file.append(block);
+    this.#spilledLengths.push(block.length);
+  }
+}
+
+async function readBlock(file: FileHandle, length: number): Promise<Buffer> {
+  const block = Buffer.allocUnsafeSlow(length);
+  for (let at = 0; at < length; ) {
+    const { bytesRead } = await file.read(block, at, length - at);
+    if (bytesRead === 0) throw new Error("a temporary file was truncated; run the command again");
+    at += bytesRead;
+  }
+  return block;
+}
+
+function recordsOf(block: Buffer): Buffer[] {
+  const records: Buffer[] = [];
+  for (let at = 0; at < block.length; ) {
+    const start = at + LENGTH_BYTES;
+    at = start + block.readUInt32BE(at);
+    records.push(block.subarray(start, at));
+  }
+  return records;
+}
