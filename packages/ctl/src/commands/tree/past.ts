@@ -1,5 +1,6 @@
 /** Definitions of the commands of our own for the past of keys. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { HISTORY_PURGE } from "./history-purge.ts";
 
 const group = "Key-value commands";
 const ABOUT_TIMES = `A time is '10 min ago', 2h, 'yesterday 14:00', or ISO 8601 such as 2026-12-31T14:00; a plain number is a
@@ -9,19 +10,6 @@ const PREFIX: FlagSpec = {
   name: "prefix",
   kind: "bool",
   usage: "all keys that begin with the given one",
-};
-
-const purge: CommandSpec = {
-  name: "purge",
-  use: "purge <prefix>",
-  completes: ["key"],
-  short: "Removes the past of all keys with a prefix for good",
-  long: `Removes replaced and deleted versions of all keys with a prefix, on all members and for good. The present values
-stay. At a terminal, it asks first. etcd's servers cannot do this.`,
-  example: `  # A password was stored by mistake, and has been replaced
-  kvorumctl history purge /app/db/password`,
-  own: true,
-  load: async () => (await import("../history-purge.ts")).historyPurge,
 };
 
 const history: CommandSpec = {
@@ -56,7 +44,7 @@ ${ABOUT_TIMES}`,
     { name: "limit", kind: "int", usage: "show only so many changes, the newest (0: all)" },
     { name: "diff", kind: "bool", usage: "show what changed in the values, line by line" },
   ],
-  commands: [purge],
+  commands: [HISTORY_PURGE],
   load: async () => (await import("../history.ts")).history,
 };
 
