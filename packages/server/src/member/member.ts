@@ -224,7 +224,7 @@ export class Member {
 
   /** When the newest revision was made, in ms since the Unix epoch; undefined if it is not known. */
   get lastWriteMs(): number | undefined {
-    return this.#opened.state.origins.atTime(Infinity)?.timeMs;
+    return this.#opened.state.origins.lastWriteMs;
   }
 
   get core(): MemberCore {

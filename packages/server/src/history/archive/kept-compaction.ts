@@ -87,7 +87,8 @@ export class KeptCompaction implements DroppedRevisions {
   #write(): Promise<Segment | undefined> {
     const { state, job, tools, turn, segments, keptTo: previous, clock, origins } = this.#options;
     const { revision } = job;
-    const timeMs = origins.timeFrom(revision) ?? Math.floor(clock.wallMs());
+    // A timestamp in the future would keep this segment, and all later ones, beyond the retention.
+    const timeMs = Math.min(origins.timeFrom(revision) ?? Infinity, Math.floor(clock.wallMs()));
     const span = { previous, revision, timeMs };
     const pause = (): Promise<void> => this.#slicer.pause();
     const write = async (writer: SegmentWriter): Promise<boolean> => {

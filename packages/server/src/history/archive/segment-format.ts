@@ -15,6 +15,7 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import type { TimeSpan } from "../origins/origin-page.ts";
 
 const FORMAT = 1;
 const MAGIC = Buffer.from("KVRMPAST");
@@ -45,6 +46,8 @@ export interface RecordBlock {
 
 export interface OriginPlace {
   readonly firstRevision: number;
+  /** Release 0.2.0 writes none. */
+  readonly span?: TimeSpan;
   readonly place: Place;
 }
 

@@ -7,7 +7,7 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { KeyMetaReader } from "../../mvcc/key-meta.ts";
-import { type Origin, OriginPage } from "../origins/origin-page.ts";
+import { type Origin, OriginPage, type TimedPage } from "../origins/origin-page.ts";
 import type { PastVersion } from "./past-version.ts";
 import {
   decodeDirectory,
@@ -90,15 +90,10 @@ export class SegmentReader {
     return isFound ? page.originAt(position) : undefined;
   }
 
-  /** The newest revision that is not after `timeMs`. */
-  async atTime(timeMs: number): Promise<{ revision: number; timeMs: number } | undefined> {
+  /** All pages of origins, oldest first. */
+  async timedPages(): Promise<TimedPage[]> {
     const { origins } = await this.#open();
-    for (let at = origins.length - 1; at >= 0; at--) {
-      const page = await this.#originPage(at);
-      const position = page.positionAtTime(timeMs);
-      if (position >= 0) return { revision: page.mainAt(position), timeMs: page.timeAt(position) };
-    }
-    return undefined;
+    return origins.map(({ span }, at) => ({ span, read: () => this.#originPage(at) }));
   }
 
   /** All pages of origins, for a segment that takes the place of this one. */

@@ -78,7 +78,7 @@ export class SegmentWriter {
 
   addOrigins(page: OriginPage): void {
     const place = this.#emit(page.encode());
-    this.#origins.push({ firstRevision: page.mainAt(0), place });
+    this.#origins.push({ firstRevision: page.mainAt(0), span: page.span, place });
   }
 
   /** Writes what has gathered, if it is much. Rejects with `SegmentTooLongError` above the limit. */

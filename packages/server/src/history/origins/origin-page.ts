@@ -1,10 +1,13 @@
 /**
  * A page of revisions: when each was made, and by whom. A revision mostly takes two or three bytes.
  *
- *     page:      varint authors · author … · varint revisions · revision …
- *     author:    1 if a lease had expired, else 0 · text user · text address        (text: varint bytes, UTF-8)
+ *     page:      varint authors · author … · varint revisions · revision … · [lags]
+ *     author:    kind · text user · text address                                    (text: varint bytes, UTF-8)
  *     revision:  varint (distance to the one before) × 2 + 1 if the author is another · [varint author]
- *                · varint ms since the one before
+ *                · varint ms by which the high-water mark of all timestamps has risen
+ *     lags:      for each revision, varint ms by which its timestamp is below that mark; left out if all are 0
+ *
+ * Release 0.2.0 ignores the lags, and needs times that never go back.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -16,6 +19,21 @@ export interface Author {
   readonly address: string;
   /** True if the cluster itself deleted keys whose lease had expired. */
   readonly leaseExpired: boolean;
+  /** The origin is unknown: the time only says that the revision was the current one by then. */
+  readonly isObserved?: true;
+}
+
+const KIND = { client: 0, leaseExpiry: 1, observed: 2 } as const;
+
+export interface TimeSpan {
+  readonly earliestMs: number;
+  readonly latestMs: number;
+}
+
+/** A page that need not be read if its span is known. */
+export interface TimedPage {
+  readonly span: TimeSpan | undefined;
+  readonly read: () => Promise<OriginPage> | OriginPage;
 }
 
 export interface Origin extends Author {
@@ -27,6 +45,7 @@ export class OriginPage {
   readonly #authors: Author[] = [];
   readonly #mains: number[] = [];
   readonly #times: number[] = [];
+  readonly #highWaters: number[] = [];
   /** The author of each revision, by position. */
   readonly #by: number[] = [];
 
@@ -42,21 +61,33 @@ export class OriginPage {
     return this.#times[position]!;
   }
 
-  originAt(position: number): Origin {
-    return { ...this.#authors[this.#by[position]!]!, timeMs: this.#times[position]! };
+  /** The latest timestamp of all revisions up to this one, in any page. */
+  highWaterAt(position: number): number {
+    return this.#highWaters[position]!;
   }
 
-  /** Revisions and times must rise. */
-  add(main: number, timeMs: number, author: Author): void {
+  /** Undefined for a revision that was only observed. */
+  originAt(position: number): Origin | undefined {
+    const author = this.#authors[this.#by[position]!]!;
+    return author.isObserved ? undefined : { ...author, timeMs: this.#times[position]! };
+  }
+
+  get span(): TimeSpan {
+    return { earliestMs: Math.min(...this.#times), latestMs: Math.max(...this.#times) };
+  }
+
+  /** Revisions and high-water marks must rise. */
+  add(main: number, timeMs: number, author: Author, highWaterMs: number = timeMs): void {
     this.#mains.push(main);
     this.#times.push(timeMs);
+    this.#highWaters.push(highWaterMs);
     this.#by.push(this.#numberOf(author));
   }
 
   /** Adds a revision of another page. */
   copy(page: OriginPage, position: number): void {
     const author = page.#authors[page.#by[position]!]!;
-    this.add(page.#mains[position]!, page.#times[position]!, author);
+    this.add(page.#mains[position]!, page.#times[position]!, author, page.#highWaters[position]);
   }
 
   /** Position of the newest revision ≤ `main`; −1 if there is none. */
@@ -64,18 +95,18 @@ export class OriginPage {
     return lastUpTo(this.#mains, main);
   }
 
-  /** Position of the newest revision that is not after `timeMs`; −1 if there is none. */
+  /** Position of the newest revision whose high-water mark is not after `timeMs`; −1 if there is none. */
   positionAtTime(timeMs: number): number {
-    return lastUpTo(this.#times, timeMs);
+    return lastUpTo(this.#highWaters, timeMs);
   }
 
   encode(): Buffer {
-    const authors = this.#authors.flatMap(({ user, address, leaseExpired }) => [
-      Buffer.of(leaseExpired ? 1 : 0),
-      ...encodeText(user),
-      ...encodeText(address),
+    const authors = this.#authors.flatMap((author) => [
+      Buffer.of(kindOf(author)),
+      ...encodeText(author.user),
+      ...encodeText(author.address),
     ]);
-    const revisions = Buffer.allocUnsafe((3 * this.length + 1) * VARINT_BYTES_MAX);
+    const revisions = Buffer.allocUnsafe((4 * this.length + 1) * VARINT_BYTES_MAX);
     let at = writeVarint(revisions, 0, this.length);
     let main = 0;
     let timeMs = 0;
@@ -84,8 +115,13 @@ export class OriginPage {
       const isOther = this.#by[i] !== by;
       at = writeVarint(revisions, at, (this.#mains[i]! - main) * 2 + (isOther ? 1 : 0));
       if (isOther) at = writeVarint(revisions, at, this.#by[i]!);
-      at = writeVarint(revisions, at, this.#times[i]! - timeMs);
-      [main, timeMs, by] = [this.#mains[i]!, this.#times[i]!, this.#by[i]!];
+      at = writeVarint(revisions, at, this.#highWaters[i]! - timeMs);
+      [main, timeMs, by] = [this.#mains[i]!, this.#highWaters[i]!, this.#by[i]!];
+    }
+    if (this.#times.some((time, i) => time !== this.#highWaters[i])) {
+      for (const [i, time] of this.#times.entries()) {
+        at = writeVarint(revisions, at, this.#highWaters[i]! - time);
+      }
     }
     return Buffer.concat([
       encodeNumber(this.#authors.length),
@@ -99,8 +135,10 @@ export class OriginPage {
     const page = new OriginPage();
     const reader = new PageReader(bytes);
     for (let left = reader.number(); left > 0; left--) {
-      const leaseExpired = reader.number() === 1;
-      page.#authors.push({ leaseExpired, user: reader.text(), address: reader.text() });
+      const kind = reader.number();
+      const leaseExpired = kind === KIND.leaseExpiry;
+      const author = { leaseExpired, user: reader.text(), address: reader.text() };
+      page.#authors.push(kind === KIND.observed ? { ...author, isObserved: true } : author);
     }
     let main = 0;
     let timeMs = 0;
@@ -112,9 +150,11 @@ export class OriginPage {
       main += Math.floor(distanceAndMark / 2);
       timeMs += reader.number();
       page.#mains.push(main);
-      page.#times.push(timeMs);
+      page.#highWaters.push(timeMs);
       page.#by.push(by);
     }
+    const hasLags = !reader.isAtEnd;
+    for (const mark of page.#highWaters) page.#times.push(mark - (hasLags ? reader.number() : 0));
     return page;
   }
 
@@ -141,7 +181,12 @@ export function lastUpTo(numbers: readonly number[], bound: number): number {
 
 function isSame(a: Author, b: Author): boolean {
   if (a === b) return true;
-  return a.address === b.address && a.user === b.user && a.leaseExpired === b.leaseExpired;
+  return a.address === b.address && a.user === b.user && kindOf(a) === kindOf(b);
+}
+
+function kindOf({ isObserved, leaseExpired }: Author): number {
+  if (isObserved) return KIND.observed;
+  return leaseExpired ? KIND.leaseExpiry : KIND.client;
 }
 
 function encodeNumber(value: number): Buffer {
@@ -159,6 +204,10 @@ class PageReader {
 
   constructor(bytes: Uint8Array) {
     this.#numbers = new VarintReader(bytes);
+  }
+
+  get isAtEnd(): boolean {
+    return this.#numbers.at >= this.#numbers.bytes.length;
   }
 
   number(): number {

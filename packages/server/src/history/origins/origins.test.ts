@@ -61,14 +61,10 @@ test("origins: every revision and every time is found, also after a crash and a 
   for (let main = 0; main <= revision + 1; main++) {
     assert.deepEqual(origins.find(main), known.get(main), `revision ${main}`);
   }
-  const all = [...known].map(([main, origin]) => ({ revision: main, timeMs: origin.timeMs }));
   for (let i = 0; i < 300; i++) {
     const at = 990 + random.nextInt(timeMs - 980);
-    assert.deepEqual(
-      origins.atTime(at),
-      all.findLast((one) => one.timeMs <= at),
-      `time ${at}`,
-    );
+    const [expected = 0] = [...known].findLast(([, origin]) => origin.timeMs <= at) ?? [];
+    assert.equal(origins.lastKnownAt(at), expected, `time ${at}`);
   }
   await backend.close();
 });

@@ -9,7 +9,14 @@ import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets, originsPrefix } from "../../storage/buckets.ts";
-import { type Author, lastUpTo, type Origin, OriginPage } from "./origin-page.ts";
+import {
+  type Author,
+  lastUpTo,
+  type Origin,
+  OriginPage,
+  type TimedPage,
+  type TimeSpan,
+} from "./origin-page.ts";
 
 const PREFIX = originsPrefix;
 /** About 4 KiB. A checkpoint writes half of it on average. */
@@ -19,6 +26,12 @@ const LOAD_KEYS = 1000;
 const IDLE_PAGES_MAX = 32;
 /** Decoded pages that are kept for the next look-ups. */
 const CACHED_PAGES = 8;
+
+/** Timestamps may go back this far without a wrong clock: requests overtake each other, and clocks drift. */
+export const CLOCK_SKEW_MS = 2000;
+/** An earlier timestamp comes from a clock that was reset, and would contradict all revisions before it. */
+const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
+const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
 
 /** A revision and when it was made. */
 export interface TimedRevision {
@@ -32,16 +45,21 @@ export class Origins {
   #firsts: number[];
   #open: OriginPage;
   /** Time of the newest revision. */
-  #lastMs: number;
+  #lastMs = 0;
+  #highWaterMs = 0;
   #isSaved = true;
   readonly #cache = new Map<number, OriginPage>();
+  /** The spans of the full pages that lookups by time have read. */
+  readonly #spans = new Map<number, TimeSpan>();
 
   private constructor(backend: Backend, firsts: number[]) {
     this.#backend = backend;
     this.#firsts = firsts;
     const last = firsts.pop();
     this.#open = last === undefined ? new OriginPage() : this.#read(last);
-    this.#lastMs = this.#open.length > 0 ? this.#open.timeAt(this.#open.length - 1) : 0;
+    if (this.#open.length === 0) return;
+    this.#lastMs = this.#open.timeAt(this.#open.length - 1);
+    this.#highWaterMs = this.#open.highWaterAt(this.#open.length - 1);
   }
 
   /** To be called before anything is written to the backend. */
@@ -62,12 +80,28 @@ export class Origins {
     }
   }
 
-  /** Notes who made a revision. A time before that of the last revision counts as equal to it. */
+  /** Notes who made a revision. A time shortly before that of the last revision counts as equal to it. */
   note(revision: number, timeMs: number, author: Author): void {
     if (this.#open.length >= PAGE_REVISIONS) this.#close();
-    this.#lastMs = Math.max(this.#lastMs, timeMs);
-    this.#open.add(revision, this.#lastMs, author);
+    const isStep = this.#lastMs - timeMs > CLOCK_SKEW_MS && timeMs >= PLAUSIBLE_FROM_MS;
+    this.#lastMs = isStep ? timeMs : Math.max(this.#lastMs, timeMs);
+    this.#highWaterMs = Math.max(this.#highWaterMs, timeMs);
+    this.#open.add(revision, this.#lastMs, author, this.#highWaterMs);
     this.#isSaved = false;
+  }
+
+  /** Notes that a revision was the current one at a time, unless its origin is known. */
+  observe(revision: number, timeMs: number): void {
+    const { length } = this.#open;
+    if (length === 0 || this.#open.mainAt(length - 1) < revision) {
+      this.note(revision, timeMs, OBSERVER);
+    }
+  }
+
+  /** When the newest known write was made. */
+  get lastWriteMs(): number | undefined {
+    const { length } = this.#open;
+    return length === 0 ? undefined : this.#open.originAt(length - 1)?.timeMs;
   }
 
   /** To be called in the turn in which a checkpoint begins. */
@@ -96,21 +130,33 @@ export class Origins {
     return undefined;
   }
 
-  /** The newest known revision that is not after `timeMs`. */
-  atTime(timeMs: number): TimedRevision | undefined {
+  /** The newest known revision up to which no timestamp is after `timeMs`; 0 if there is none. */
+  lastKnownAt(timeMs: number): number {
     let low = 0;
     let high = this.#firsts.length + 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const page = this.#pageAt(middle);
-      if (page.length > 0 && page.timeAt(0) <= timeMs) low = middle + 1;
+      if (page.length > 0 && page.highWaterAt(0) <= timeMs) low = middle + 1;
       else high = middle;
     }
-    if (low === 0) return undefined;
-    const page = this.#pageAt(low - 1);
+    const page = this.#pageAt(Math.max(0, low - 1));
     const position = page.positionAtTime(timeMs);
-    if (position < 0) return undefined;
-    return { revision: page.mainAt(position), timeMs: page.timeAt(position) };
+    return position < 0 ? 0 : page.mainAt(position);
+  }
+
+  /** All pages, oldest first. Valid until the next `sift`. */
+  timedPages(): TimedPage[] {
+    const open = this.#open;
+    const full = this.#firsts.map((first) => ({
+      span: this.#spans.get(first),
+      read: (): OriginPage => {
+        const page = this.#read(first);
+        this.#spans.set(first, page.span);
+        return page;
+      },
+    }));
+    return [...full, { span: undefined, read: () => open }];
   }
 
   /** The pages with revisions up to `revision`, oldest first; the last one may go beyond it. */
@@ -157,6 +203,7 @@ export class Origins {
     for (const first of this.#firsts.splice(place, count, ...firsts)) {
       this.#backend.delete(buckets.meta, pageKey(first));
       this.#cache.delete(first);
+      this.#spans.delete(first);
     }
     if (page.length > 0) this.#write(page);
   }

@@ -1,12 +1,30 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { compareVersions, type PastVersion } from "../archive/past-version.ts";
+import { mergeVersions } from "../archive/merge-versions.ts";
+import type { PastVersion } from "../archive/past-version.ts";
 import type { Keys } from "../archive/segment-reader.ts";
 import type { Origin } from "../origins/origin-page.ts";
+import { ChangeQueue, type FoundChange } from "./change-queue.ts";
 import { PartSize } from "./part-size.ts";
 import type { PastView } from "./past-view.ts";
 
-/** So many changes are found in one walk over the keys; more take further walks. */
-const FOUND_MAX = 20_000;
+/** How much memory a query trades for CPU time. */
+interface Allowance {
+  /** One walk over the keys selects so many changes; more take further walks. */
+  readonly changes: number;
+  /** Segments are in order of key, so the more records are read together, the fewer blocks are inflated twice. */
+  readonly prefetchBytes: number;
+}
+
+const SMALL: Allowance = { changes: 20_000, prefetchBytes: 0 };
+/** About 60 MB. */
+const LARGE: Allowance = { changes: 250_000, prefetchBytes: 16 * 1024 * 1024 };
+/** The memory of a prefetched change beside its records. */
+const CHANGE_OVERHEAD_BYTES = 512;
+
+/** Limits the queries of a member that use the large allowance. The others are slower, but never wait. */
+export class LargeQueries {
+  free = 2;
+}
 
 export interface ChangesQuery {
   readonly keys: Keys;
@@ -38,42 +56,56 @@ export interface KeyChange {
 /** Finds the changes of a range of keys, part by part. Between two parts anything may be written or compacted. */
 export class Changes {
   readonly #query: ChangesQuery;
+  readonly #large: LargeQueries;
   readonly #size = new PartSize();
+  #allowance = SMALL;
   #after: Place | undefined;
   #left: number;
-  /** Changes that were found and not read, in order; valid for the view of this version. */
-  #found: PastVersion[] = [];
+  /** Changes that were found and not returned, in order; valid for the view of this version. */
+  #found: ChangeQueue | undefined;
   #version = -1;
-  #hasAll = false;
+  /** The first of `#found`, with their records in segments. */
+  #prefetched: FoundChange[] = [];
+  #records = new Map<PastVersion, Uint8Array>();
 
-  constructor(query: ChangesQuery) {
+  constructor(query: ChangesQuery, large: LargeQueries) {
     this.#query = query;
+    this.#large = large;
     this.#after = query.after;
     this.#left = query.limit;
   }
 
   /** True if there are more changes than the limit allows. Known after the last part. */
   get hasMore(): boolean {
-    return this.#left === 0 && (this.#found.length > 0 || !this.#hasAll);
+    return this.#left === 0 && !this.#isRead;
   }
 
   /** The next changes; none at the end. Throws compacted if the reader relies on some that are gone meanwhile. */
   async next(view: PastView): Promise<KeyChange[]> {
     if (this.#left === 0 || this.#isRead) return [];
     if (this.#hasLost(view)) throw EtcdError.from(EtcdErrors.compacted);
-    const isOutdated = this.#version !== view.version;
-    if (isOutdated || this.#found.length === 0) await this.#find(view);
-    const part = this.#found.slice(0, Math.min(this.#size.versions, this.#left));
-    if (part.length === 0) return [];
-    const changes = await this.#read(view, part);
-    this.#found.splice(0, part.length);
-    this.#left -= part.length;
-    this.#after = part.at(-1);
+    const isUsable = this.#version === view.version && this.#found?.length !== 0;
+    const found = (isUsable ? this.#found : undefined) ?? (await this.#find(view));
+    const count = Math.min(this.#size.versions, this.#left, found.length);
+    if (count === 0) return [];
+    if (this.#prefetched.length === 0) await this.#prefetch(view, found, count);
+    const changes = await this.#read(view, this.#prefetched.slice(0, count));
+    // Nothing has failed, or else this part is read again.
+    this.#prefetched.splice(0, changes.length);
+    found.drop(changes.length);
+    this.#left -= changes.length;
+    this.#after = changes.at(-1)!.version;
     return changes;
   }
 
+  /** To be called in any case. */
+  close(): void {
+    if (this.#allowance === LARGE) this.#large.free++;
+    this.#allowance = SMALL;
+  }
+
   get #isRead(): boolean {
-    return this.#hasAll && this.#found.length === 0;
+    return this.#found?.hasAll === true && this.#found.length === 0;
   }
 
   #hasLost(view: PastView): boolean {
@@ -82,44 +114,63 @@ export class Changes {
     return from > reach && oldestLeft < view.reach;
   }
 
-  async #read(view: PastView, part: readonly PastVersion[]): Promise<KeyChange[]> {
-    const previous = new Map<PastVersion, PastVersion>();
-    if (this.#query.withPrevious) {
-      for (const change of part) {
-        const version = await view.previousOf(change);
-        if (version !== undefined) previous.set(change, version);
-      }
+  async #prefetch(view: PastView, found: ChangeQueue, countMin: number): Promise<void> {
+    const countMax = Math.min(this.#left, found.length);
+    const changes: FoundChange[] = [];
+    let room = this.#allowance.prefetchBytes;
+    while (changes.length < countMin || (room > 0 && changes.length < countMax)) {
+      const change = found.at(changes.length);
+      room -= change.version.recordBytes + (change.previous?.recordBytes ?? 0);
+      room -= CHANGE_OVERHEAD_BYTES;
+      changes.push(change);
+      if (view.slicer.isOver) await view.slicer.pause();
     }
-    const puts = part.filter(({ version }) => version > 0);
-    const records = await view.records([...puts, ...previous.values()]);
-    this.#size.adapt(records.values());
+    this.#records.clear();
+    this.#records = await view.records(putsOf(changes).filter(({ segment }) => segment));
+    this.#prefetched = changes;
+  }
+
+  async #read(view: PastView, part: readonly FoundChange[]): Promise<KeyChange[]> {
+    const puts = putsOf(part);
+    const live = await view.records(puts.filter(({ segment }) => segment === undefined));
+    const recordOf = (version: PastVersion | undefined): Uint8Array | undefined =>
+      version && (live.get(version) ?? this.#records.get(version));
+    this.#size.adapt(puts.map((version) => recordOf(version)!));
     const changes: KeyChange[] = [];
-    for (const version of part) {
-      changes.push({
-        version,
-        record: records.get(version),
-        previous: records.get(previous.get(version)!),
-        origin: await view.originOf(version),
-      });
+    for (const { version, previous } of part) {
+      const origin = await view.originOf(version);
+      changes.push({ version, record: recordOf(version), previous: recordOf(previous), origin });
     }
     return changes;
   }
 
-  async #find(view: PastView): Promise<void> {
-    const { keys, from, to } = this.#query;
-    const found = new Selection(this.#query.newestFirst, Math.min(FOUND_MAX, this.#left + 1));
-    // A version written in a revision is dropped by a compaction to that revision at the earliest.
-    for (const source of view.sources(keys, from - 1, to)) {
-      for await (const versions of source) {
-        for (const version of versions) {
-          if (version.main >= from && this.#isLeft(version)) found.add(version);
-        }
-        await view.slicer.pause();
-      }
+  async #find(view: PastView): Promise<ChangeQueue> {
+    const { keys, from, to, newestFirst, withPrevious } = this.#query;
+    this.#found = undefined;
+    this.#prefetched = [];
+    if (this.#allowance === SMALL && this.#left > SMALL.changes && this.#large.free > 0) {
+      this.#large.free--;
+      this.#allowance = LARGE;
     }
-    this.#found = found.sorted();
-    this.#hasAll = found.hasAll;
+    const capacity = Math.min(this.#allowance.changes, this.#left + 1);
+    const found = new ChangeQueue(capacity, newestFirst, view.readers);
+    const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
+    let last: PastVersion | undefined;
+    // A version written in a revision is dropped by a compaction to that revision at the earliest.
+    for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
+      for (const version of versions) {
+        if (version.main >= from && this.#isLeft(version)) {
+          const isKnown = withPrevious && version.main > view.reach && replaces(version, last);
+          found.add(version, isKnown ? last : undefined);
+        }
+        last = version;
+      }
+      await view.slicer.pause();
+    }
+    await found.sort(() => view.slicer.pause());
+    this.#found = found;
     this.#version = view.version;
+    return found;
   }
 
   #isLeft({ main, sub }: PastVersion): boolean {
@@ -130,30 +181,17 @@ export class Changes {
   }
 }
 
-/** Keeps the first versions of all that are added. */
-class Selection {
-  /** False once versions were left out. */
-  hasAll = true;
-  readonly #order: (a: PastVersion, b: PastVersion) => number;
-  readonly #lengthMax: number;
-  #versions: PastVersion[] = [];
+/** True if `change` replaced or deleted `last`, which precedes it in order of key and revision. */
+function replaces(change: PastVersion, last: PastVersion | undefined): boolean {
+  if (last?.key !== change.key || last.version === 0) return false;
+  return change.version === 0 || change.version === last.version + 1;
+}
 
-  constructor(newestFirst: boolean, lengthMax: number) {
-    this.#order = newestFirst ? (a, b) => compareVersions(b, a) : compareVersions;
-    this.#lengthMax = lengthMax;
+function putsOf(changes: readonly FoundChange[]): PastVersion[] {
+  const puts: PastVersion[] = [];
+  for (const { version, previous } of changes) {
+    if (version.version > 0) puts.push(version);
+    if (previous !== undefined) puts.push(previous);
   }
-
-  add(version: PastVersion): void {
-    this.#versions.push(version);
-    if (this.#versions.length >= 2 * this.#lengthMax) this.sorted();
-  }
-
-  sorted(): PastVersion[] {
-    this.#versions.sort(this.#order);
-    if (this.#versions.length > this.#lengthMax) {
-      this.#versions.length = this.#lengthMax;
-      this.hasAll = false;
-    }
-    return this.#versions;
-  }
+  return puts;
 }

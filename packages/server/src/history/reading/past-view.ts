@@ -12,7 +12,7 @@ import type { Versions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
 import type { Keys, SegmentReader } from "../archive/segment-reader.ts";
 import type { Origin } from "../origins/origin-page.ts";
-import type { Origins, TimedRevision } from "../origins/origins.ts";
+import type { Origins } from "../origins/origins.ts";
 import { liveVersions } from "./live-versions.ts";
 
 export interface PastSources {
@@ -32,14 +32,14 @@ export class PastView {
   /** Changes when another view would have other sources. */
   readonly version: number;
   readonly readers: readonly SegmentReader[];
-  readonly #compactedTo: number;
+  readonly compactedTo: number;
 
   constructor({ store, origins, archive, clock, foreground }: PastSources) {
     this.state = store.state;
     this.origins = origins;
     this.slicer = new TurnSlicer(clock, foreground);
     this.reach = archive.reach;
-    this.#compactedTo = archive.compactedTo;
+    this.compactedTo = archive.compactedTo;
     this.version = archive.version;
     this.readers = archive.readers();
   }
@@ -63,20 +63,6 @@ export class PastView {
     ];
   }
 
-  /** The version that a change has replaced or deleted; undefined if there was none, or it is not known. */
-  async previousOf({ key, main, version }: PastVersion): Promise<PastVersion | undefined> {
-    if (version === 1 || main <= this.reach) return undefined;
-    const keys = { start: key, end: `${key}\0` };
-    const reader = this.readers.find(({ segment }) => segment.revision >= main);
-    const versions =
-      reader === undefined
-        ? liveVersions(this.state, keys, main - 1, this.slicer)
-        : reader.versions(keys, main - 1);
-    let previous: PastVersion | undefined;
-    for await (const batch of versions) previous = batch.at(-1);
-    return previous?.version === 0 ? undefined : previous;
-  }
-
   /** The `mvccpb.KeyValue` of each version. Throws `DamagedRecordError`. */
   async records(versions: readonly PastVersion[]): Promise<Map<PastVersion, Uint8Array>> {
     const records = new Map<PastVersion, Uint8Array>();
@@ -97,22 +83,6 @@ export class PastView {
       await this.slicer.pause();
     }
     return records;
-  }
-
-  /** The newest revision that was not after `timeMs`. */
-  async atTime(timeMs: number): Promise<TimedRevision | undefined> {
-    const { currentRevision } = this.state;
-    const newest = this.origins.atTime(timeMs);
-    if (newest !== undefined && newest.revision >= this.#compactedTo) return newest;
-    for (let at = this.readers.length - 1; at >= 0; at--) {
-      const { segment } = this.readers[at]!;
-      const beginMs = this.readers[at - 1]?.segment.timeMs ?? 0;
-      const found = beginMs > timeMs ? undefined : await this.readers[at]!.atTime(timeMs);
-      if (found !== undefined && found.revision >= segment.previous) return found;
-    }
-    // The first write makes revision 2.
-    const isBeforeAll = this.reach === 0 && (currentRevision === 1 || (await this.timeOf(2)) > 0);
-    return isBeforeAll ? { revision: 1, timeMs: 0 } : undefined;
   }
 
   /** When a revision was made; 0 if unknown. */

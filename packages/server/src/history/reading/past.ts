@@ -1,9 +1,10 @@
 /** What was in the store, and who changed it, as far back as the history reaches. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { TimedRevision } from "../origins/origins.ts";
-import { Changes, type ChangesQuery, type KeyChange } from "./changes.ts";
+import { Changes, type ChangesQuery, type KeyChange, type LargeQueries } from "./changes.ts";
 import { type PastSources, PastView } from "./past-view.ts";
 import { type KeyAt, RangeAt, type RangeAtQuery } from "./range-at.ts";
+import { checkSuccessor, lastRevisionUpTo } from "./revision-at.ts";
 
 export interface Part<T> {
   readonly items: readonly T[];
@@ -37,11 +38,16 @@ export class Past {
     });
   }
 
-  /** The newest revision that was not after `timeMs`. Rejects with compacted if it is not known any more. */
+  /**
+   * The newest revision that was not after `timeMs`. Rejects with compacted if it is not known any more, and with
+   * FailedPrecondition if the timestamps do not tell.
+   */
   revisionAt(timeMs: number): Promise<TimedRevision> {
     return this.#read(async (view) => {
-      const found = await view.atTime(timeMs);
+      const nowMs = this.#sources().clock.wallMs();
+      const found = await lastRevisionUpTo(view, timeMs, nowMs);
       if (found === undefined) throw EtcdError.from(EtcdErrors.compacted);
+      await checkSuccessor(view, found, { timeMs, nowMs });
       return found;
     });
   }
@@ -49,19 +55,27 @@ export class Past {
   /** As `revisionAt`, but takes the newest revision that is known. 0 if there is none. */
   lastKnownAt(timeMs: number): Promise<number> {
     return this.#read(async (view) => {
-      const found = (await view.atTime(timeMs)) ?? view.origins.atTime(timeMs);
-      return found?.revision ?? 0;
+      const found = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
+      return found?.revision ?? view.origins.lastKnownAt(timeMs);
     });
   }
 
   /** `check` is called before each part, and may throw. */
-  async *changes(query: ChangesQuery, check: () => void): AsyncGenerator<Part<KeyChange>> {
-    const changes = new Changes(query);
-    for (;;) {
-      check();
-      const items = await this.#read((view) => changes.next(view));
-      if (items.length === 0) break;
-      yield { items };
+  async *changes(
+    query: ChangesQuery,
+    check: () => void,
+    large: LargeQueries,
+  ): AsyncGenerator<Part<KeyChange>> {
+    const changes = new Changes(query, large);
+    try {
+      for (;;) {
+        check();
+        const items = await this.#read((view) => changes.next(view));
+        if (items.length === 0) break;
+        yield { items };
+      }
+    } finally {
+      changes.close();
     }
     yield { items: [], end: { hasMore: changes.hasMore, count: 0 } };
   }

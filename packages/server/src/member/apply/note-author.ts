@@ -11,7 +11,11 @@ export function noteAuthor(
   { kind, caller, timeMs = 0 }: RaftRequest,
   revisionBefore: number,
 ): void {
-  if (timeMs === 0 || store.currentRevision === revisionBefore) return;
+  if (timeMs === 0) return;
+  // A backup has no timestamps. Each start of a member ties the restored revision to a time.
+  if (kind === "clusterMemberAttrSet" && revisionBefore > 1)
+    origins.observe(revisionBefore, timeMs);
+  if (store.currentRevision === revisionBefore) return;
   const isOwn = isMember(caller);
   const { address = "", name = "" } = caller.client ?? {};
   origins.note(store.currentRevision, timeMs, {

@@ -20,7 +20,7 @@ import {
 } from "@kvorum/proto";
 import type { Who } from "../../auth/caller.ts";
 import type { Origin as KnownOrigin } from "../../history/origins/origin-page.ts";
-import type { KeyChange } from "../../history/reading/changes.ts";
+import { type KeyChange, LargeQueries } from "../../history/reading/changes.ts";
 import { Past } from "../../history/reading/past.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
@@ -42,6 +42,7 @@ interface KeyRangeRequest {
 
 export class HistoryService {
   readonly #options: HistoryServiceOptions;
+  readonly #largeQueries = new LargeQueries();
 
   constructor(options: HistoryServiceOptions) {
     this.#options = options;
@@ -64,7 +65,7 @@ export class HistoryService {
       withPrevious,
       after: after && { main: after.revision, sub: after.sub },
     };
-    for await (const { items, end } of past.changes(query, check)) {
+    for await (const { items, end } of past.changes(query, check, this.#largeQueries)) {
       const changes = items.map((change) => ({
         event: eventOf(change, keysOnly),
         sub: change.version.sub,

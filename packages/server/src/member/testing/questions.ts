@@ -1,6 +1,6 @@
 /** Questions to the history of a replica, with answers as texts. */
 import { KeyValue } from "@kvorum/proto";
-import type { ChangesQuery } from "../../history/reading/changes.ts";
+import { type ChangesQuery, LargeQueries } from "../../history/reading/changes.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Replica } from "./replica.ts";
 
@@ -39,12 +39,13 @@ export async function stateAt(
 export async function changesOf(
   replica: Replica,
   query: Partial<ChangesQuery> = {},
+  large: LargeQueries = new LargeQueries(),
 ): Promise<string[]> {
   const all = { keys: EVERYTHING, from: 0, to: Infinity, newestFirst: false, limit: Infinity };
   const { revision: reach } = await replica.past.reach();
   const rest = { reach, withPrevious: true, after: undefined };
   const found: string[] = [];
-  const parts = replica.past.changes({ ...all, ...rest, ...query }, () => undefined);
+  const parts = replica.past.changes({ ...all, ...rest, ...query }, () => undefined, large);
   for await (const { items } of parts) {
     for (const { version, record, previous, origin } of items) {
       const what = textOf(record) ?? version.key;

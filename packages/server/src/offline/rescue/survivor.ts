@@ -101,7 +101,7 @@ async function survivorOf(
     last: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
-    writtenMs: origins.atTime(Infinity)?.timeMs,
+    writtenMs: origins.lastWriteMs,
     leftBehind: await leftBehindBy(env.fs, place.dataDir),
   };
 }

@@ -1,0 +1,90 @@
+/**
+ * Finds the revision that was current at a time. Timestamps come from the clocks of all members, so they may contradict
+ * the order of revisions. One that lies in the future is certainly wrong, and is ignored. Otherwise nothing shows which
+ * clock was right, and the lookup refuses: a guess would restore the wrong data.
+ */
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import type { TimedPage } from "../origins/origin-page.ts";
+import { CLOCK_SKEW_MS, type TimedRevision } from "../origins/origins.ts";
+import type { PastView } from "./past-view.ts";
+
+interface Found extends TimedRevision {
+  /** The earliest timestamp of all later revisions. */
+  readonly laterMs: number;
+}
+
+/** The newest revision whose timestamp is not after `timeMs`; undefined if the history does not reach that far. */
+export async function lastRevisionUpTo(
+  view: PastView,
+  timeMs: number,
+  nowMs: number,
+): Promise<Found | undefined> {
+  const futureMs = futureOf(timeMs, nowMs);
+  let found: Found | undefined;
+  let laterMs = Infinity;
+  for await (const { span, read, oldest } of pagesNewestFirst(view)) {
+    const { earliestMs = 0, latestMs = Infinity } = span ?? {};
+    if (found === undefined && earliestMs > timeMs) {
+      laterMs = Math.min(laterMs, earliestMs);
+      continue;
+    }
+    if (found !== undefined && (latestMs <= found.timeMs || earliestMs > futureMs)) continue;
+    const page = await read();
+    for (let at = page.length - 1; at >= 0 && page.mainAt(at) >= oldest; at--) {
+      const [revision, stampMs] = [page.mainAt(at), page.timeAt(at)];
+      if (found === undefined && stampMs > timeMs) {
+        laterMs = Math.min(laterMs, stampMs);
+        continue;
+      }
+      found ??= { revision, timeMs: stampMs, laterMs };
+      // An exact match is a timestamp that was printed for this revision.
+      if (found.timeMs === timeMs || page.highWaterAt(at) <= found.timeMs) return found;
+      if (stampMs > found.timeMs && stampMs <= futureMs) {
+        throw clocksDisagree(revision, found.revision);
+      }
+    }
+    await view.slicer.pause();
+  }
+  if (found !== undefined || view.reach > 0) return found;
+  // The first write makes revision 2.
+  const isBeforeAll = view.state.currentRevision === 1 || (await view.timeOf(2)) > 0;
+  return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
+}
+
+/** Throws unless the revision after `found` is known to be later than `timeMs`. */
+export async function checkSuccessor(
+  view: PastView,
+  found: Found,
+  { timeMs, nowMs }: { readonly timeMs: number; readonly nowMs: number },
+): Promise<void> {
+  if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
+  const next = found.revision + 1;
+  const stampMs = await view.timeOf(next);
+  if (stampMs > 0 && stampMs <= Math.min(found.laterMs, futureOf(timeMs, nowMs))) return;
+  const why = stampMs === 0 ? "has no timestamp" : "was written under a clock that was ahead";
+  throw refusal(`revision ${next} ${why}, so that time may mean ${found.revision} or a later one`);
+}
+
+const futureOf = (timeMs: number, nowMs: number): number => Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
+
+function clocksDisagree(earlier: number, later: number): EtcdError {
+  return refusal(
+    `the members' clocks disagreed at that time: revision ${earlier} has a later timestamp than revision ${later}`,
+  );
+}
+
+function refusal(reason: string): EtcdError {
+  return new EtcdError(GrpcCode.FailedPrecondition, `${reason}; give a revision instead`);
+}
+
+/** Below `oldest`, a page has only the revisions that left a version. */
+async function* pagesNewestFirst(view: PastView): AsyncGenerator<TimedPage & { oldest: number }> {
+  for (const page of view.origins.timedPages().toReversed()) {
+    yield { ...page, oldest: view.compactedTo };
+  }
+  for (const reader of view.readers.toReversed()) {
+    for (const page of (await reader.timedPages()).toReversed()) {
+      yield { ...page, oldest: reader.segment.previous };
+    }
+  }
+}

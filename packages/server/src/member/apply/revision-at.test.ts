@@ -1,0 +1,129 @@
+/** Lookups by time under wrong clocks and missing timestamps: the right revision, or a refusal. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ClusterMemberAttrSetRequest, CompactionRequest, PutRequest } from "@kvorum/proto";
+import { LargeQueries } from "../../history/reading/changes.ts";
+import { Prng } from "../../lib/prng.ts";
+import { closeAfterTest } from "../../testing/close-after-test.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import { changesOf } from "../testing/questions.ts";
+import { DAY_MS, Replica } from "../testing/replica.ts";
+
+const MINUTE_MS = 60_000;
+
+async function openMember() {
+  const clock = { nowMs: 1_800_000_000_000 };
+  const replica = await Replica.open({ wallMs: () => clock.nowMs, retentionMs: 30 * DAY_MS });
+  closeAfterTest(() => replica.close());
+  const log: RaftRequest[] = [];
+  const apply = async (kind: string, message: object, timeMs: number): Promise<number> => {
+    log.push({ kind, message, caller: { user: "", authRevision: 0 }, timeMs } as RaftRequest);
+    await replica.catchUp(log);
+    return replica.state.store.currentRevision;
+  };
+  return {
+    clock,
+    replica,
+    /** A minute later. */
+    put: (stampOf = (nowMs: number): number => nowMs, key = "k") => {
+      clock.nowMs += MINUTE_MS;
+      const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") });
+      return apply("put", message, stampOf(clock.nowMs));
+    },
+    start: () => apply("clusterMemberAttrSet", ClusterMemberAttrSetRequest.create(), clock.nowMs),
+    compact: async () => {
+      const revision = replica.state.store.currentRevision;
+      await apply("compaction", CompactionRequest.create({ revision }), clock.nowMs);
+      await replica.state.store.compacted;
+    },
+    at: async (timeMs: number) => (await replica.past.revisionAt(timeMs)).revision,
+  };
+}
+
+test("one write under a clock that is a day ahead leaves later times right", async () => {
+  const { clock, replica, put, compact, at } = await openMember();
+  const old = await put();
+  const oldMs = clock.nowMs;
+  await put((nowMs) => nowMs + DAY_MS);
+  const good = await put();
+  const goodMs = clock.nowMs;
+  await put();
+  for (const next of [() => replica.restart(), compact, () => replica.restart(), put]) {
+    assert.equal(await at(goodMs + 1), good);
+    assert.equal(await replica.past.timeOf(good), goodMs);
+    assert.equal(await at(oldMs), old);
+    await assert.rejects(at(oldMs + 1), /under a clock that was ahead.*give a revision/);
+    await next();
+  }
+});
+
+test("a lookup gives the true revision or refuses, whichever clock was wrong", async () => {
+  const { clock, put, compact, at } = await openMember();
+  const random = new Prng(5);
+  const trueTimes = new Map([[await put(), clock.nowMs]]);
+  const startMs = clock.nowMs;
+  for (let i = 1; i <= 300; i++) {
+    const errorMs = i % 100 === 50 ? [-20, 15, 2000][Math.floor(i / 100)]! * MINUTE_MS : 0;
+    trueTimes.set(await put((nowMs) => nowMs + errorMs), clock.nowMs);
+    if (random.nextInt(40) === 0) await compact();
+  }
+  let refused = 0;
+  for (let timeMs = startMs + 5000; timeMs < clock.nowMs; timeMs += MINUTE_MS) {
+    const found = await at(timeMs).catch((error) => {
+      assert.match(error.message, /give a revision/);
+      refused++;
+    });
+    const [expected] = [...trueTimes].findLast(([, trueMs]) => trueMs <= timeMs)!;
+    assert.equal(found ?? expected, expected);
+  }
+  assert.ok(refused > 30 && refused < 45, `${refused} refusals`);
+});
+
+test("a clock that was reset does not cost the times before it", async () => {
+  const { clock, put, at } = await openMember();
+  const first = await put();
+  const firstMs = clock.nowMs;
+  await put();
+  await put(() => 86_400_000);
+  assert.equal(await at(firstMs + 1), first);
+});
+
+test("after a restore, times work from the start of a member on", async () => {
+  const { clock, replica, put, start, at } = await openMember();
+  const restored = await put(() => 0);
+  await start();
+  const startMs = clock.nowMs;
+  assert.equal(await at(startMs + 1), restored);
+  await put();
+  assert.equal(await at(startMs + 1), restored);
+  assert.equal(await replica.past.timeOf(restored), 0, "the start is not the time of the write");
+  await assert.rejects(at(startMs - 1), /compacted/);
+});
+
+test("a revision without a timestamp is not taken for a later one", async () => {
+  const { clock, put, at } = await openMember();
+  await put();
+  await put(() => 0);
+  await assert.rejects(at(clock.nowMs + 1), /revision 3 has no timestamp/);
+});
+
+test("changes are the same with either allowance, in both orders, across segments", async () => {
+  const { replica, put, compact } = await openMember();
+  const random = new Prng(3);
+  for (let i = 0; i < 400; i++) {
+    await put(undefined, `k${random.nextInt(60)}`);
+    if (i % 150 === 149) await compact();
+  }
+  const [large, exhausted] = [new LargeQueries(), Object.assign(new LargeQueries(), { free: 0 })];
+  const all = await changesOf(replica, {}, large);
+  assert.deepEqual(
+    all.map((change) => Number.parseInt(change, 10)),
+    Array.from({ length: 400 }, (_, i) => i + 2),
+  );
+  assert.equal(large.free, new LargeQueries().free);
+  assert.deepEqual(await changesOf(replica, {}, exhausted), all);
+  assert.deepEqual(
+    await changesOf(replica, { newestFirst: true, limit: 70 }),
+    all.toReversed().slice(0, 70),
+  );
+});
