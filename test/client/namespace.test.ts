@@ -67,6 +67,14 @@ describe("namespaces", () => {
     );
     await client.kv.compact({ revision: header!.revision + 1, physical: true });
     assert.equal((await history.purge(allKeys())).removed, 1);
+    const { revision } = header!;
+    for (const range of [allKeys(), prefixRange("a"), { key: "a", rangeEnd: "" }]) {
+      const { unknown } = await history.rangeAt({ ...range, revision });
+      const ends = [range, ...unknown].map(({ key, rangeEnd }) =>
+        [key, rangeEnd].map((end) => Buffer.from(end).toString("hex")),
+      );
+      assert.deepEqual(ends.slice(1), [ends[0]]);
+    }
   });
 
   test("an empty key is refused, as without a namespace", async (t) => {

@@ -45,12 +45,12 @@ export class HistoryClient {
     }
   }
 
-  /** A range of keys as it was at a revision or a time. */
+  /** A range of keys as it was at a revision or a time. Within `unknown`, an absent key may have existed. */
   async rangeAt(input: RangeAtInput, options?: CallOptions): Promise<RangeAtResponse> {
     const whole = RangeAtResponse.create();
     for await (const part of this.rangeAtStream(input, options)) {
-      const { header, reach, revision, time, kvs, origins, more, count } = part;
-      if (header !== undefined) Object.assign(whole, { header, reach, revision, time });
+      const { header, reach, revision, time, unknown, kvs, origins, more, count } = part;
+      if (header !== undefined) Object.assign(whole, { header, reach, revision, time, unknown });
       for (const kv of kvs) whole.kvs.push(kv);
       for (const origin of origins) whole.origins.push(origin);
       whole.more = more;
@@ -60,8 +60,8 @@ export class HistoryClient {
   }
 
   /**
-   * Like `rangeAt`, in parts. The first part has `header`, `reach`, `revision` and `time`, the last one `more` and
-   * `count`.
+   * Like `rangeAt`, in parts. The first part has `header`, `reach`, `revision`, `time` and `unknown`, the last one
+   * `more` and `count`.
    */
   async *rangeAtStream(
     input: RangeAtInput,
@@ -70,6 +70,7 @@ export class HistoryClient {
     const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...rangeOf(input) }));
     for await (const part of this.#caller.serverStream(History.rangeAt, request, options)) {
       this.#prefix.stripKeys(part.kvs);
+      part.unknown = part.unknown.map((range) => this.#prefix.stripInterval(range));
       yield part;
     }
   }

@@ -19,7 +19,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import { prefixInterval } from "./prefix-interval.ts";
+import { prefixInterval, stripInterval } from "./prefix-interval.ts";
 
 export class KeyPrefix {
   readonly bytes: Uint8Array;
@@ -65,6 +65,10 @@ export class KeyPrefix {
         this.#strip(kv);
       }
     }
+  }
+
+  stripInterval(range: KeyRange): KeyRange {
+    return this.isEmpty ? range : stripInterval(this.bytes, range);
   }
 
   stripRange(response: RangeResponse): RangeResponse {

@@ -10,6 +10,14 @@ export function prefixInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange):
   return { key: Buffer.concat([prefix, key]), rangeEnd: endWithin(prefix, rangeEnd) };
 }
 
+/** The inverse of `prefixInterval`, for a range of stored keys that lies within the namespace. */
+export function stripInterval(prefix: Uint8Array, { key, rangeEnd }: KeyRange): KeyRange {
+  const { length } = prefix;
+  const isWithin = Buffer.compare(rangeEnd.subarray(0, length), prefix) === 0;
+  const isOpen = rangeEnd.length > 0 && (!isWithin || rangeEnd.length === length);
+  return { key: key.subarray(length), rangeEnd: isOpen ? Buffer.of(0) : rangeEnd.subarray(length) };
+}
+
 function endWithin(prefix: Uint8Array, rangeEnd: Uint8Array): Uint8Array {
   if (rangeEnd.length === 0) return rangeEnd;
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;

@@ -504,6 +504,11 @@ export interface ChangesResponse {
   changes: Change[];
   /** Set in the last response if the limit left changes out. */
   more: boolean;
+  /**
+   * Set in the first response if the request names a single key that was purged on its own before, so that the name
+   * is known as a key even if no version of it is left. The cluster remembers the last thousand such keys.
+   */
+  purged: boolean;
 }
 
 export const ChangesResponse: MessageType<ChangesResponse> = {
@@ -518,6 +523,7 @@ export const ChangesResponse: MessageType<ChangesResponse> = {
     { name: "reach", localName: "reach", number: 2, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: Reach as MessageType<unknown>, enumType: undefined },
     { name: "changes", localName: "changes", number: 3, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Change as MessageType<unknown>, enumType: undefined },
     { name: "more", localName: "more", number: 4, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "purged", localName: "purged", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -527,6 +533,7 @@ function emptyChangesResponse(): ChangesResponse {
     reach: undefined,
     changes: [],
     more: false,
+    purged: false,
   };
 }
 
@@ -539,6 +546,7 @@ function createChangesResponse(init?: Partial<ChangesResponse>): ChangesResponse
     reach: init.reach,
     changes: init.changes ?? [],
     more: init.more ?? false,
+    purged: init.purged ?? false,
   };
 }
 
@@ -566,6 +574,10 @@ function writeChangesResponse(m: ChangesResponse, w: BinaryWriter): void {
     w.byte(32);
     w.bool(m.more);
   }
+  if (m.purged) {
+    w.byte(40);
+    w.bool(m.purged);
+  }
 }
 
 function readChangesResponse(r: BinaryReader, end: number, target?: ChangesResponse): ChangesResponse {
@@ -587,6 +599,9 @@ function readChangesResponse(r: BinaryReader, end: number, target?: ChangesRespo
         break;
       case 32:
         m.more = r.bool();
+        break;
+      case 40:
+        m.purged = r.bool();
         break;
       default:
         r.skip(tag);
@@ -732,9 +747,75 @@ function readRangeAtRequest(r: BinaryReader, end: number, target?: RangeAtReques
   return m;
 }
 
+/** A range of keys, as in RangeRequest. */
+export interface KeyRange {
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+}
+
+export const KeyRange: MessageType<KeyRange> = {
+  typeName: "kvorumpb.KeyRange",
+  create: createKeyRange,
+  write: writeKeyRange,
+  read: readKeyRange,
+  encode: (message) => encodeWith(message, writeKeyRange),
+  decode: (bytes) => decodeWith(bytes, readKeyRange),
+  fields: () => [
+    { name: "key", localName: "key", number: 1, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "range_end", localName: "rangeEnd", number: 2, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyKeyRange(): KeyRange {
+  return {
+    key: EMPTY_BYTES,
+    rangeEnd: EMPTY_BYTES,
+  };
+}
+
+function createKeyRange(init?: Partial<KeyRange>): KeyRange {
+  if (init === undefined) {
+    return emptyKeyRange();
+  }
+  return {
+    key: init.key ?? EMPTY_BYTES,
+    rangeEnd: init.rangeEnd ?? EMPTY_BYTES,
+  };
+}
+
+function writeKeyRange(m: KeyRange, w: BinaryWriter): void {
+  if (m.key.length !== 0) {
+    w.byte(10);
+    w.bytes(m.key);
+  }
+  if (m.rangeEnd.length !== 0) {
+    w.byte(18);
+    w.bytes(m.rangeEnd);
+  }
+}
+
+function readKeyRange(r: BinaryReader, end: number, target?: KeyRange): KeyRange {
+  const m = target ?? emptyKeyRange();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.key = r.bytes();
+        break;
+      case 18:
+        m.rangeEnd = r.bytes();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 /** Keys come in order. */
 export interface RangeAtResponse {
-  /** The first response has header, reach, revision and time. */
+  /** The first response has header, reach, revision, time and unknown. */
   header: ResponseHeader | undefined;
   reach: Reach | undefined;
   /** The revision that was read, and when it was made; time 0 if unknown. */
@@ -746,6 +827,11 @@ export interface RangeAtResponse {
   /** The last response has `more`, if the limit left keys out, and the number of all keys in the range. */
   more: boolean;
   count: number;
+  /**
+   * The parts of the requested range whose state at the revision is not fully known, because versions were purged or
+   * damaged. Returned keys are correct, but an absent key may have existed. Sorted and disjoint.
+   */
+  unknown: KeyRange[];
 }
 
 export const RangeAtResponse: MessageType<RangeAtResponse> = {
@@ -764,6 +850,7 @@ export const RangeAtResponse: MessageType<RangeAtResponse> = {
     { name: "origins", localName: "origins", number: 6, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Origin as MessageType<unknown>, enumType: undefined },
     { name: "more", localName: "more", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "count", localName: "count", number: 8, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "unknown", localName: "unknown", number: 9, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: KeyRange as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -777,6 +864,7 @@ function emptyRangeAtResponse(): RangeAtResponse {
     origins: [],
     more: false,
     count: 0,
+    unknown: [],
   };
 }
 
@@ -793,6 +881,7 @@ function createRangeAtResponse(init?: Partial<RangeAtResponse>): RangeAtResponse
     origins: init.origins ?? [],
     more: init.more ?? false,
     count: init.count ?? 0,
+    unknown: init.unknown ?? [],
   };
 }
 
@@ -839,6 +928,13 @@ function writeRangeAtResponse(m: RangeAtResponse, w: BinaryWriter): void {
     w.byte(64);
     w.int64Number(m.count);
   }
+  for (let i = 0; i < m.unknown.length; i++) {
+    const value = m.unknown[i] as KeyRange;
+    w.byte(74);
+    const mark = w.fork(value.key.length + value.rangeEnd.length + 24);
+    writeKeyRange(value, w);
+    w.join(mark);
+  }
 }
 
 function readRangeAtResponse(r: BinaryReader, end: number, target?: RangeAtResponse): RangeAtResponse {
@@ -873,6 +969,10 @@ function readRangeAtResponse(r: BinaryReader, end: number, target?: RangeAtRespo
         break;
       case 64:
         m.count = r.int64Number();
+        break;
+      case 74:
+        m.unknown.push(readKeyRange(r, r.enter()));
+        r.leave();
         break;
       default:
         r.skip(tag);
@@ -1114,10 +1214,14 @@ export interface PurgeResponse {
   /** Replaced and deleted versions that were removed from the answering member's history. */
   removed: number;
   /**
-   * Versions that were replaced or deleted after this revision can still be read, as etcd's clients can read them,
-   * until the next compaction. Then they are removed too.
+   * etcd's API still serves versions that were replaced or deleted after this revision, until a compaction to the
+   * header's revision removes them. This service hides them at once.
    */
   compactRevision: number;
+  /** Versions that this purge has hidden, in addition to `removed`, because they are still in the store. */
+  hidden: number;
+  /** Purged values in the range that etcd's API still serves, including those of earlier purges. */
+  uncompacted: number;
 }
 
 export const PurgeResponse: MessageType<PurgeResponse> = {
@@ -1131,6 +1235,8 @@ export const PurgeResponse: MessageType<PurgeResponse> = {
     { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
     { name: "removed", localName: "removed", number: 2, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "compact_revision", localName: "compactRevision", number: 3, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "hidden", localName: "hidden", number: 4, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "uncompacted", localName: "uncompacted", number: 5, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1139,6 +1245,8 @@ function emptyPurgeResponse(): PurgeResponse {
     header: undefined,
     removed: 0,
     compactRevision: 0,
+    hidden: 0,
+    uncompacted: 0,
   };
 }
 
@@ -1150,6 +1258,8 @@ function createPurgeResponse(init?: Partial<PurgeResponse>): PurgeResponse {
     header: init.header,
     removed: init.removed ?? 0,
     compactRevision: init.compactRevision ?? 0,
+    hidden: init.hidden ?? 0,
+    uncompacted: init.uncompacted ?? 0,
   };
 }
 
@@ -1168,6 +1278,14 @@ function writePurgeResponse(m: PurgeResponse, w: BinaryWriter): void {
     w.byte(24);
     w.int64Number(m.compactRevision);
   }
+  if (m.hidden !== 0) {
+    w.byte(32);
+    w.int64Number(m.hidden);
+  }
+  if (m.uncompacted !== 0) {
+    w.byte(40);
+    w.int64Number(m.uncompacted);
+  }
 }
 
 function readPurgeResponse(r: BinaryReader, end: number, target?: PurgeResponse): PurgeResponse {
@@ -1185,6 +1303,12 @@ function readPurgeResponse(r: BinaryReader, end: number, target?: PurgeResponse)
       case 24:
         m.compactRevision = r.int64Number();
         break;
+      case 32:
+        m.hidden = r.int64Number();
+        break;
+      case 40:
+        m.uncompacted = r.int64Number();
+        break;
       default:
         r.skip(tag);
     }
@@ -1201,7 +1325,10 @@ export const History: {
    * ends with the error "required revision has been compacted".
    */
   readonly changes: MethodDefinition<ChangesRequest, ChangesResponse>;
-  /** Streams a range of keys as it was at a revision or a time. JSON: /v3/kvorum/history/range. */
+  /**
+   * Streams a range of keys as it was at a revision or a time. JSON: /v3/kvorum/history/range.
+   * Ends with Aborted if a purge or damage makes more of the range unknown than the first response has said.
+   */
   readonly rangeAt: MethodDefinition<RangeAtRequest, RangeAtResponse>;
   /** Finds the revision of a time, or the time of a revision. JSON: /v3/kvorum/history/revision. */
   readonly revisionAt: MethodDefinition<RevisionAtRequest, RevisionAtResponse>;

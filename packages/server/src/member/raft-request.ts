@@ -43,6 +43,7 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../auth/caller.ts";
+import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
 
 /** A response that only says that the request succeeded. */
@@ -62,6 +63,9 @@ export interface PurgeOutcome {
   readonly header: ResponseHeader;
   /** Number of removed versions. */
   readonly removed: Promise<number>;
+  readonly purge: Purge;
+  /** The purges that hid versions before this one. */
+  readonly earlier: readonly Purge[];
 }
 
 /** Requests that change users and roles, or switch authentication on or off. */

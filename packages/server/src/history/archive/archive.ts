@@ -28,11 +28,11 @@ import type { Backend } from "../../storage/backend.ts";
 import type { Origins } from "../origins/origins.ts";
 import { joinable } from "./chain.ts";
 import { KeptCompaction } from "./kept-compaction.ts";
-import type { Purges } from "./purges.ts";
+import type { Purge, Purges } from "./purges.ts";
 import { noteRemoval, readRemoval } from "./removal-mark.ts";
-import { joinSegments } from "./rewrite-segments.ts";
+import { joinSegments, type LaterChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
-import { type Keys, type Segment, SegmentReader } from "./segment-reader.ts";
+import { type Segment, SegmentReader } from "./segment-reader.ts";
 import { type ArchiveLimits, Segments } from "./segments.ts";
 import { Turns } from "./turns.ts";
 
@@ -71,8 +71,9 @@ export class Archive implements VersionKeeper {
   #tickedMs = -Infinity;
   /** Settles when small segments have become one. No purge runs meanwhile, or else what it removes could come back. */
   #joining: Promise<void> | undefined = undefined;
-  /** Number of purges that wait or run. */
-  #purges = 0;
+  /** Settles when the segments have lost what all purges so far remove; undefined if they have. */
+  #purging: Promise<unknown> | undefined = undefined;
+  #purgeCount = 0;
 
   constructor(options: ArchiveOptions) {
     const { fs, directory } = options;
@@ -96,15 +97,32 @@ export class Archive implements VersionKeeper {
     return this.#segments.all[0]?.previous ?? this.#compactedTo;
   }
 
+  /** Purges whose versions may still be in the store. */
+  get purges(): readonly Purge[] {
+    return this.#options.purges().all;
+  }
+
+  /** Rises with each purge, and with each received snapshot, which may contain some. */
+  get purgeCount(): number {
+    return this.#purgeCount;
+  }
+
   /** Bytes on disk. */
   get bytes(): number {
     return this.#segments.all.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Runs `work` while neither segments nor the index lose anything. */
+  /** Runs `work` while neither segments nor the index lose anything. The segments have no version of an earlier purge. */
   async read<T>(work: () => Promise<T>): Promise<T> {
     await this.#readable.promise;
-    return this.#turns.read(work);
+    for (;;) {
+      await this.#purging;
+      // Another purge may arrive while the reader waits for its turn.
+      const done = await this.#turns.read(async () =>
+        this.#purging === undefined ? { result: await work() } : undefined,
+      );
+      if (done !== undefined) return done.result;
+    }
   }
 
   readers(): SegmentReader[] {
@@ -116,7 +134,7 @@ export class Archive implements VersionKeeper {
    * is `settled`: until then it may have versions that the store has not, or lack some. Never rejects.
    */
   async start(
-    { backend, currentRevision }: Pick<StoreState, "backend" | "currentRevision">,
+    { backend, currentRevision, index }: Pick<StoreState, "backend" | "currentRevision" | "index">,
     { finished, scheduled }: CompactionMarks,
     settled: Promise<void>,
   ): Promise<void> {
@@ -127,7 +145,7 @@ export class Archive implements VersionKeeper {
       if (scheduled > finished && isForeign) noteRemoval(backend, scheduled);
       await this.#segments.load(finished);
       for (const purge of this.#options.purges().all) {
-        await this.#segments.purge(purge, purge.revision);
+        await this.#segments.purge(purge, laterChangeIn(index));
       }
     } catch (error) {
       await this.#segments.lose("the history cannot be read", error);
@@ -143,6 +161,7 @@ export class Archive implements VersionKeeper {
    */
   forget(backend: Backend, { scheduled }: CompactionMarks): void {
     this.#compactedTo = scheduled;
+    this.#purgeCount++;
     noteRemoval(backend, scheduled);
     this.#segments.disown();
     void this.#turns.change(() => this.#segments.removeAll());
@@ -155,7 +174,7 @@ export class Archive implements VersionKeeper {
     this.#tickedMs = nowMs;
     await this.#started.promise;
     await this.#turns.change(() => this.#trim());
-    if (this.#joining !== undefined || this.#purges > 0) return;
+    if (this.#joining !== undefined || this.#purging !== undefined) return;
     const small = joinable(this.#segments.all, this.#options.limits().retentionMs);
     if (small.length === 0) return;
     this.#joining = this.#join(small, new TurnSlicer(this.#options.clock, foreground));
@@ -164,20 +183,27 @@ export class Archive implements VersionKeeper {
   }
 
   /**
-   * Removes all versions of the keys that compactions up to `revision` have dropped. Resolves to their number when
-   * they are gone from the disk. Never rejects.
+   * Removes the purged versions that compactions have dropped. To be called in the turn in which the purge is recorded.
+   * Resolves to their number when they are gone from the disk. Never rejects.
    */
-  async purge(keys: Keys, revision: number): Promise<number> {
-    this.#purges++;
-    await Promise.all([this.#started.promise, this.#joining]);
+  purge(purge: Purge, { index }: Pick<StoreState, "index">): Promise<number> {
+    this.#purgeCount++;
+    this.#segments.version++;
+    const purging = this.#purge(purge, laterChangeIn(index)).finally(() => {
+      if (this.#purging === purging) this.#purging = undefined;
+    });
+    this.#purging = purging;
+    return purging;
+  }
+
+  async #purge(purge: Purge, laterChange: LaterChange): Promise<number> {
+    await Promise.all([this.#started.promise, this.#joining, this.#purging]);
     return this.#turns.change(async () => {
       try {
-        return await this.#segments.purge(keys, revision);
+        return await this.#segments.purge(purge, laterChange);
       } catch (error) {
         await this.#segments.lose("the history cannot be purged", error);
         return 0;
-      } finally {
-        this.#purges--;
       }
     });
   }
@@ -198,6 +224,8 @@ export class Archive implements VersionKeeper {
     tools: CompactionTools,
   ): Promise<DroppedRevisions> {
     await this.#started.promise;
+    // The compaction deletes the records of purges, from which a start would repeat an interrupted rewrite.
+    await this.#purging;
     const turn = await this.#turns.take();
     await turn.stayAlone();
     const { clock, limits, origins, purges } = this.#options;
@@ -234,4 +262,12 @@ export class Archive implements VersionKeeper {
       if (!isRemoved) await this.giveUp(small.at(-1)!, error);
     }
   }
+}
+
+function laterChangeIn(index: StoreState["index"]): LaterChange {
+  return (key, main) => {
+    const keyIndex = index.get(key);
+    if (keyIndex === undefined || keyIndex.main <= main) return Infinity;
+    return keyIndex.mainAt(keyIndex.positionAt(main) + 1);
+  };
 }

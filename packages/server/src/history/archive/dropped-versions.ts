@@ -3,7 +3,9 @@ import { LongList, LongNumbers } from "../../lib/long-list.ts";
 import { sortedRevisions } from "../../mvcc/sorted-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TurnSlicer } from "../../mvcc/turn.ts";
-import type { Purges } from "./purges.ts";
+import { type Gap, widened } from "./gaps.ts";
+import { singleKey } from "./key-ranges.ts";
+import { type Purge, purgeOf, type Purges } from "./purges.ts";
 import { type PlacedVersions, recordParts } from "./record-parts.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
@@ -24,6 +26,9 @@ export class DroppedVersions implements PlacedVersions {
   readonly #mains = new LongNumbers();
   /** Sub revision × 2, plus 1 for a deletion. */
   readonly #subs = new LongNumbers();
+  /** The revision that replaced or deleted each version. */
+  readonly #ends = new LongNumbers();
+  readonly #purged = new Map<Purge, Gap>();
   /** The revisions before `keptTo` in which versions were written. */
   readonly #earlierMains = new LongNumbers();
   /** Revisions of the present key: main and sub of each, in the form above. */
@@ -45,11 +50,12 @@ export class DroppedVersions implements PlacedVersions {
       const main = open[at]!;
       const sub = open[at + 1]!;
       const endedAt = open[at + 2] ?? nextMain ?? main;
-      if (!this.#isWanted(key, main, sub % 2 === 1, endedAt)) continue;
+      if (!this.#admit(key, main, sub % 2 === 1, endedAt)) continue;
       if (main < this.#options.keptTo) this.#earlierMains.push(main);
       this.#keys.push(key);
       this.#mains.push(main);
       this.#subs.push(sub);
+      this.#ends.push(endedAt);
     }
     this.#open = [];
   }
@@ -76,7 +82,7 @@ export class DroppedVersions implements PlacedVersions {
   }
 
   /**
-   * Writes all versions to a segment. In the place of a damaged one it writes a deletion, as backups do: left out, it
+   * Writes all versions to a segment. In the place of a damaged one it writes a deletion and a gap: left out, it
    * would let the version before pass for it. Ends early if the compaction is abandoned.
    */
   async writeTo(
@@ -85,12 +91,16 @@ export class DroppedVersions implements PlacedVersions {
     { slicer, isAbandoned }: WriteTools,
   ): Promise<void> {
     const pause = (): Promise<void> => slicer.pause();
+    for (const gap of this.#purged.values()) writer.addGap(gap);
     for await (const part of recordParts(state, this, { pause })) {
       for (let place = part.start; place < part.end; place++) {
         const [key, main, sub] = [this.#keys.at(place), this.mainAt(place), this.subAt(place)];
         const record = part.recordAt(place);
         if (record === undefined) writer.addTombstone(key, main, sub);
         else writer.addPut(key, main, sub, record);
+        if (record === undefined && !this.isDeletion(place)) {
+          writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(place) });
+        }
         if (!slicer.isOver) continue;
         await writer.relieve();
         await slicer.pause();
@@ -99,10 +109,15 @@ export class DroppedVersions implements PlacedVersions {
     }
   }
 
-  /** A version may have been kept already if the process died in the compaction that dropped it. */
-  #isWanted(key: string, main: number, isDeletion: boolean, endedAt: number): boolean {
+  /** Whether the segment gets the version. A purged value leaves a gap instead. */
+  #admit(key: string, main: number, isDeletion: boolean, endedAt: number): boolean {
     const { keptTo, purges } = this.#options;
-    if (isDeletion) return main >= keptTo && !purges.covers(key, main);
-    return endedAt > keptTo && !purges.covers(key, endedAt);
+    // A version may have been kept already if the process died in the compaction that dropped it.
+    if (isDeletion) return main >= keptTo && purgeOf(purges.all, key, main) === undefined;
+    if (endedAt <= keptTo) return false;
+    const purge = purgeOf(purges.all, key, endedAt);
+    if (purge === undefined) return true;
+    this.#purged.set(purge, widened(this.#purged.get(purge), purge, main, endedAt));
+    return false;
   }
 }

@@ -1,6 +1,9 @@
 import type { TurnSlicer } from "../../mvcc/turn.ts";
 import { OriginPage } from "../origins/origin-page.ts";
+import { type Gap, widened } from "./gaps.ts";
+import { hasKey } from "./key-ranges.ts";
 import { mergeVersions } from "./merge-versions.ts";
+import type { PastVersion } from "./past-version.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import { type Keys, type Segment, SegmentReader } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
@@ -8,24 +11,38 @@ import type { SegmentWriter } from "./segment-writer.ts";
 const ALL_KEYS: Keys = { start: "", end: undefined };
 const PAGE_REVISIONS = 8192;
 
+/** A revision above `main` at which the key has changed; Infinity if none is known. */
+export type LaterChange = (key: string, main: number) => number;
+
 /** Writes a segment anew without some keys, in its place. Undefined if it has none of them. */
 export async function purgeSegment(
   files: SegmentFiles,
   segment: Segment,
-  keys: Keys,
+  { keys, laterChange }: { readonly keys: Keys; readonly laterChange: LaterChange },
   slicer: TurnSlicer,
 ): Promise<{ readonly segment: Segment; readonly removed: number } | undefined> {
   const reader = new SegmentReader(files.fs, segment);
   let removed = 0;
+  let gap: Gap | undefined;
+  let last: PastVersion | undefined;
+  const endLast = (next: PastVersion | undefined): void => {
+    if (last === undefined || last.version === 0) return;
+    const endedAt = next?.key === last.key ? next.main : laterChange(last.key, last.main);
+    gap = widened(gap, keys, last.main, Math.min(endedAt, segment.revision));
+  };
   for await (const versions of reader.versions(keys, Infinity)) {
-    removed += versions.length;
+    for (const version of versions) {
+      endLast(version);
+      last = version;
+      if (!reader.isPlaceholder(version)) removed++;
+    }
     await slicer.pause();
   }
-  if (removed === 0) return undefined;
-  const { start, end } = keys;
-  const isPurged = (key: string): boolean => key >= start && (end === undefined || key < end);
+  if (last === undefined) return undefined;
+  endLast(undefined);
   const purged = await files.write(segment, Infinity, async (writer) => {
-    await copyVersions([reader], writer, isPurged, slicer);
+    if (gap !== undefined) writer.addGap(gap);
+    await copyVersions([reader], writer, (key) => hasKey(keys, key), slicer);
     for await (const page of reader.originPages()) writer.addOrigins(page);
     return true;
   });
@@ -55,6 +72,7 @@ async function copyVersions(
   isOmitted: (key: string) => boolean,
   slicer: TurnSlicer,
 ): Promise<void> {
+  for (const reader of readers) for (const gap of await reader.gaps()) writer.addGap(gap);
   const sources = readers.map((reader) => reader.versions(ALL_KEYS, Infinity));
   for await (const versions of mergeVersions(sources)) {
     for (const version of versions) {

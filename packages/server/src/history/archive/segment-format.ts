@@ -4,7 +4,7 @@
  *
  *     segment:    part … · directory · footer
  *     part:       a page of versions, a block of records or a page of origins, compressed (raw deflate)
- *     directory:  JSON, compressed: where each part lies
+ *     directory:  JSON, compressed: where each part lies, and which versions are missing (`gaps.ts`)
  *     footer:     u64 offset of the directory · u32 its length · u32 its CRC-32C · u32 format · magic
  *                 · u32 CRC-32C of the 28 bytes before                                        (big-endian)
  *
@@ -15,6 +15,7 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import type { Gap } from "./gaps.ts";
 
 const FORMAT = 1;
 const MAGIC = Buffer.from("KVRMPAST");
@@ -52,6 +53,8 @@ export interface SegmentDirectory {
   readonly pages: readonly VersionPage[];
   readonly records: readonly RecordBlock[];
   readonly origins: readonly OriginPlace[];
+  /** Release 0.2.0 neither writes nor reads them. */
+  readonly gaps?: readonly Gap[];
 }
 
 export function compress(part: Uint8Array): Buffer {

@@ -8,6 +8,8 @@ import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { KeyMetaReader } from "../../mvcc/key-meta.ts";
 import { type Origin, OriginPage } from "../origins/origin-page.ts";
+import type { Gap } from "./gaps.ts";
+import { isSingleKey } from "./key-ranges.ts";
 import type { PastVersion } from "./past-version.ts";
 import {
   decodeDirectory,
@@ -39,6 +41,7 @@ export class SegmentReader {
   #block: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
   #origins: { readonly at: number; readonly page: OriginPage } | undefined = undefined;
   #page: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
+  #gapStarts: ReadonlySet<string> | undefined = undefined;
   #isUnreadable = false;
 
   constructor(fs: FileSystem, segment: Segment) {
@@ -81,6 +84,19 @@ export class SegmentReader {
     const record = this.#block.bytes.subarray(start, start + recordBytes);
     if (record.length !== recordBytes) throw this.#corrupt(recordStart, "a record is cut off");
     return copyBytes(record);
+  }
+
+  async gaps(): Promise<readonly Gap[]> {
+    return (await this.#open()).gaps ?? [];
+  }
+
+  /** Whether a version of this segment is the deletion that stands in for a damaged record. */
+  isPlaceholder({ key, main, version }: PastVersion): boolean {
+    if (version > 0) return false;
+    this.#gapStarts ??= new Set(
+      this.#directory?.gaps?.filter(isSingleKey).map(({ from, start }) => `${from} ${start}`),
+    );
+    return this.#gapStarts.size > 0 && this.#gapStarts.has(`${main} ${key}`);
   }
 
   async origin(revision: number): Promise<Origin | undefined> {

@@ -6,6 +6,7 @@ import { crc32c } from "../../lib/crc32c.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/key-meta.ts";
 import { RecordHead } from "../../mvcc/record-head.ts";
 import type { OriginPage } from "../origins/origin-page.ts";
+import { bounded, type Gap } from "./gaps.ts";
 import {
   compress,
   directoryParts,
@@ -37,6 +38,7 @@ export class SegmentWriter {
   readonly #pages: VersionPage[] = [];
   readonly #blocks: RecordBlock[] = [];
   readonly #origins: OriginPlace[] = [];
+  readonly #gaps: Gap[] = [];
   readonly #head = new RecordHead();
   #page = new Part();
   #firstKey = "";
@@ -76,6 +78,10 @@ export class SegmentWriter {
     this.#page.add(encodeTombstoneMeta(main, sub, keyToBytes(key)));
   }
 
+  addGap(gap: Gap): void {
+    this.#gaps.push(gap);
+  }
+
   addOrigins(page: OriginPage): void {
     const place = this.#emit(page.encode());
     this.#origins.push({ firstRevision: page.mainAt(0), place });
@@ -90,7 +96,12 @@ export class SegmentWriter {
   async finish(): Promise<number> {
     this.#endPage();
     this.#endBlock();
-    const directory = { pages: this.#pages, records: this.#blocks, origins: this.#origins };
+    const directory = {
+      pages: this.#pages,
+      records: this.#blocks,
+      origins: this.#origins,
+      gaps: bounded(this.#gaps),
+    };
     this.#append(encodeFooter(await this.#writeDirectory(directory)));
     await this.#write();
     await this.#file.sync();

@@ -8,10 +8,11 @@ import type { CompactionJob } from "../../mvcc/compaction.ts";
 import { TurnSlicer } from "../../mvcc/turn.ts";
 import { chainTo, outdated } from "./chain.ts";
 import { missingBytes } from "./disk-space.ts";
-import { purgeSegment } from "./rewrite-segments.ts";
+import type { Purge } from "./purges.ts";
+import { type LaterChange, purgeSegment } from "./rewrite-segments.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
-import type { Keys, Segment } from "./segment-reader.ts";
+import type { Segment } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 export interface ArchiveLimits {
@@ -116,14 +117,15 @@ export class Segments {
     return this.#options.files.remove(former);
   }
 
-  /** Removes the versions of these keys from all segments up to `revision`; resolves to their number. */
-  async purge(keys: Keys, revision: number): Promise<number> {
+  /** Removes the versions of the purged keys from all segments up to the purge's revision; resolves to their number. */
+  async purge(purge: Purge, laterChange: LaterChange): Promise<number> {
     const { files, clock } = this.#options;
+    const scope = { keys: purge, laterChange };
     let removed = 0;
     for (const segments of [this.#all, this.#ahead]) {
       for (const [at, segment] of segments.entries()) {
-        if (segment.revision > revision) break;
-        const purged = await purgeSegment(files, segment, keys, new TurnSlicer(clock));
+        if (segment.revision > purge.revision) continue;
+        const purged = await purgeSegment(files, segment, scope, new TurnSlicer(clock));
         if (purged === undefined) continue;
         segments[at] = purged.segment;
         removed += purged.removed;

@@ -1,24 +1,45 @@
+import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TurnSlicer } from "../../mvcc/turn.ts";
+import { intersection } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
+import { type Purge, purgeOf } from "../archive/purges.ts";
 import type { Keys } from "../archive/segment-reader.ts";
 
 const SLICE_KEYS = 512;
 
-/** The versions that no compaction has dropped, up to a revision, in order of key and revision. */
+/** The store as readers of the history see it. */
+export interface LiveSource {
+  readonly state: StoreState;
+  readonly purges: readonly Purge[];
+  readonly slicer: TurnSlicer;
+}
+
+/** The revision that replaced or deleted a version: its own for a deletion, Infinity for the current value. */
+export function endOf(keyIndex: KeyIndex, position: number): number {
+  const main = keyIndex.mainAt(position);
+  if (keyIndex.versionAt(position) === 0) return main;
+  return position + 1 < keyIndex.length ? keyIndex.mainAt(position + 1) : Infinity;
+}
+
+/**
+ * The versions that no compaction has dropped and no purge hides, up to a revision, in order of key and revision. A
+ * purge hides a key's oldest versions, so no older one can pass for a hidden one.
+ */
 export async function* liveVersions(
-  state: StoreState,
-  { start, end }: Keys,
+  { state, purges, slicer }: LiveSource,
+  keys: Keys,
   revision: number,
-  slicer: TurnSlicer,
 ): Versions {
-  let next: string | undefined = start;
+  const hiding = purges.filter((purge) => intersection(purge, keys) !== undefined);
+  let next: string | undefined = keys.start;
   while (next !== undefined) {
     const found: PastVersion[] = [];
-    next = state.index.visitSlice(next, end, SLICE_KEYS, (key, keyIndex) => {
+    next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
       const last = keyIndex.positionAt(revision);
       for (let position = 0; position <= last; position++) {
+        if (hiding.length > 0 && purgeOf(hiding, key, endOf(keyIndex, position))) continue;
         found.push({
           key,
           main: keyIndex.mainAt(position),

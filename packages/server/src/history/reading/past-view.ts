@@ -8,11 +8,14 @@ import { copyBytes } from "../../lib/bytes.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
 import type { Archive } from "../archive/archive.ts";
+import { intersection, union } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
+import type { Purge } from "../archive/purges.ts";
 import type { Keys, SegmentReader } from "../archive/segment-reader.ts";
 import type { Origin } from "../origins/origin-page.ts";
 import type { Origins, TimedRevision } from "../origins/origins.ts";
+import { hidesValueAt } from "./hidden-versions.ts";
 import { liveVersions } from "./live-versions.ts";
 
 export interface PastSources {
@@ -32,6 +35,9 @@ export class PastView {
   /** Changes when another view would have other sources. */
   readonly version: number;
   readonly readers: readonly SegmentReader[];
+  /** They hide versions in the store. The segments have lost theirs already. */
+  readonly purges: readonly Purge[];
+  readonly purgeCount: number;
   readonly #compactedTo: number;
 
   constructor({ store, origins, archive, clock, foreground }: PastSources) {
@@ -42,6 +48,8 @@ export class PastView {
     this.#compactedTo = archive.compactedTo;
     this.version = archive.version;
     this.readers = archive.readers();
+    this.purges = archive.purges;
+    this.purgeCount = archive.purgeCount;
   }
 
   /** Throws compacted or future revision. */
@@ -56,11 +64,39 @@ export class PastView {
    */
   sources(keys: Keys, from: number, to: number): Versions[] {
     const upTo = Math.min(to, this.state.currentRevision);
-    const segments = this.readers.filter(({ segment }) => segment.revision > from);
     return [
-      liveVersions(this.state, keys, upTo, this.slicer),
-      ...segments.map((reader) => reader.versions(keys, upTo)),
+      liveVersions(this, keys, upTo),
+      ...this.#readersAbove(from).map((reader) => withoutPlaceholders(reader, keys, upTo)),
     ];
+  }
+
+  /** Like `sources`, for the state at a revision: a damaged record reads as a deletion, which masks older versions. */
+  sourcesAt(keys: Keys, revision: number): Versions[] {
+    return [
+      liveVersions(this, keys, revision),
+      ...this.#readersAbove(revision).map((reader) => reader.versions(keys, revision)),
+    ];
+  }
+
+  /** The parts of a range in which a key may have had a value at `revision` that the sources lack. */
+  async unknownAt(keys: Keys, revision: number): Promise<Keys[]> {
+    const unknown: Keys[] = [];
+    for (const reader of this.#readersAbove(revision)) {
+      for (const gap of await reader.gaps()) {
+        const part = gap.from <= revision && revision < gap.to && intersection(gap, keys);
+        if (part) unknown.push(part);
+      }
+    }
+    for (const purge of this.purges) {
+      const part = revision < purge.revision && intersection(purge, keys);
+      const when = { revision, purgedAt: purge.revision };
+      if (part && (await hidesValueAt(this, part, when))) unknown.push(part);
+    }
+    return union(unknown);
+  }
+
+  #readersAbove(revision: number): SegmentReader[] {
+    return this.readers.filter(({ segment }) => segment.revision > revision);
   }
 
   /** The version that a change has replaced or deleted; undefined if there was none, or it is not known. */
@@ -69,9 +105,7 @@ export class PastView {
     const keys = { start: key, end: `${key}\0` };
     const reader = this.readers.find(({ segment }) => segment.revision >= main);
     const versions =
-      reader === undefined
-        ? liveVersions(this.state, keys, main - 1, this.slicer)
-        : reader.versions(keys, main - 1);
+      reader === undefined ? liveVersions(this, keys, main - 1) : reader.versions(keys, main - 1);
     let previous: PastVersion | undefined;
     for await (const batch of versions) previous = batch.at(-1);
     return previous?.version === 0 ? undefined : previous;
@@ -126,5 +160,13 @@ export class PastView {
 
   async originOf({ main, segment }: PastVersion): Promise<Origin | undefined> {
     return segment === undefined ? this.origins.find(main) : segment.origin(main);
+  }
+}
+
+/** The placeholder of a damaged record is not a change: nobody deleted the key. */
+async function* withoutPlaceholders(reader: SegmentReader, keys: Keys, revision: number): Versions {
+  for await (const versions of reader.versions(keys, revision)) {
+    const changes = versions.filter((version) => !reader.isPlaceholder(version));
+    if (changes.length > 0) yield changes;
   }
 }

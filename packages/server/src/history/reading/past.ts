@@ -1,12 +1,17 @@
 /** What was in the store, and who changed it, as far back as the history reaches. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Purge } from "../archive/purges.ts";
+import type { Keys } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../origins/origins.ts";
 import { Changes, type ChangesQuery, type KeyChange } from "./changes.ts";
+import { countHidden, type HiddenCounts } from "./hidden-versions.ts";
 import { type PastSources, PastView } from "./past-view.ts";
 import { type KeyAt, RangeAt, type RangeAtQuery } from "./range-at.ts";
 
 export interface Part<T> {
   readonly items: readonly T[];
+  /** Set in the first part of a range, which has no items: where an absent key may have existed. */
+  readonly unknown?: readonly Keys[];
   /** Set in the last part: whether the limit left any out, and for a range the number of its keys. */
   readonly end?: { readonly hasMore: boolean; readonly count: number };
 }
@@ -69,6 +74,7 @@ export class Past {
   /** As `changes`. Rejects with compacted or future revision. */
   async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<Part<KeyAt>> {
     const range = new RangeAt(query);
+    yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
     let found = 0;
     while (!range.isOver) {
       check();
@@ -78,6 +84,11 @@ export class Past {
     }
     const { count } = range;
     yield { items: [], end: { hasMore: !query.countOnly && count > found, count } };
+  }
+
+  /** Counts the versions of a purge that are still in the store. */
+  countHidden(purge: Purge, earlier: readonly Purge[]): Promise<HiddenCounts> {
+    return this.#read((view) => countHidden(view, purge, earlier));
   }
 
   /** Gives up segments that cannot be read, and tries again without them. */

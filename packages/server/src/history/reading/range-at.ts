@@ -1,3 +1,5 @@
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { contains, singleKey } from "../archive/key-ranges.ts";
 import { mergeVersions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
 import type { Keys } from "../archive/segment-reader.ts";
@@ -31,6 +33,9 @@ export class RangeAt {
   #left: number;
   /** Where the next part begins; undefined at the end. */
   #next: string | undefined;
+  /** What the reader was told is unknown, and the count of purges when that last held. */
+  #unknown: readonly Keys[] = [];
+  #purgeCount = 0;
 
   constructor(query: RangeAtQuery) {
     this.#query = query;
@@ -42,9 +47,23 @@ export class RangeAt {
     return this.#next === undefined;
   }
 
+  /** To be called first. Returns the ranges in which an absent key may have existed. */
+  async begin(view: PastView): Promise<readonly Keys[]> {
+    const { keys, revision } = this.#query;
+    view.checkReadable(revision);
+    this.#unknown = await view.unknownAt(keys, revision);
+    this.#purgeCount = view.purgeCount;
+    return this.#unknown;
+  }
+
   /** The next keys, in order. There may be none before the end, while the rest is counted. */
   async next(view: PastView): Promise<KeyAt[]> {
     view.checkReadable(this.#query.revision);
+    if (view.purgeCount !== this.#purgeCount) {
+      const rest = { start: this.#next!, end: this.#query.keys.end };
+      for (const keys of await view.unknownAt(rest, this.#query.revision)) this.#checkTold(keys);
+      this.#purgeCount = view.purgeCount;
+    }
     const isCounting = this.#left === 0;
     const most = isCounting ? COUNTED_MAX : Math.min(this.#left, this.#size.versions);
     const { versions, next } = await this.#find(view, most);
@@ -55,6 +74,13 @@ export class RangeAt {
     this.#left -= found.length;
     this.#next = next;
     return found;
+  }
+
+  /** The reader takes any absent key outside of `#unknown` for one that did not exist. */
+  #checkTold(keys: Keys): void {
+    if (this.#unknown.some((told) => contains(told, keys))) return;
+    const text = "history was purged or found damaged while it was being read; try again";
+    throw new EtcdError(GrpcCode.Aborted, text);
   }
 
   async #describe(
@@ -81,17 +107,21 @@ export class RangeAt {
     const found: PastVersion[] = [];
     /** The newest version so far of the present key. */
     let newest: PastVersion | undefined;
-    for await (const versions of mergeVersions(view.sources(rest, revision, revision))) {
+    const take = (version: PastVersion): void => {
+      if (version.version > 0) found.push(version);
+      else if (version.segment?.isPlaceholder(version)) this.#checkTold(singleKey(version.key));
+    };
+    for await (const versions of mergeVersions(view.sourcesAt(rest, revision))) {
       for (const version of versions) {
         if (newest !== undefined && newest.key !== version.key) {
-          if (newest.version > 0) found.push(newest);
+          take(newest);
           if (found.length === most) return { versions: found, next: version.key };
         }
         newest = version;
       }
       await view.slicer.pause();
     }
-    if (newest !== undefined && newest.version > 0) found.push(newest);
+    if (newest !== undefined) take(newest);
     return { versions: found, next: undefined };
   }
 }

@@ -144,9 +144,11 @@ function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutco
   refuseWhenCorrupt(state);
   const revision = state.store.currentRevision;
   const { start, end } = toKeyRange(key, rangeEnd);
-  state.purges.add({ start, end, revision });
-  const removed = state.archive?.purge({ start, end }, revision) ?? Promise.resolve(0);
-  return { header: header(state), removed };
+  const record = { start, end, revision };
+  const earlier = state.purges.all;
+  state.purges.add(record);
+  const removed = state.archive?.purge(record, state.store.state) ?? Promise.resolve(0);
+  return { header: header(state), removed, purge: record, earlier };
 }
 
 function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrantResponse {

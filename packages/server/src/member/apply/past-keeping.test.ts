@@ -156,7 +156,7 @@ test("the oldest history goes when all of it is too large, and a compaction that
   assert.equal((await scene.replica.past.reach()).revision, scene.revision);
 });
 
-test("a purge removes what compactions have dropped at once, and the rest with the next one", async () => {
+test("a purge takes effect at once, and holds for later compactions", async () => {
   const scene = await Scene.open();
   await scene.put("a", "a1");
   await scene.put("secret", "dropped");
@@ -164,7 +164,7 @@ test("a purge removes what compactions have dropped at once, and the rest with t
   await scene.compact();
   await scene.put("secret", "newest");
   await scene.purge("secret", "secret0");
-  const known = ["a=a1@1", "secret=newest@3", "secret=not yet dropped@2"];
+  const known = ["a=a1@1", "secret=newest@3"];
   const values = async (): Promise<string[]> =>
     (await changesOf(scene.replica, { withPrevious: false })).map((one) =>
       one.split(" ").slice(1, -3).join(" "),

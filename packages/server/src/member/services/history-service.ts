@@ -7,6 +7,7 @@ import {
   EtcdErrors,
   Event,
   Event_EventType,
+  type KeyRange,
   KeyValue,
   Origin,
   PurgeResponse,
@@ -19,6 +20,8 @@ import {
   type RevisionAtRequest,
 } from "@kvorum/proto";
 import type { Who } from "../../auth/caller.ts";
+import { isSingleKey } from "../../history/archive/key-ranges.ts";
+import type { Keys } from "../../history/archive/segment-reader.ts";
 import type { Origin as KnownOrigin } from "../../history/origins/origin-page.ts";
 import type { KeyChange } from "../../history/reading/changes.ts";
 import { Past } from "../../history/reading/past.ts";
@@ -35,11 +38,6 @@ export interface HistoryServiceOptions {
   readonly reads: Pick<LinearizableReads, "wait">;
 }
 
-interface KeyRangeRequest {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
-
 export class HistoryService {
   readonly #options: HistoryServiceOptions;
 
@@ -53,10 +51,12 @@ export class HistoryService {
     check();
     const past = this.#past();
     const beginning = await this.#beginning(past);
-    yield ChangesResponse.create(beginning);
+    const keys = toKeyRange(request.key, request.rangeEnd);
+    const purged = keys.isPoint && this.#options.state.purges.wasPurged(keys.start);
+    yield ChangesResponse.create({ ...beginning, purged });
     const { newestFirst, limit, keysOnly, prevKv: withPrevious, after } = request;
     const query = {
-      keys: toKeyRange(request.key, request.rangeEnd),
+      keys,
       ...(await revisionsOf(past, request)),
       reach: beginning.reach.revision,
       newestFirst,
@@ -81,12 +81,13 @@ export class HistoryService {
     const past = this.#past();
     const revision = await this.#revisionOf(past, request);
     const time = await past.timeOf(revision);
-    yield RangeAtResponse.create({ ...(await this.#beginning(past)), revision, time });
+    const first = { ...(await this.#beginning(past)), revision, time };
     const { limit, keysOnly, countOnly, origins: withOrigins } = request;
     const keys = toKeyRange(request.key, request.rangeEnd);
     const query = { keys, revision, limit: limit > 0 ? limit : Infinity, countOnly, withOrigins };
-    for await (const { items, end } of past.rangeAt(query, check)) {
+    for await (const { items, unknown, end } of past.rangeAt(query, check)) {
       yield RangeAtResponse.create({
+        ...(unknown !== undefined && { ...first, unknown: unknown.map(keyRangeOf) }),
         kvs: items.map(({ record }) => keyValueOf(record, keysOnly)),
         origins: withOrigins ? items.map(({ origin }) => originOf(origin)) : [],
         more: end?.hasMore ?? false,
@@ -108,9 +109,11 @@ export class HistoryService {
   async purge(request: PurgeRequest, who: Who): Promise<PurgeResponse> {
     if (request.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     const { state, proposals } = this.#options;
-    const { header, removed } = await proposals.submit("historyPurge", request, who());
+    const outcome = await proposals.submit("historyPurge", request, who());
+    const removed = await outcome.removed;
+    const counts = await this.#past().countHidden(outcome.purge, outcome.earlier);
     const compactRevision = Math.max(0, state.store.compactRevision);
-    return PurgeResponse.create({ header, removed: await removed, compactRevision });
+    return PurgeResponse.create({ header: outcome.header, removed, compactRevision, ...counts });
   }
 
   isExpiry(revision: number): boolean {
@@ -118,7 +121,7 @@ export class HistoryService {
   }
 
   /** Throws an `EtcdError` if the request has no key. The result throws one if the caller may not read the range. */
-  #checkerOf(range: KeyRangeRequest, who: Who): () => void {
+  #checkerOf(range: KeyRange, who: Who): () => void {
     if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     return () => {
       const { auth, rights } = this.#options.state;
@@ -162,6 +165,11 @@ async function revisionsOf(
     from: Math.max(fromRevision, from),
     to: Math.min(toRevision > 0 ? toRevision : Infinity, to),
   };
+}
+
+function keyRangeOf(keys: Keys): KeyRange {
+  const rangeEnd = isSingleKey(keys) ? EMPTY_BYTES : keyToBytes(keys.end ?? "\0");
+  return { key: keyToBytes(keys.start), rangeEnd };
 }
 
 function eventOf({ version, record, previous }: KeyChange, keysOnly: boolean): Event {

@@ -1,5 +1,6 @@
 /** Questions to the history of a replica, with answers as texts. */
 import { KeyValue } from "@kvorum/proto";
+import type { Keys } from "../../history/archive/segment-reader.ts";
 import type { ChangesQuery } from "../../history/reading/changes.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Replica } from "./replica.ts";
@@ -52,4 +53,17 @@ export async function changesOf(
     }
   }
   return found;
+}
+
+/** The ranges whose state at a revision is not fully known. */
+export async function unknownAt(
+  replica: Replica,
+  revision: number,
+  keys: Keys = EVERYTHING,
+): Promise<readonly Keys[]> {
+  const query = { keys, revision, limit: Infinity, countOnly: true, withOrigins: false };
+  const parts = replica.past.rangeAt(query, () => undefined);
+  const first = await parts.next();
+  await parts.return(undefined);
+  return first.done === true ? [] : first.value.unknown!;
 }

@@ -1,0 +1,63 @@
+/** Questions about the versions in the store that purges hide. */
+import type { KeyIndex } from "../../mvcc/index/key-index.ts";
+import { type Purge, purgeOf } from "../archive/purges.ts";
+import type { Keys } from "../archive/segment-reader.ts";
+import { endOf, type LiveSource } from "./live-versions.ts";
+
+const SLICE_KEYS = 512;
+
+export interface HiddenCounts {
+  /** Versions that no earlier purge has hidden. */
+  readonly hidden: number;
+  /** Purged values that etcd's API still serves. */
+  readonly uncompacted: number;
+}
+
+export async function countHidden(
+  source: LiveSource,
+  purge: Purge,
+  earlier: readonly Purge[],
+): Promise<HiddenCounts> {
+  const counts = { hidden: 0, uncompacted: 0 };
+  await someKey(source, purge, (key, keyIndex) => {
+    for (let position = keyIndex.positionAt(purge.revision); position >= 0; position--) {
+      const endedAt = endOf(keyIndex, position);
+      if (endedAt > purge.revision) continue;
+      if (purgeOf(earlier, key, endedAt) === undefined) counts.hidden++;
+      const isValue = keyIndex.versionAt(position) > 0;
+      if (isValue && endedAt > source.state.compactRevision) counts.uncompacted++;
+    }
+    return false;
+  });
+  return counts;
+}
+
+/** Whether a purge at `purgedAt` hides a value that one of the keys had at `revision`. */
+export function hidesValueAt(
+  source: LiveSource,
+  keys: Keys,
+  { revision, purgedAt }: { readonly revision: number; readonly purgedAt: number },
+): Promise<boolean> {
+  return someKey(source, keys, (_key, keyIndex) => {
+    const position = keyIndex.positionAt(revision);
+    if (position < 0 || keyIndex.versionAt(position) === 0) return false;
+    return endOf(keyIndex, position) <= purgedAt;
+  });
+}
+
+async function someKey(
+  { state, slicer }: LiveSource,
+  { start, end }: Keys,
+  matches: (key: string, keyIndex: KeyIndex) => boolean,
+): Promise<boolean> {
+  let next: string | undefined = start;
+  while (next !== undefined) {
+    let matched = 0;
+    next = state.index.visitSlice(next, end, SLICE_KEYS, (key, keyIndex) => {
+      if (matches(key, keyIndex)) matched++;
+    });
+    if (matched > 0) return true;
+    await slicer.pause();
+  }
+  return false;
+}
