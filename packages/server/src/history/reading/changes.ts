@@ -159,7 +159,9 @@ export class Changes {
     // A version written in a revision is dropped by a compaction to that revision at the earliest.
     for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
       for (const version of versions) {
-        if (version.main >= from && this.#isLeft(version)) {
+        // The placeholder of a damaged record is not a change: nobody deleted the key.
+        const isChange = version.segment?.isPlaceholder(version) !== true;
+        if (isChange && version.main >= from && this.#isLeft(version)) {
           const isKnown = withPrevious && version.main > view.reach && replaces(version, last);
           found.add(version, isKnown ? last : undefined);
         }

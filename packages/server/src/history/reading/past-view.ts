@@ -8,11 +8,14 @@ import { copyBytes } from "../../lib/bytes.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
 import type { Archive } from "../archive/archive.ts";
+import { intersection, union } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
+import type { Purge } from "../archive/purges.ts";
 import type { Keys, SegmentReader } from "../archive/segment-reader.ts";
 import type { Origin } from "../origins/origin-page.ts";
 import type { Origins } from "../origins/origins.ts";
+import { hidesValueAt } from "./hidden-versions.ts";
 import { liveVersions } from "./live-versions.ts";
 
 export interface PastSources {
@@ -33,6 +36,9 @@ export class PastView {
   readonly version: number;
   readonly readers: readonly SegmentReader[];
   readonly compactedTo: number;
+  /** They hide versions in the store. The segments have lost theirs already. */
+  readonly purges: readonly Purge[];
+  readonly purgeCount: number;
 
   constructor({ store, origins, archive, clock, foreground }: PastSources) {
     this.state = store.state;
@@ -42,6 +48,8 @@ export class PastView {
     this.compactedTo = archive.compactedTo;
     this.version = archive.version;
     this.readers = archive.readers();
+    this.purges = archive.purges;
+    this.purgeCount = archive.purgeCount;
   }
 
   /** Throws compacted or future revision. */
@@ -52,15 +60,36 @@ export class PastView {
 
   /**
    * One source for the store, and one for each segment with versions that were replaced or deleted after `from`. Each
-   * has its versions up to `to`, in order of key and revision.
+   * has its versions up to `to`, in order of key and revision. A damaged record reads as a deletion, which masks
+   * older versions.
    */
   sources(keys: Keys, from: number, to: number): Versions[] {
     const upTo = Math.min(to, this.state.currentRevision);
-    const segments = this.readers.filter(({ segment }) => segment.revision > from);
     return [
-      liveVersions(this.state, keys, upTo, this.slicer),
-      ...segments.map((reader) => reader.versions(keys, upTo)),
+      liveVersions(this, keys, upTo),
+      ...this.#readersAbove(from).map((reader) => reader.versions(keys, upTo)),
     ];
+  }
+
+  /** The parts of a range in which a key may have had a value at `revision` that the sources lack. */
+  async unknownAt(keys: Keys, revision: number): Promise<Keys[]> {
+    const unknown: Keys[] = [];
+    for (const reader of this.#readersAbove(revision)) {
+      for (const gap of await reader.gaps()) {
+        const part = gap.from <= revision && revision < gap.to && intersection(gap, keys);
+        if (part) unknown.push(part);
+      }
+    }
+    for (const purge of this.purges) {
+      const part = revision < purge.revision && intersection(purge, keys);
+      const when = { revision, purgedAt: purge.revision };
+      if (part && (await hidesValueAt(this, part, when))) unknown.push(part);
+    }
+    return union(unknown);
+  }
+
+  #readersAbove(revision: number): SegmentReader[] {
+    return this.readers.filter(({ segment }) => segment.revision > revision);
   }
 
   /** The `mvccpb.KeyValue` of each version. Throws `DamagedRecordError`. */
