@@ -1,129 +1,115 @@
-/** Reads a file of keys as often as needed, after it has been checked as a whole. */
-import { createReadStream } from "node:fs";
-import { open } from "node:fs/promises";
+/** Reads a file of keys exactly once, validates all of it, and keeps its records for any number of passes. */
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Host } from "../../host/host.ts";
-import { openErrorText } from "../../host/os-error.ts";
-import { readAll } from "../../host/stdin-lines.ts";
-import { shown } from "../key-text.ts";
-import type { FileFormat } from "./file-format.ts";
-import { loadFormat } from "./formats.ts";
-import { BadEntryError, type KeyRecord } from "./record.ts";
+import { Spool } from "../../input/spool.ts";
+import { countLines, textOf } from "./decode.ts";
+import { entriesOf } from "./entries.ts";
+import { FileSummary } from "./file-summary.ts";
+import { InputError } from "./input-error.ts";
+import { ENTRY_BYTES_MAX, sizeText } from "./limits.ts";
+import type { PlacedRecord } from "./record.ts";
+import type { ReadOptions } from "./shapes/choose-shape.ts";
+import { bytesOf, inputName, type OnProgress } from "./source.ts";
 
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
-export interface FileSummary {
+export interface KeyFile {
+  /** For messages. */
+  readonly name: string;
   readonly keys: number;
-  /** The prefix that the file says it covers. */
+  /** The prefix that the file says it covers; for a nested map or .env file with keys, the given one. */
   readonly prefix: Uint8Array | undefined;
+  /** True if the file may lack keys of its range: a listing that a limit cut short, or exports of several prefixes. */
+  readonly isPartial: boolean;
   readonly leases: ReadonlySet<bigint>;
+  has(key: Uint8Array): boolean;
+  /** Batches in file order. A record keeps its whole batch in memory: copy what is kept for long. */
+  records(): AsyncGenerator<readonly PlacedRecord[], void, void>;
+  close(): Promise<void>;
 }
 
-const STDIN = "-";
-
-export class KeyFile {
-  readonly #name: string;
-  readonly #format: FileFormat;
-  readonly #open: () => Chunks;
-  #isSorted = true;
-
-  private constructor(name: string, format: FileFormat, open: () => Chunks) {
-    this.#name = name;
-    this.#format = format;
-    this.#open = open;
-  }
-
-  /** Opens a file, or standard input for "-". */
-  static async open(path: string, host: Host): Promise<KeyFile> {
-    if (path === STDIN) {
-      const all = await readAll(host.stdin);
-      return new KeyFile("standard input", await formatOf(all), () => [all]);
-    }
-    try {
-      const file = await open(path);
-      const start = Buffer.alloc(4096);
-      const { bytesRead } = await file.read(start);
-      await file.close();
-      const format = await formatOf(start.subarray(0, bytesRead));
-      return new KeyFile(path, format, () => createReadStream(path) as AsyncIterable<Buffer>);
-    } catch (error) {
-      throw new CtlError(ExitCode.io, openErrorText(error, path), { cause: error });
-    }
-  }
-
-  /** Reads the whole file. Throws an error that names the line of the first mistake. */
-  async check(): Promise<FileSummary> {
-    const leases = new Set<bigint>();
-    let prefix: Uint8Array | undefined;
-    let last: Uint8Array | undefined;
-    let keys = 0;
-    for await (const { line, entry } of this.#entries()) {
-      if ("prefix" in entry) {
-        if (keys > 0 || prefix !== undefined) throw this.#mistake(line, "prefix must come first");
-        ({ prefix } = entry);
-        continue;
-      }
-      const { key, lease } = entry;
-      if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
-        throw this.#mistake(line, `${shown(key)} is not below the file's prefix ${shown(prefix)}`);
-      }
-      const order = last === undefined ? 1 : Buffer.compare(key, last);
-      if (order === 0) throw this.#mistake(line, `${shown(key)} is there twice`);
-      if (order < 0) this.#isSorted = false;
-      if (lease !== 0n) leases.add(lease);
-      last = key;
-      keys++;
-    }
-    if (!this.#isSorted) await this.#refuseRepeated();
-    return { keys, prefix, leases };
-  }
-
-  async *records(): AsyncGenerator<KeyRecord, void, void> {
-    for await (const { entry } of this.#entries()) if ("key" in entry) yield entry;
-  }
-
-  /** The keys in their order. Holds all of them in memory only if the file is in another order. */
-  async *sortedKeys(): AsyncGenerator<Uint8Array, void, void> {
-    if (this.#isSorted) {
-      for await (const { key } of this.records()) yield key;
-      return;
-    }
-    const keys: Uint8Array[] = [];
-    for await (const { key } of this.records()) keys.push(key);
-    yield* keys.sort((a, b) => Buffer.compare(a, b));
-  }
-
-  async #refuseRepeated(): Promise<void> {
-    const seen = new Set<string>();
-    for await (const { line, entry } of this.#entries()) {
-      if (!("key" in entry)) continue;
-      const name = Buffer.from(entry.key).toString("latin1");
-      if (seen.has(name)) throw this.#mistake(line, `${shown(entry.key)} is there twice`);
-      seen.add(name);
-    }
-  }
-
-  async *#entries() {
-    let last = 1;
-    try {
-      for await (const { line, entry } of this.#format.read(this.#open())) {
-        last = line;
-        yield { line, entry: entry() };
-      }
-    } catch (error) {
-      if (error instanceof BadEntryError) throw this.#mistake(last, error.message);
-      throw error;
-    }
-  }
-
-  #mistake(line: number, text: string): CtlError {
-    return new CtlError(ExitCode.invalidInput, `${this.#name}:${line}: ${text}`);
-  }
+export interface KeyFileOptions extends ReadOptions {
+  /** Counts bytes before decompression. The total is unknown for a pipe. */
+  readonly onProgress?: OnProgress | undefined;
 }
 
-/** JSON Lines begin with a brace, YAML does not. */
-function formatOf(start: Buffer): Promise<FileFormat> {
-  const isJson = /^(?:\u00ef\u00bb\u00bf)?\s*(?:\{|$)/.test(start.toString("latin1"));
-  return loadFormat(isJson ? "jsonl" : "yaml");
+/** A spooled record is this header, the key, and the value. */
+const HEADER = { lease: 0, line: 8, keyLength: 14, bytes: 18 } as const;
+const LINE_BYTES = HEADER.keyLength - HEADER.line;
+
+function decodeRecord(bytes: Buffer): PlacedRecord {
+  const keyEnd = HEADER.bytes + bytes.readUInt32BE(HEADER.keyLength);
+  return {
+    key: bytes.subarray(HEADER.bytes, keyEnd),
+    value: bytes.subarray(keyEnd),
+    lease: bytes.readBigInt64BE(HEADER.lease),
+    line: bytes.readUIntBE(HEADER.line, LINE_BYTES),
+  };
+}
+
+async function fill(
+  spool: Spool,
+  text: AsyncGenerator<string>,
+  options: ReadOptions,
+): Promise<FileSummary> {
+  // One check bounds what any parser holds, and ends endless input that has no keys.
+  let sinceEntry = 0;
+  async function* bounded(): AsyncGenerator<string> {
+    let line = 1;
+    for await (const chunk of text) {
+      if (sinceEntry > ENTRY_BYTES_MAX) {
+        const problem = `no entry ends within ${sizeText(ENTRY_BYTES_MAX)}, the limit for one entry or nested map; is this a file of keys?`;
+        throw new InputError(line, problem);
+      }
+      sinceEntry += chunk.length;
+      line += countLines(chunk);
+      yield chunk;
+    }
+  }
+  const summary = new FileSummary();
+  const header = Buffer.alloc(HEADER.bytes);
+  for await (const entry of entriesOf(bounded(), options)) {
+    if ("isPartial" in entry) summary.isPartial = true;
+    else if ("prefix" in entry) summary.addPrefix(entry);
+    else {
+      sinceEntry = 0;
+      summary.addRecord(entry);
+      header.writeBigInt64BE(entry.lease, HEADER.lease);
+      header.writeUIntBE(entry.line, HEADER.line, LINE_BYTES);
+      header.writeUInt32BE(entry.key.length, HEADER.keyLength);
+      await spool.add(header, entry.key, entry.value);
+    }
+  }
+  return summary;
+}
+
+/** Reads a file, a pipe, or standard input for "-". Throws an error that names the line of the first mistake. */
+export async function readKeyFile(
+  path: string,
+  host: Host,
+  options: KeyFileOptions = {},
+): Promise<KeyFile> {
+  const name = inputName(path);
+  const spool = new Spool();
+  const text = textOf(bytesOf(path, host, options.onProgress));
+  try {
+    const { index, prefix, isPartial, leases } = await fill(spool, text, options);
+    return {
+      name,
+      keys: index.size,
+      prefix,
+      isPartial,
+      leases,
+      has: (key) => index.has(key),
+      async *records() {
+        for await (const block of spool.read()) yield block.map(decodeRecord);
+      },
+      close: () => spool.close(),
+    };
+  } catch (error) {
+    await text.return(undefined);
+    await spool.close();
+    if (!(error instanceof InputError)) throw error;
+    const place = error.line === undefined ? name : `${name}:${error.line}`;
+    throw new CtlError(ExitCode.invalidInput, `${place}: ${error.message}`);
+  }
 }

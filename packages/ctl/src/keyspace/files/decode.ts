@@ -1,0 +1,101 @@
+/** Turns bytes into text: UTF-8, or the UTF-16 that Windows PowerShell writes. Invalid bytes are never replaced. */
+import { isUtf8 } from "node:buffer";
+import { InputError } from "./input-error.ts";
+import { peek } from "./peek.ts";
+
+const SNIFFED_BYTES = 32;
+const BOLT_MAGIC = Buffer.of(0xed, 0xda, 0x0c, 0xed);
+const BOLT_MAGIC_OFFSET = 16;
+const NEWLINE = 0x0a;
+/** The starts of zip, zstd, xz and bzip2 files. */
+const ARCHIVES = ["504b0304", "28b52ffd", "fd377a58", "425a6839"];
+
+export function countLines(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count++;
+  return count;
+}
+
+/** Recognizes the byte order mark, or else two ASCII characters. */
+function utf16Of(start: Buffer): string | undefined {
+  const hex = start.toString("hex", 0, 4);
+  if (/^fffe(?!0000)|^(?:(?!00)..00){2}/.test(hex)) return "utf-16le";
+  return /^feff|^(?:00(?!00)..){2}/.test(hex) ? "utf-16be" : undefined;
+}
+
+function binaryProblem(start: Buffer): string | undefined {
+  if (start.indexOf(BOLT_MAGIC) === BOLT_MAGIC_OFFSET) {
+    return "this is a snapshot, not a file of keys; restore it with kvorumctl snapshot restore";
+  }
+  if (ARCHIVES.includes(start.toString("hex", 0, 4))) {
+    return "this is an archive; unpack it first, only gzip is read directly";
+  }
+  if (utf16Of(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0))
+    return undefined;
+  return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
+}
+
+/** The length without a last character that may continue in the next chunk. */
+function completeLength(bytes: Buffer): number {
+  for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
+    if (bytes[at]! >= 0xc0) return at;
+    if (bytes[at]! < 0x80) break;
+  }
+  return bytes.length;
+}
+
+function notUtf8(bytes: Buffer, firstLine: number): InputError {
+  let line = firstLine;
+  for (let start = 0; ; line++) {
+    const end = bytes.indexOf(NEWLINE, start);
+    if (end < 0 || !isUtf8(bytes.subarray(start, end))) break;
+    start = end + 1;
+  }
+  return new InputError(line, "not UTF-8; save the file as UTF-8, or give such bytes in base64");
+}
+
+/** Called without a chunk at the end of the input. */
+type Decoder = (chunk: Buffer | undefined, line: number) => string;
+
+function utf8Decoder(): Decoder {
+  let rest: Buffer = Buffer.alloc(0);
+  return (chunk, line) => {
+    const bytes =
+      chunk === undefined ? rest : rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    const complete = chunk === undefined ? bytes : bytes.subarray(0, completeLength(bytes));
+    rest = bytes.subarray(complete.length);
+    if (!isUtf8(complete)) throw notUtf8(complete, line);
+    return complete.toString("utf8");
+  };
+}
+
+function utf16Decoder(encoding: string): Decoder {
+  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
+  return (chunk) => {
+    try {
+      return decoder.decode(chunk, { stream: chunk !== undefined });
+    } catch {
+      throw new InputError(undefined, "not valid UTF-16; save the file as UTF-8");
+    }
+  };
+}
+
+/** The text in chunks, without a byte order mark. */
+export async function* textOf(bytes: AsyncGenerator<Buffer>): AsyncGenerator<string> {
+  const { head, all } = await peek(bytes, SNIFFED_BYTES);
+  const start = Buffer.concat(head);
+  const problem = binaryProblem(start);
+  const utf16 = utf16Of(start);
+  const decode = utf16 === undefined ? utf8Decoder() : utf16Decoder(utf16);
+  let line = 1;
+  let isFirst = true;
+  for await (const chunk of all) {
+    if (problem !== undefined) throw new InputError(undefined, problem);
+    const text = decode(chunk, line);
+    line += countLines(text);
+    yield isFirst ? text.replace(/^\ufeff/, "") : text;
+    isFirst &&= text === "";
+  }
+  const last = decode(undefined, line);
+  yield isFirst ? last.replace(/^\ufeff/, "") : last;
+}

@@ -1,0 +1,80 @@
+/** Chooses the parser for a text, and reads its entries. */
+import type { InputFormat } from "./formats.ts";
+import { MIB } from "./limits.ts";
+import { peek } from "./peek.ts";
+import type { FileEntry } from "./record.ts";
+import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
+import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
+import type { Shape } from "./shapes/shape.ts";
+import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
+import { jsonPieces } from "./syntax/json-pieces.ts";
+
+type Syntax = "json" | "yaml" | "env";
+
+/** Enough to get past leading comments. */
+const SNIFFED_LENGTH = 64 * 1024;
+/** Up to this size, text in brackets that is not JSON may be YAML in flow style, which is parsed as a whole. */
+const FLOW_YAML_LENGTH_MAX = 4 * MIB;
+
+const loadYaml = () => import("./syntax/yaml-pieces.ts");
+
+function syntaxOf(start: string, format: InputFormat | undefined): Syntax {
+  if (format === "env" || format === "yaml") return format;
+  if (format === "json" || format === "jsonl" || /^\s*(?:[{[]|$)/.test(start)) return "json";
+  const first = start.split(/[\r\n]/).find((line) => !/^\s*(?:#|$)/.test(line)) ?? "";
+  return format === undefined && ASSIGNMENT.test(first) ? "env" : "yaml";
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+async function sniff(
+  text: AsyncGenerator<string>,
+  format: InputFormat | undefined,
+): Promise<{ syntax: Syntax; chunks: AsyncGenerator<string> }> {
+  const { head, all } = await peek(text, SNIFFED_LENGTH);
+  const start = head.join("");
+  const syntax = syntaxOf(start, format);
+  const mayBeFlow =
+    format !== "json" && format !== "jsonl" && /^\s*(?:\[|\{\s*[a-z'])/i.test(start);
+  if (syntax !== "json" || !mayBeFlow) return { syntax, chunks: all };
+  const longer = await peek(all, FLOW_YAML_LENGTH_MAX);
+  const whole = longer.isComplete ? longer.head.join("") : undefined;
+  const isFlow = whole !== undefined && !isJson(whole) && (await loadYaml()).isYaml(whole);
+  return { syntax: isFlow ? "yaml" : "json", chunks: longer.all };
+}
+
+async function* envEntries(
+  chunks: AsyncIterable<string>,
+  options: ReadOptions,
+): AsyncGenerator<FileEntry> {
+  let prefix: Buffer | undefined;
+  for await (const { name, value, line } of variablesOf(chunks)) {
+    if (prefix === undefined) {
+      prefix = requirePrefix(options.prefix, "a .env file");
+      yield { line, prefix, startsDocument: false };
+    }
+    yield relativeRecord(prefix, name, value, line);
+  }
+}
+
+export async function* entriesOf(
+  text: AsyncGenerator<string>,
+  options: ReadOptions,
+): AsyncGenerator<FileEntry> {
+  const { syntax, chunks } = await sniff(text, options.format);
+  if (syntax === "env") return yield* envEntries(chunks, options);
+  const piecesOf = syntax === "json" ? jsonPieces : (await loadYaml()).yamlPieces;
+  let shape: Shape | undefined;
+  for await (const piece of piecesOf(chunks, options.format !== "map")) {
+    shape ??= chooseShape(piece, options);
+    for (const entry of shape.read(piece)) yield entry;
+  }
+  shape?.end?.();
+}

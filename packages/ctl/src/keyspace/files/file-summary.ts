@@ -1,0 +1,45 @@
+/** Checks the rules that span the entries of a file, and collects what the file as a whole says. */
+import { shown } from "../key-text.ts";
+import { InputError } from "./input-error.ts";
+import { KeyIndex } from "./key-index.ts";
+import { countText, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, sizeText } from "./limits.ts";
+import type { PlacedRecord, PrefixEntry } from "./record.ts";
+
+export class FileSummary {
+  readonly index: KeyIndex = new KeyIndex();
+  readonly leases: Set<bigint> = new Set();
+  prefix: Uint8Array | undefined;
+  isPartial = false;
+  /** The prefix of the document that is being read. */
+  #current: Uint8Array | undefined;
+
+  addPrefix({ line, prefix, startsDocument }: PrefixEntry): void {
+    const isFirst = this.index.size === 0 && this.#current === undefined;
+    if (!isFirst && !startsDocument) throw new InputError(line, "prefix must come first");
+    this.#current = prefix;
+    if (isFirst) this.prefix = prefix;
+    if (this.prefix !== undefined && Buffer.compare(prefix, this.prefix) === 0) return;
+    // Exports of several prefixes cover no single range completely.
+    this.prefix = undefined;
+    this.isPartial = true;
+  }
+
+  addRecord({ line, key, lease }: PlacedRecord): void {
+    const prefix = this.#current;
+    if (key.length === 0) throw new InputError(line, "key must not be empty");
+    if (prefix !== undefined && Buffer.compare(key.subarray(0, prefix.length), prefix) !== 0) {
+      throw new InputError(line, `${shown(key)} is not below the file's prefix ${shown(prefix)}`);
+    }
+    if (!this.index.add(key)) throw new InputError(line, `${shown(key)} is there twice`);
+    if (lease !== 0n) this.leases.add(lease);
+    const exceeded = this.#exceededLimit();
+    if (exceeded !== undefined) throw new InputError(line, `more than ${exceeded}; split the file`);
+  }
+
+  #exceededLimit(): string | undefined {
+    if (this.index.size > KEYS_MAX) return `${countText(KEYS_MAX)} keys`;
+    if (this.leases.size > LEASES_MAX) return `${countText(LEASES_MAX)} leases`;
+    const hasLongNames = this.index.nameBytes > KEY_NAME_BYTES_MAX;
+    return hasLongNames ? `${sizeText(KEY_NAME_BYTES_MAX)} of key names` : undefined;
+  }
+}

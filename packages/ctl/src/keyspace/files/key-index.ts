@@ -1,0 +1,87 @@
+/**
+ * An exact set of keys that takes a few bytes for each, outside the JavaScript heap. Keys that arrive in order are
+ * found by bisection. The first one out of order adds a hash table.
+ */
+import { KeyLog } from "./key-log.ts";
+
+const LOAD_MAX = 0.75;
+
+/** FNV-1a, then a mix, because its low bits alone are weak. */
+function hashOf(key: Uint8Array): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key[i]!, 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  return (hash ^ (hash >>> 13)) >>> 0;
+}
+
+/** A table has two numbers in each slot: a hash, and the position of its key plus 1, or 0 if the slot is free. */
+function insert(table: Uint32Array, hash: number, position: number): void {
+  const mask = table.length - 1;
+  let at = (hash << 1) & mask;
+  while (table[at + 1] !== 0) at = (at + 2) & mask;
+  table[at] = hash;
+  table[at + 1] = position + 1;
+}
+
+const tableFor = (keys: number): Uint32Array =>
+  new Uint32Array(2 * 2 ** Math.ceil(Math.log2((keys + 1) / LOAD_MAX)));
+
+export class KeyIndex {
+  readonly #log = new KeyLog();
+  #table: Uint32Array | undefined;
+
+  get size(): number {
+    return this.#log.length;
+  }
+
+  get nameBytes(): number {
+    return this.#log.bytes;
+  }
+
+  /** Returns false if the key is there already. */
+  add(key: Uint8Array): boolean {
+    const log = this.#log;
+    if (this.#table !== undefined || (log.length > 0 && Buffer.compare(key, log.last) <= 0)) {
+      if (this.has(key)) return false;
+      insert(this.#tableWithRoom(), hashOf(key), log.length);
+    }
+    log.add(key);
+    return true;
+  }
+
+  has(key: Uint8Array): boolean {
+    const table = this.#table;
+    if (table === undefined) return this.#bisect(key);
+    const hash = hashOf(key);
+    const mask = table.length - 1;
+    for (let at = (hash << 1) & mask; table[at + 1] !== 0; at = (at + 2) & mask) {
+      if (table[at] === hash && this.#log.at(table[at + 1]! - 1).equals(key)) return true;
+    }
+    return false;
+  }
+
+  #bisect(key: Uint8Array): boolean {
+    // Steps that are powers of two mostly land on the start of a group, which is cheapest to decode.
+    let found = 0;
+    for (let step = 2 ** (31 - Math.clz32(this.size)); step >= 1; step /= 2) {
+      const next = found + step;
+      if (next < this.size && Buffer.compare(this.#log.at(next), key) <= 0) found = next;
+    }
+    return this.size > 0 && this.#log.at(found).equals(key);
+  }
+
+  #tableWithRoom(): Uint32Array {
+    const old = this.#table;
+    if (old !== undefined && this.size < (old.length / 2) * LOAD_MAX) return old;
+    const table = tableFor(this.size);
+    if (old === undefined) {
+      for (let i = 0; i < this.size; i++) insert(table, hashOf(this.#log.at(i)), i);
+    } else {
+      for (let at = 0; at < old.length; at += 2) {
+        if (old[at + 1] !== 0) insert(table, old[at]!, old[at + 1]! - 1);
+      }
+    }
+    this.#table = table;
+    return table;
+  }
+}

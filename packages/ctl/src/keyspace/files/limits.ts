@@ -1,0 +1,27 @@
+/** Bounds on the input of `import` and `apply`, so that no file or endless pipe exhausts memory or disk. */
+export const MIB: number = 1024 * 1024;
+
+/** After decompression. */
+export const INPUT_BYTES_MAX: number = 16 * 1024 * MIB;
+export const KEYS_MAX = 20_000_000;
+/** The memory for the names of all keys, which are stored without the start that they share with the previous one. */
+export const KEY_NAME_BYTES_MAX: number = 512 * MIB;
+export const LEASES_MAX = 1_000_000;
+
+/** What is parsed as a whole: one entry, or one nested map. */
+export const ENTRY_BYTES_MAX: number = 32 * MIB;
+export const JSON_VALUES_MAX = 250_000;
+/** Lower than for JSON, because the YAML library needs about a kilobyte for each. Names count too. */
+export const YAML_SCALARS_MAX = 50_000;
+export const DEPTH_MAX = 100;
+export const EMPTY_DOCUMENTS_MAX = 10_000;
+
+/** What all aliases of a YAML file may expand to. */
+export const ALIAS_VALUES_MAX = 1_000_000;
+export const ALIAS_BYTES_MAX: number = 256 * MIB;
+
+export const countText = (count: number): string =>
+  String(count).replaceAll(/\B(?=(\d{3})+$)/g, ",");
+
+export const sizeText = (bytes: number): string =>
+  bytes >= 1024 * MIB ? `${bytes / 1024 / MIB} GiB` : `${bytes / MIB} MiB`;

@@ -1,0 +1,60 @@
+/**
+ * Tells from its first piece what a JSON or YAML file holds. Almost anything is a valid nested map, so whatever
+ * resembles another shape is read as that one: a typo must give an error, not other keys.
+ */
+import type { InputFormat } from "../formats.ts";
+import { InputError } from "../input-error.ts";
+import { memberOf, PAIRS, type Piece } from "../syntax/tree.ts";
+import { consulShape } from "./consul.ts";
+import { EXPORTED_FIELDS, exportedShape } from "./exported.ts";
+import { dialectOf, LISTING_FIELDS, ListingShape } from "./listing.ts";
+import { nestedMapShape } from "./nested-map.ts";
+import { requirePrefix } from "./relative-keys.ts";
+import { MAP_ADVICE, type Shape } from "./shape.ts";
+
+export interface ReadOptions {
+  /** The flag `--format`. Without it, the format is detected. */
+  readonly format?: InputFormat | undefined;
+  /** The flag `--prefix`, below which the keys of nested maps and .env files go. Other formats ignore it. */
+  readonly prefix?: Uint8Array | undefined;
+}
+
+/** Top-level names in error messages, and in the answers of other commands and of etcd's v2 API. */
+const ANSWER_FIELDS = /^(?:error|errorCode|header|action)$/i;
+
+function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map" {
+  if (kind === "pair" || dialectOf(node) !== undefined) return "listing";
+  if (node.kind !== "map") {
+    if (kind === "item") return "exported";
+    const text =
+      'expected a list of entries ("- key: …"), JSON, a YAML map, or lines of NAME=value';
+    throw new InputError(node.line, text);
+  }
+  const names = node.members.map(({ name }) => name);
+  if (names.includes("flags") && names.includes("key")) return "consul";
+  if (kind === "item" || names.length === 0 || names.some((name) => EXPORTED_FIELDS.has(name))) {
+    return "exported";
+  }
+  const isAnswer = names.includes("header") || names.includes("revision");
+  if (isAnswer && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
+  if (memberOf(node.members, PAIRS)?.kind === "list") return "listing";
+  if (!names.some((name) => ANSWER_FIELDS.test(name)) && names[0] !== "revision") return "map";
+  throw new InputError(
+    node.line,
+    `this looks like an error or the answer of another command${MAP_ADVICE}`,
+  );
+}
+
+export function chooseShape(first: Piece, { format, prefix }: ReadOptions): Shape {
+  const isOnlySyntax = format === undefined || ["jsonl", "json", "yaml"].includes(format);
+  switch (isOnlySyntax ? detect(first) : format) {
+    case "exported":
+      return exportedShape();
+    case "consul":
+      return consulShape(format === "consul");
+    case "map":
+      return nestedMapShape(requirePrefix(prefix, "a nested map"));
+    default:
+      return new ListingShape(format);
+  }
+}

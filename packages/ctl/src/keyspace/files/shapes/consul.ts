@@ -1,0 +1,30 @@
+/** The output of `consul kv export`. Its folders are keys that end with "/", and are kept as such. */
+import { InputError } from "../input-error.ts";
+import { isNull, isScalar } from "../syntax/tree.ts";
+import { EntryFields } from "./entry-fields.ts";
+import type { Shape } from "./shape.ts";
+
+const FIELDS: ReadonlySet<string> = new Set(["key", "flags", "value", "namespace", "partition"]);
+
+function checkFlags(fields: EntryFields): void {
+  const flags = fields.get("flags");
+  if (flags !== undefined && isScalar(flags) && flags.text === "0") return;
+  const text =
+    flags === undefined
+      ? "this entry lacks the flags of a Consul export; if its value is in base64 too, give --format consul"
+      : "Consul's flags cannot be stored; give --format consul to write the keys without them";
+  throw new InputError(fields.line, text);
+}
+
+export function consulShape(isExplicit: boolean): Shape {
+  return {
+    read({ node }) {
+      const fields = new EntryFields(node);
+      fields.allowOnly(FIELDS);
+      if (!isExplicit) checkFlags(fields);
+      const given = fields.get("value");
+      const value = given !== undefined && isNull(given) ? Buffer.alloc(0) : fields.base64("value");
+      return [{ line: fields.line, key: fields.bytes("key"), value, lease: 0n }];
+    },
+  };
+}

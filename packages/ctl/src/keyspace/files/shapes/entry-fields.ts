@@ -1,0 +1,101 @@
+/** The fields of one entry, in any of the formats that list keys. */
+import { parseInt64, parseUint64 } from "../../../go/strconv.ts";
+import { plainJson } from "../../../plain-json.ts";
+import { InputError } from "../input-error.ts";
+import { isScalar, type Member, memberOf, type Node } from "../syntax/tree.ts";
+
+const SHOWN_NAME_LENGTH = 40;
+
+/** Undefined for a text with half of a surrogate pair, which UTF-8 cannot hold. */
+export function utf8Of(text: string): Buffer | undefined {
+  return /\p{Surrogate}/u.test(text) ? undefined : Buffer.from(text);
+}
+
+export class EntryFields {
+  readonly line: number;
+  readonly #members: readonly Member[];
+  readonly #takesNumbers: boolean;
+
+  /** With `takesNumbers`, a JSON number or boolean stands for its text, as in YAML. */
+  constructor(node: Node, takesNumbers = false) {
+    this.line = node.line;
+    if (node.kind !== "map") throw this.mistake('expected an object with "key" and "value"');
+    this.#members = node.members;
+    this.#takesNumbers = takesNumbers;
+  }
+
+  mistake(text: string): InputError {
+    return new InputError(this.line, text);
+  }
+
+  get(name: string): Node | undefined {
+    return memberOf(this.#members, name);
+  }
+
+  has(name: string): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  /** Refuses other fields and repeated ones. `advice` ends the message for the former. */
+  allowOnly(known: ReadonlySet<string>, advice = ""): void {
+    for (const { name, value } of this.#members) {
+      if (!known.has(name)) {
+        throw this.mistake(`unknown field ${plainJson(name.slice(0, SHOWN_NAME_LENGTH))}${advice}`);
+      }
+      if (this.get(name) !== value)
+        throw this.mistake(`field "${name}" is there twice; remove one`);
+    }
+  }
+
+  /** `label` is the name in messages. */
+  text(name: string, label: string = name): string {
+    const node = this.get(name);
+    if (node === undefined) throw this.mistake(`${label} is missing`);
+    if (
+      isScalar(node) &&
+      (node.kind !== "literal" || (this.#takesNumbers && node.text !== "null"))
+    ) {
+      return node.text;
+    }
+    throw this.mistake(`${label} must be a text in quotes`);
+  }
+
+  base64(name: string, label: string = name): Buffer {
+    const text = this.text(name, label);
+    const bytes = Buffer.from(text, "base64");
+    const canonical = bytes.toString("base64");
+    if (canonical === text || canonical === text.replaceAll(/\s/g, "")) return bytes;
+    throw this.mistake(`${name} is no valid base64`);
+  }
+
+  /** Reads the bytes of `name` or of its form in base64. Exactly one of the two must be there. */
+  bytes(name: string): Buffer {
+    const encoded = `${name}Base64`;
+    if (this.has(encoded)) {
+      if (this.has(name)) throw this.mistake(`${name} and ${encoded} exclude each other`);
+      return this.base64(encoded, name);
+    }
+    const bytes = utf8Of(this.text(name));
+    if (bytes !== undefined) return bytes;
+    throw this.mistake(`${name} is no valid text; give it in base64 as ${encoded}`);
+  }
+
+  /** Negative ids are printed as unsigned numbers. */
+  hexLease(): bigint {
+    const node = this.get("lease");
+    if (node === undefined) return 0n;
+    const text = isScalar(node) && (node.kind !== "literal" || this.#takesNumbers) ? node.text : "";
+    const id = parseInt64(text, 16).value ?? parseUint64(text, 16).value;
+    if (id !== undefined) return BigInt.asIntN(64, id);
+    throw this.mistake('lease must be an id in hexadecimal, such as "694d71ddacfda227"');
+  }
+
+  /** A 64-bit number, with or without quotes; 0 if the field is absent. */
+  integer(name: string): bigint {
+    const node = this.get(name);
+    if (node === undefined) return 0n;
+    const { value } = parseInt64(isScalar(node) ? node.text : "", 10);
+    if (value !== undefined) return value;
+    throw this.mistake(`${name} must be a whole number with all its digits`);
+  }
+}

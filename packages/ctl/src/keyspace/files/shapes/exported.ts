@@ -1,0 +1,32 @@
+/** The entries that `export` writes. */
+import { EntryFields } from "./entry-fields.ts";
+import { MAP_ADVICE, type Shape } from "./shape.ts";
+
+const KEY_FIELDS = ["key", "keyBase64", "value", "valueBase64", "lease"];
+const PREFIX_FIELDS = ["prefix", "prefixBase64"];
+const KNOWN = { key: new Set(KEY_FIELDS), prefix: new Set(PREFIX_FIELDS) };
+
+export const EXPORTED_FIELDS: ReadonlySet<string> = new Set([...KEY_FIELDS, ...PREFIX_FIELDS]);
+
+export function exportedShape(): Shape {
+  let isFirst = true;
+  return {
+    read(piece) {
+      const fields = new EntryFields(piece.node, piece.kind === "item");
+      const { line } = fields;
+      if (piece.kind === "pair") throw fields.mistake('unknown field "kvs"');
+      const mayBeMap =
+        isFirst && piece.kind === "document" && !(fields.has("key") && fields.has("value"));
+      isFirst = false;
+      const isPrefix = PREFIX_FIELDS.some((name) => fields.has(name));
+      fields.allowOnly(isPrefix ? KNOWN.prefix : KNOWN.key, mayBeMap ? MAP_ADVICE : "");
+      if (isPrefix) {
+        const startsDocument = piece.kind === "item" && piece.startsDocument;
+        return [{ line, prefix: fields.bytes("prefix"), startsDocument }];
+      }
+      return [
+        { line, key: fields.bytes("key"), value: fields.bytes("value"), lease: fields.hexLease() },
+      ];
+    },
+  };
+}

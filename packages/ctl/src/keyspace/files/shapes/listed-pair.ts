@@ -1,0 +1,75 @@
+/** One key as `etcdctl get -w json` and `kvorumctl get -o json|yaml` print it. */
+import { isDeepStrictEqual } from "node:util";
+import type { PlacedRecord } from "../record.ts";
+import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
+import type { EntryFields } from "./entry-fields.ts";
+
+const COMMON = ["key", "value", "lease", "version", "createRevision", "modRevision"];
+const ETCDCTL_FIELDS: ReadonlySet<string> = new Set([...COMMON, "create_revision", "mod_revision"]);
+const GET_FIELDS: ReadonlySet<string> = new Set([
+  ...COMMON,
+  "keyBase64",
+  "valueBase64",
+  "valueText",
+  "valueIsCompact",
+  "kubernetes",
+]);
+
+/** Keys and values are in base64, also with `--hex`. An empty value is left out. */
+export function etcdctlPair(fields: EntryFields): PlacedRecord {
+  fields.allowOnly(ETCDCTL_FIELDS);
+  const value = fields.has("value") ? fields.base64("value") : Buffer.alloc(0);
+  return { line: fields.line, key: fields.base64("key"), value, lease: fields.integer("lease") };
+}
+
+function isSameJson(left: string, right: string): boolean {
+  // YAML prints -0 as 0.
+  const parse = (text: string): unknown =>
+    JSON.parse(text, (_, value: unknown) => (value === 0 ? 0 : value));
+  try {
+    return isDeepStrictEqual(parse(left), parse(right));
+  } catch {
+    return false;
+  }
+}
+
+/** `get` embeds a JSON value as JSON, which loses its spacing and escapes; another field tells the exact bytes. */
+function embeddedValue(fields: EntryFields, value: Node): Buffer {
+  const compact = compactJson(value);
+  if (fields.has("valueText")) {
+    if (isSameJson(compact, fields.text("valueText"))) return fields.bytes("valueText");
+    throw fields.mistake("value and valueText differ; remove the one that is out of date");
+  }
+  const isCompact = fields.get("valueIsCompact");
+  if (isCompact !== undefined && compactJson(isCompact) === "true") return Buffer.from(compact);
+  throw fields.mistake(
+    'the exact bytes of this JSON value are unknown; write the file with export, or set "valueIsCompact" to true to store it without spaces',
+  );
+}
+
+function valueOf(fields: EntryFields): Buffer {
+  const value = fields.get("value");
+  const forms = ["value", "valueBase64", "valueText"].filter((name) => fields.has(name));
+  if (forms.length === 0) {
+    throw fields.mistake(
+      "value is missing, as with get --keys-only; list the keys with their values",
+    );
+  }
+  if (forms.length === 1 && forms[0] === "valueText") return fields.bytes("valueText");
+  if (value !== undefined && !isScalar(value) && !forms.includes("valueBase64")) {
+    return embeddedValue(fields, value);
+  }
+  if (forms.includes("valueText"))
+    throw fields.mistake(`${forms[0]} and valueText exclude each other`);
+  return fields.bytes("value");
+}
+
+export function getPair(fields: EntryFields): PlacedRecord {
+  fields.allowOnly(GET_FIELDS);
+  return {
+    line: fields.line,
+    key: fields.bytes("key"),
+    value: valueOf(fields),
+    lease: fields.hexLease(),
+  };
+}

@@ -1,0 +1,56 @@
+/** Nested maps: the names on the way to a value, joined with "/", are its key. */
+import { shown } from "../../key-text.ts";
+import { InputError } from "../input-error.ts";
+import { ENTRY_BYTES_MAX, sizeText } from "../limits.ts";
+import type { PlacedRecord } from "../record.ts";
+import { compactJson, isNull, isScalar, type MapNode, type Node } from "../syntax/tree.ts";
+import { relativeRecord } from "./relative-keys.ts";
+import type { Shape } from "./shape.ts";
+
+/** The length of all texts. With aliases it can far exceed that of the file. */
+function lengthOf(node: Node): number {
+  if (isScalar(node)) return node.text.length;
+  if (node.kind === "list") return node.items.reduce((sum, item) => sum + lengthOf(item), 0);
+  return node.members.reduce((sum, { name, value }) => sum + name.length + lengthOf(value), 0);
+}
+
+/** A list or an empty map becomes one value in JSON, which keeps its order and its existence. */
+function valueText(node: Node, line: number): string {
+  if (isScalar(node)) return node.text;
+  if (lengthOf(node) <= ENTRY_BYTES_MAX) return compactJson(node);
+  throw new InputError(line, `a list is larger than ${sizeText(ENTRY_BYTES_MAX)}; split it`);
+}
+
+function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator<PlacedRecord> {
+  const names = new Set<string>();
+  for (const { name, line, value } of members) {
+    const mistake = (text: string): InputError =>
+      new InputError(line, `${shown(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
+    if (names.has(name)) throw mistake("is there twice");
+    names.add(name);
+    if (isNull(value))
+      throw mistake('is null, which no key can hold; write "" or "null", or remove it');
+    if (value.kind === "map" && value.members.length > 0)
+      yield* flatten(prefix, `${path}${name}/`, value);
+    else yield relativeRecord(prefix, path + name, valueText(value, line), line);
+  }
+}
+
+export function nestedMapShape(prefix: Buffer): Shape {
+  let isFirst = true;
+  return {
+    *read({ kind, node }) {
+      if (kind !== "document" || node.kind !== "map") {
+        throw new InputError(
+          node.line,
+          'expected a map of names and values, such as "name: value"',
+        );
+      }
+      // An empty map covers nothing, like an empty file: it often comes from a program that has failed.
+      if (node.members.length === 0) return;
+      if (isFirst) yield { line: node.line, prefix, startsDocument: false };
+      isFirst = false;
+      yield* flatten(prefix, "", node);
+    },
+  };
+}

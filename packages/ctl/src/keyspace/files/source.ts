@@ -1,0 +1,102 @@
+/** The bytes of the input, read once and in order, so that pipes work like files. */
+import { open } from "node:fs/promises";
+import { pipeline, Readable } from "node:stream";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import type { Host } from "../../host/host.ts";
+import { osErrorText, withOsError } from "../../host/os-error.ts";
+import { InputError } from "./input-error.ts";
+import { INPUT_BYTES_MAX, sizeText } from "./limits.ts";
+import { peek } from "./peek.ts";
+
+export type OnProgress = (bytesRead: number, totalBytes: number | undefined) => void;
+
+const STDIN = "-";
+const CHUNK_BYTES = 64 * 1024;
+const GZIP = Buffer.of(0x1f, 0x8b);
+
+export const inputName = (path: string): string => (path === STDIN ? "standard input" : path);
+
+const tooLarge = (): InputError =>
+  new InputError(
+    undefined,
+    `larger than ${sizeText(INPUT_BYTES_MAX)}; split it into several files`,
+  );
+
+async function* fileChunks(path: string, onSize: (bytes: number) => void): AsyncGenerator<Buffer> {
+  const file = await withOsError("open", path, () => open(path));
+  try {
+    const stats = await file.stat();
+    if (stats.isFile()) onSize(stats.size);
+    // No stream: it would read ahead, and a pending read on a silent pipe delays the exit after an error.
+    for (;;) {
+      const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+      const read = () => file.read(chunk, 0, CHUNK_BYTES, null);
+      const { bytesRead } = await withOsError(stats.isDirectory() ? "open" : "read", path, read);
+      if (bytesRead === 0) return;
+      yield bytesRead === CHUNK_BYTES ? chunk : Buffer.from(chunk.subarray(0, bytesRead));
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+async function* stdinChunks({ stdin }: Host): AsyncGenerator<Buffer> {
+  try {
+    yield* stdin as AsyncIterable<Buffer>;
+  } catch (error) {
+    throw new CtlError(ExitCode.io, osErrorText("read", error, inputName(STDIN)), { cause: error });
+  }
+}
+
+async function* rawChunks(
+  path: string,
+  host: Host,
+  onProgress?: OnProgress,
+): AsyncGenerator<Buffer> {
+  let total: number | undefined;
+  let read = 0;
+  const onSize = (bytes: number): void => {
+    if (bytes > INPUT_BYTES_MAX) throw tooLarge();
+    total = bytes;
+  };
+  // Node.js gives its children a socket as stdin, which /dev/stdin cannot open.
+  const isStdin = path === STDIN || path === "/dev/stdin";
+  for await (const chunk of isStdin ? stdinChunks(host) : fileChunks(path, onSize)) {
+    read += chunk.length;
+    onProgress?.(read, total);
+    yield chunk;
+  }
+}
+
+async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const { createGunzip } = await import("node:zlib");
+  const source = Readable.from(chunks, { objectMode: false });
+  try {
+    // The pipeline passes its errors to the last stream, whose iteration throws them.
+    yield* pipeline(
+      source,
+      createGunzip({ chunkSize: CHUNK_BYTES }),
+      () => {},
+    ) as AsyncIterable<Buffer>;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code?.startsWith("Z_") !== true) throw error;
+    throw new InputError(undefined, "the gzip data is damaged or truncated; copy the file again");
+  }
+}
+
+/** The content of a file, or of standard input for "-", decompressed if it is gzip. */
+export async function* bytesOf(
+  path: string,
+  host: Host,
+  onProgress?: OnProgress,
+): AsyncGenerator<Buffer> {
+  const { head, all } = await peek(rawChunks(path, host, onProgress), GZIP.length);
+  const isGzip = Buffer.concat(head).subarray(0, GZIP.length).equals(GZIP);
+  let size = 0;
+  for await (const chunk of isGzip ? gunzipped(all) : all) {
+    size += chunk.length;
+    if (size > INPUT_BYTES_MAX) throw tooLarge();
+    yield chunk;
+  }
+}

@@ -1,0 +1,98 @@
+/** Reads a sequence of JSON values piece by piece, however they are spread over lines. */
+import { ENTRY_BYTES_MAX } from "../limits.ts";
+import { INCOMPLETE, JsonParser } from "./json-parser.ts";
+import { emptiedPairs, type Member, type Node, PAIRS, type Piece } from "./tree.ts";
+
+/** Concatenated files have byte order marks between their values. */
+const SEPARATORS: ReadonlySet<string> = new Set(["\ufeff", "\f", "\v"]);
+
+class JsonStream {
+  readonly #parser = new JsonParser();
+  readonly #chunks: AsyncIterator<string>;
+
+  constructor(chunks: AsyncIterator<string>) {
+    this.#chunks = chunks;
+  }
+
+  /** Runs `step`, and runs it again from the same place with more input until that suffices. */
+  async read<T>(step: (parser: JsonParser) => T): Promise<T> {
+    const parser = this.#parser;
+    for (;;) {
+      const { at, line } = parser;
+      try {
+        return step(parser);
+      } catch (error) {
+        if (error !== INCOMPLETE) throw error;
+      }
+      parser.line = line;
+      await this.#extend(parser.text.slice(at));
+    }
+  }
+
+  /** Doubles the window, which keeps the repeated work linear. */
+  async #extend(rest: string): Promise<void> {
+    const parts = [rest];
+    const wanted = Math.max(1, Math.min(rest.length, ENTRY_BYTES_MAX - rest.length));
+    for (let added = 0; added < wanted && !this.#parser.isLast; ) {
+      const next = await this.#chunks.next();
+      if (next.done === true) this.#parser.isLast = true;
+      else added += parts[parts.push(next.value) - 1]!.length;
+    }
+    this.#parser.text = parts.join("");
+    this.#parser.at = 0;
+  }
+}
+
+/** The next item of a list whose bracket has been read. */
+function nextItem(parser: JsonParser, isFirst: boolean): Node | undefined {
+  parser.endEntry();
+  if (!parser.hasNext("]", isFirst)) return undefined;
+  parser.startEntry();
+  return parser.value(1);
+}
+
+type Start =
+  | { readonly kind: "end" | "list" }
+  | { readonly kind: "pairs"; readonly line: number; readonly head: readonly Member[] }
+  | { readonly kind: "document"; readonly node: Node };
+
+/** Reads a top-level value, or its start if the rest comes item by item. */
+function nextStart(parser: JsonParser, splitsPairs: boolean): Start {
+  while (SEPARATORS.has(parser.peek())) parser.at++;
+  if (parser.peek() === "") return { kind: "end" };
+  parser.startEntry();
+  const { line } = parser;
+  if (parser.take("[")) return { kind: "list" };
+  if (!parser.take("{")) return { kind: "document", node: parser.value(0) };
+  const members: Member[] = [];
+  const isSplit = parser.members(members, 0, splitsPairs ? PAIRS : undefined);
+  if (isSplit) return { kind: "pairs", line, head: members };
+  return { kind: "document", node: { kind: "map", line, members } };
+}
+
+export async function* jsonPieces(
+  chunks: AsyncIterator<string>,
+  splitsPairs: boolean,
+): AsyncGenerator<Piece> {
+  const stream = new JsonStream(chunks);
+  for (;;) {
+    const start = await stream.read((parser) => nextStart(parser, splitsPairs));
+    if (start.kind === "end") return;
+    if (start.kind === "document") {
+      yield start;
+      continue;
+    }
+    for (let isFirst = true; ; isFirst = false) {
+      const node = await stream.read((parser) => nextItem(parser, isFirst));
+      if (node === undefined) break;
+      if (start.kind === "pairs") yield { kind: "pair", node, head: start.head };
+      else yield { kind: "item", node, startsDocument: false };
+    }
+    if (start.kind !== "pairs") continue;
+    yield await stream.read((parser): Piece => {
+      const members = [...start.head, emptiedPairs(start.line)];
+      parser.members(members, 0);
+      return { kind: "document", node: { kind: "map", line: start.line, members } };
+    });
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * What the JSON and YAML parsers produce. Unlike JavaScript values, it keeps the digits of numbers, repeated names
+ * and lines.
+ */
+import { InputError } from "../input-error.ts";
+import { countText, DEPTH_MAX } from "../limits.ts";
+
+export interface ScalarNode {
+  /** "literal" is a JSON number, boolean or null; "plain" is a YAML scalar without quotes. */
+  readonly kind: "string" | "literal" | "plain";
+  readonly line: number;
+  readonly text: string;
+}
+
+export interface ListNode {
+  readonly kind: "list";
+  readonly line: number;
+  readonly items: readonly Node[];
+}
+
+export interface Member {
+  readonly name: string;
+  readonly line: number;
+  readonly value: Node;
+}
+
+export interface MapNode {
+  readonly kind: "map";
+  readonly line: number;
+  readonly members: readonly Member[];
+}
+
+export type Node = ScalarNode | ListNode | MapNode;
+
+/** The member in which `get` and etcdctl list their keys. */
+export const PAIRS = "kvs";
+
+/** A part of the input that is parsed as a whole. The two lists that grow with the number of keys come item by item. */
+export type Piece =
+  /** An item of a top-level list. */
+  | { readonly kind: "item"; readonly node: Node; readonly startsDocument: boolean }
+  /** An item of the list `kvs` in a top-level map, with the members that precede the list. */
+  | { readonly kind: "pair"; readonly node: Node; readonly head: readonly Member[] }
+  /** Any other top-level value. A map follows its pairs, and lacks them. */
+  | { readonly kind: "document"; readonly node: Node };
+
+/** Stands for the list whose items were separate pieces. */
+export const emptiedPairs = (line: number): Member => ({
+  name: PAIRS,
+  line,
+  value: { kind: "list", line, items: [] },
+});
+
+export const isScalar = (node: Node): node is ScalarNode => "text" in node;
+
+export const memberOf = (members: readonly Member[], wanted: string): Node | undefined =>
+  members.find(({ name }) => name === wanted)?.value;
+
+export function isNull(node: Node): boolean {
+  return isScalar(node) && node.kind !== "string" && /^(?:null|Null|NULL|~)$/.test(node.text);
+}
+
+const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+
+export const isJsonLiteral = (text: string): boolean => JSON_LITERAL.test(text);
+
+/** JSON without spaces. Numbers keep their text. */
+export function compactJson(node: Node): string {
+  if (node.kind === "list") return `[${node.items.map(compactJson).join(",")}]`;
+  if (node.kind === "map") {
+    const members = node.members.map(
+      ({ name, value }) => `${JSON.stringify(name)}:${compactJson(value)}`,
+    );
+    return `{${members.join(",")}}`;
+  }
+  if (node.kind === "string") return JSON.stringify(node.text);
+  if (node.text === "" || isNull(node)) return "null";
+  return isJsonLiteral(node.text) ? node.text : JSON.stringify(node.text);
+}
+
+export const tooDeep = (line: number): InputError =>
+  new InputError(line, `nested more than ${DEPTH_MAX} levels deep; put such a value in quotes`);
+
+export const tooManyElements = (line: number, limit: number): InputError =>
+  new InputError(
+    line,
+    `more than ${countText(limit)} elements in one entry or map; split it, or list the keys as export does`,
+  );

@@ -1,0 +1,79 @@
+/** Runs the YAML library on one section, within limits and without quoting the input in errors. */
+import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from "yaml";
+import { InputError } from "../input-error.ts";
+import { DEPTH_MAX, YAML_SCALARS_MAX } from "../limits.ts";
+import { tooDeep, tooManyElements } from "./tree.ts";
+
+export interface ParsedYaml {
+  readonly text: string;
+  /** Undefined if there are only comments and markers. */
+  readonly root: ParsedNode | undefined;
+  readonly lineAt: (offset: number) => number;
+}
+
+/** In this schema every scalar is text. The library's check for repeated names takes quadratic time. */
+const OPTIONS = { schema: "failsafe", uniqueKeys: false, merge: false } as const;
+
+/** Comments and indentation take memory too. A member on a line of its own has two scalars in eight tokens. */
+const TOKENS_MAX = 5 * YAML_SCALARS_MAX;
+
+/** The library's messages for these quote a part of the value. */
+const MESSAGES: Readonly<Record<string, string>> = {
+  BAD_DQ_ESCAPE: "invalid escape sequence; double the backslash, or use single quotes",
+  BAD_SCALAR_START: "a value starts with a reserved character; put it in quotes",
+  TAG_RESOLVE_FAILED: 'a value starts with "!"; put it in quotes',
+  BAD_DIRECTIVE: "unsupported directive",
+};
+
+function problemText({ code, message }: YAMLError): string {
+  return `not valid YAML: ${MESSAGES[code] ?? message.split(/(?<=\w): |\n/)[0]}`;
+}
+
+function* tokensOf(
+  text: string,
+  lines: LineCounter,
+  lineAt: ParsedYaml["lineAt"],
+): Generator<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let tokens = 0;
+  let scalars = 0;
+  for (const lexeme of new Lexer().lex(text)) {
+    if (lexeme === CST.SCALAR || lexeme[0] === '"' || lexeme[0] === "'") scalars++;
+    if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
+      throw tooManyElements(lineAt(parser.offset), YAML_SCALARS_MAX);
+    }
+    // The stack also holds the document and the current scalar.
+    if (parser.stack.length > DEPTH_MAX + 2) throw tooDeep(lineAt(parser.offset));
+    yield* parser.next(lexeme);
+  }
+  yield* parser.end();
+}
+
+function isEmpty(node: ParsedNode, text: string): boolean {
+  const [start, end] = node.range;
+  return text.slice(start, end) === "" && node.tag === undefined && node.anchor === undefined;
+}
+
+export function parseYaml(text: string, firstLine: number): ParsedYaml {
+  const lines = new LineCounter();
+  const lineAt = (offset: number): number =>
+    firstLine - 1 + Math.max(1, lines.linePos(offset).line);
+  let root: ParsedNode | undefined;
+  const tokens = tokensOf(text, lines, lineAt);
+  for (const { errors, contents } of new Composer(OPTIONS).compose(tokens, true, text.length)) {
+    const [error] = errors;
+    // An error at the very end belongs to this section's last line, not to the next section.
+    if (error)
+      throw new InputError(lineAt(Math.min(error.pos[0], text.length - 1)), problemText(error));
+    if (contents === null || isEmpty(contents, text)) continue;
+    if (root !== undefined) {
+      throw new InputError(
+        lineAt(contents.range[0]),
+        'not valid YAML: put "---" on a line of its own',
+      );
+    }
+    root = contents;
+  }
+  return { text, root, lineAt };
+}

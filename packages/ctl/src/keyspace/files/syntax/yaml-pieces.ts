@@ -1,0 +1,67 @@
+/** Reads YAML documents piece by piece. */
+import { InputError } from "../input-error.ts";
+import { countText, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
+import { emptiedPairs, type MapNode, type Node, type Piece } from "./tree.ts";
+import { Anchors } from "./yaml-anchors.ts";
+import { parseYaml } from "./yaml-parser.ts";
+import { type Section, yamlSections } from "./yaml-sections.ts";
+import { TreeBuilder } from "./yaml-tree.ts";
+
+function treeOf({ text, line }: Section, anchors: Anchors): Node | undefined {
+  const yaml = parseYaml(text, line);
+  return yaml.root && new TreeBuilder(yaml, anchors).build(yaml.root, 0);
+}
+
+function asMap(node: Node | undefined, { line }: Section): MapNode {
+  if (node?.kind === "map") return node;
+  throw new InputError(node?.line ?? line, 'not valid YAML: expected "name: value"');
+}
+
+export function isYaml(text: string): boolean {
+  try {
+    parseYaml(text, 1);
+    return true;
+  } catch (error) {
+    if (error instanceof InputError) return false;
+    throw error;
+  }
+}
+
+export async function* yamlPieces(
+  chunks: AsyncIterable<string>,
+  splitsPairs: boolean,
+): AsyncGenerator<Piece> {
+  const anchors = new Anchors();
+  /** The map whose pairs are being read. */
+  let outer: MapNode | undefined;
+  let startsDocument = true;
+  let emptyDocuments = 0;
+  for await (const section of yamlSections(chunks, splitsPairs)) {
+    const node = treeOf(section, anchors);
+    const isEmpty = node === undefined || (node.kind === "list" && node.items.length === 0);
+    emptyDocuments = isEmpty ? emptyDocuments + 1 : 0;
+    if (emptyDocuments > EMPTY_DOCUMENTS_MAX) {
+      const text = `more than ${countText(EMPTY_DOCUMENTS_MAX)} empty documents in a row; is this a file of keys?`;
+      throw new InputError(section.line, text);
+    }
+    if (section.kind === "head") {
+      const { line, members } = asMap(node, section);
+      outer = { kind: "map", line, members: [...members.slice(0, -1), emptiedPairs(line)] };
+    } else if (section.kind === "tail" && outer !== undefined) {
+      outer = { ...outer, members: outer.members.concat(asMap(node, section).members) };
+    } else if (node?.kind === "list") {
+      for (const item of node.items) {
+        if (outer === undefined) yield { kind: "item", node: item, startsDocument };
+        else yield { kind: "pair", node: item, head: outer.members };
+        startsDocument = false;
+      }
+    } else if (node !== undefined) {
+      yield { kind: "document", node };
+    }
+    if (!section.endsDocument) continue;
+    anchors.endDocument();
+    if (outer !== undefined) yield { kind: "document", node: outer };
+    outer = undefined;
+    startsDocument = true;
+  }
+}

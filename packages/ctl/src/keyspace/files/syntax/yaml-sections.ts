@@ -1,0 +1,109 @@
+/**
+ * Cuts YAML into sections that can be parsed separately, because the library needs many times the size of what it
+ * parses. Lines suffice for that: whatever belongs to an item of a block list is indented further than its dash, and
+ * document markers mean the same everywhere.
+ */
+import { PAIRS } from "./tree.ts";
+import { wholeLines } from "./whole-lines.ts";
+
+export interface Section {
+  /**
+   * "items" and "pairs" are some items of a top-level list and of `kvs`. "head" and "tail" are the members before and
+   * after `kvs`. "whole" is an entire document.
+   */
+  readonly kind: "whole" | "items" | "head" | "pairs" | "tail";
+  readonly text: string;
+  readonly line: number;
+  readonly endsDocument: boolean;
+}
+
+type Cut = Pick<Section, "kind" | "endsDocument">;
+
+/** Small enough for the parser's garbage to die young. */
+const SECTION_LENGTH = 8 * 1024;
+
+const MARKER = /(?:---|\.\.\.)(?=[ \t\r\n]|$)/y;
+const NO_CONTENT = /[ \t\r]*(?:[#\n]|$)/y;
+const DASH = /-(?:[ \t\r\n]|$)/y;
+const PAIRS_LINE = new RegExp(`${PAIRS}:[ \\t\\r]*\\n`, "y");
+
+function matches(pattern: RegExp, text: string, at: number): boolean {
+  pattern.lastIndex = at;
+  return pattern.test(text);
+}
+
+class Splitter {
+  /** Undefined until the document has content. */
+  kind: Section["kind"] | undefined;
+  readonly #splitsPairs: boolean;
+  #hasMarker = false;
+  #listIndent = 0;
+  #followsPairsLine = false;
+
+  constructor(splitsPairs: boolean) {
+    this.#splitsPairs = splitsPairs;
+  }
+
+  /** Says whether the current section, which has `length` so far, ends before the line at `at`. */
+  cutBefore(text: string, at: number, length: number): Cut | undefined {
+    let indent = 0;
+    while (text[at + indent] === " ") indent++;
+    const isInList = this.kind === "items" || this.kind === "pairs";
+    if (isInList && indent > this.#listIndent) return undefined;
+    if (matches(MARKER, text, at)) return this.#atMarker(text, at);
+    if (matches(NO_CONTENT, text, at + indent)) return undefined;
+    const isItem = matches(DASH, text, at + indent);
+    if (this.kind === undefined) {
+      if (text[at] === "%") return undefined;
+      this.kind = isItem ? "items" : "whole";
+      this.#listIndent = indent;
+    }
+    if (this.kind === "whole") return this.#inWhole(text, at, isItem ? indent : undefined);
+    const cut = { kind: this.kind, endsDocument: false };
+    if (!isInList) return undefined;
+    if (isItem) return indent === this.#listIndent && length >= SECTION_LENGTH ? cut : undefined;
+    if (this.kind === "items" || indent > 0) return undefined;
+    this.kind = "tail";
+    return cut;
+  }
+
+  #atMarker(text: string, at: number): Cut | undefined {
+    const isStarted = this.kind !== undefined || this.#hasMarker;
+    const cut = { kind: this.kind ?? "whole", endsDocument: true };
+    this.kind = matches(NO_CONTENT, text, at + 3) ? undefined : "whole";
+    // Directives may follow an end marker, and belong to the start marker after them.
+    this.#hasMarker = text[at] === "-";
+    this.#followsPairsLine = false;
+    return isStarted ? cut : undefined;
+  }
+
+  #inWhole(text: string, at: number, itemIndent: number | undefined): Cut | undefined {
+    const followsPairsLine = this.#followsPairsLine;
+    this.#followsPairsLine = this.#splitsPairs && matches(PAIRS_LINE, text, at);
+    if (!followsPairsLine || itemIndent === undefined) return undefined;
+    this.kind = "pairs";
+    this.#listIndent = itemIndent;
+    return { kind: "head", endsDocument: false };
+  }
+}
+
+export async function* yamlSections(
+  chunks: AsyncIterable<string>,
+  splitsPairs: boolean,
+): AsyncGenerator<Section> {
+  const splitter = new Splitter(splitsPairs);
+  let held = "";
+  let firstLine = 1;
+  let line = 1;
+  for await (const text of wholeLines(chunks)) {
+    let from = 0;
+    for (let at = 0; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line++) {
+      const cut = splitter.cutBefore(text, at, held.length + at - from);
+      if (cut === undefined) continue;
+      yield { ...cut, text: held + text.slice(from, at), line: firstLine };
+      [held, from, firstLine] = ["", at, line];
+    }
+    held += text.slice(from);
+  }
+  yield { kind: splitter.kind ?? "whole", text: held, line: firstLine, endsDocument: true };
+}

@@ -1,0 +1,113 @@
+/** Turns the YAML library's nodes into a tree, and refuses syntax that would silently drop a part of a value. */
+import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
+import { InputError } from "../input-error.ts";
+import { checkTrailingComment } from "./trailing-comment.ts";
+import type { Member, Node, ScalarNode } from "./tree.ts";
+import type { Anchors } from "./yaml-anchors.ts";
+import type { ParsedYaml } from "./yaml-parser.ts";
+
+/** Tags that leave the text as it is. */
+const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;
+const COMMENT = /[ \t]*(#.?)/y;
+const COMMENT_AFTER_NAME = /[ \t]*:[ \t]+(#.?)/y;
+
+type YamlPair = YAMLMap.Parsed["items"][number];
+
+/** The sources of a merge, `<<: *a` or `<<: [*a, *b]`. Undefined for other members. */
+function mergeSources({ key, value }: YamlPair): readonly ParsedNode[] | undefined {
+  if (!isScalar(key) || key.type !== Scalar.PLAIN || key.source !== "<<") return undefined;
+  if (value === null) return [];
+  return isSeq(value) ? value.items : [value];
+}
+
+export class TreeBuilder {
+  readonly #yaml: ParsedYaml;
+  readonly #anchors: Anchors;
+
+  constructor(yaml: ParsedYaml, anchors: Anchors) {
+    this.#yaml = yaml;
+    this.#anchors = anchors;
+  }
+
+  build(source: ParsedNode, depth: number, isValue = true): Node {
+    const line = this.#yaml.lineAt(source.range[0]);
+    if (isAlias(source)) return this.#anchors.resolve(source.source, line, depth);
+    if (source.tag !== undefined && !HARMLESS_TAG.test(source.tag)) {
+      const text =
+        'YAML would drop the word that starts with "!" as a tag; put the value in quotes, or give bytes as valueBase64';
+      throw new InputError(line, text);
+    }
+    let node: Node;
+    if (isMap(source)) node = { kind: "map", line, members: this.#members(source, depth + 1) };
+    else if (isScalar(source)) node = this.#scalar(source, line);
+    else
+      node = { kind: "list", line, items: source.items.map((item) => this.build(item, depth + 1)) };
+    if (source.anchor !== undefined)
+      this.#anchors.define(source.anchor, node, this.#yaml.text, isValue);
+    return node;
+  }
+
+  #scalar(
+    { type, source: text, range: [start, end], tag }: Scalar.Parsed,
+    line: number,
+  ): ScalarNode {
+    if (type !== Scalar.PLAIN) return { kind: "string", line, text };
+    if (this.#yaml.text.slice(start, end).includes("\n")) {
+      const problem =
+        'YAML would join the lines of a value without quotes; start it with "|" to keep them, or ">" to join them';
+      throw new InputError(line, problem);
+    }
+    this.#checkComment(COMMENT, end, text);
+    return { kind: tag?.endsWith(":str") === true ? "string" : "plain", line, text };
+  }
+
+  #checkComment(pattern: RegExp, at: number, value: string): void {
+    pattern.lastIndex = at;
+    const comment = pattern.exec(this.#yaml.text)?.[1];
+    if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(at));
+  }
+
+  #members({ items }: YAMLMap.Parsed, depth: number): Member[] {
+    const members: Member[] = [];
+    let merged: Member[] = [];
+    for (const pair of items) {
+      const sources = mergeSources(pair);
+      if (sources === undefined) members.push(this.#member(pair, depth));
+      else merged = merged.concat(this.#merged(sources, pair.key, depth));
+    }
+    if (merged.length === 0) return members;
+    // The map's own members override merged ones, and earlier sources override later ones.
+    const names = new Set(members.map(({ name }) => name));
+    return members.concat(merged.filter(({ name }) => !names.has(name) && names.add(name)));
+  }
+
+  #merged(sources: readonly ParsedNode[], key: ParsedNode, depth: number): Member[] {
+    const maps = sources.map((source) => this.build(source, depth - 1));
+    if (maps.length > 0 && maps.every((map) => map.kind === "map")) {
+      return maps.flatMap(({ members }) => members);
+    }
+    const text = '"<<" merges maps, as in "<<: *name"; put it in quotes if it is a name';
+    throw new InputError(this.#yaml.lineAt(key.range[0]), text);
+  }
+
+  #member({ key, value }: YamlPair, depth: number): Member {
+    const name = this.build(key, depth, false);
+    const { line } = name;
+    if (!("text" in name)) {
+      throw new InputError(
+        line,
+        'a name must be text; put a value that starts with "{" or "[" in quotes',
+      );
+    }
+    if (value === null) {
+      throw new InputError(
+        line,
+        'a name lacks its ":"; within braces, put values with commas in quotes',
+      );
+    }
+    if (isScalar(value) && value.type === Scalar.PLAIN) {
+      this.#checkComment(COMMENT_AFTER_NAME, key.range[1], "");
+    }
+    return { name: name.text, line, value: this.build(value, depth) };
+  }
+}
