@@ -10,7 +10,8 @@ import {
   missingKeys,
   refuseLostLeases,
 } from "../keyspace/apply-file.ts";
-import { type FileSummary, KeyFile } from "../keyspace/files/key-file.ts";
+import type { InputFormat } from "../keyspace/files/formats.ts";
+import { type KeyFile, readKeyFile } from "../keyspace/files/key-file.ts";
 import { PlanPrinter } from "../keyspace/plan.ts";
 import { badArguments } from "./arguments.ts";
 
@@ -20,11 +21,18 @@ function fileArgument({ args }: CommandContext, name: string): string {
   return path;
 }
 
+function readFile(context: CommandContext, name: string): Promise<KeyFile> {
+  const { flags, host } = context;
+  const format = flags.changed("format") ? (flags.string("format") as InputFormat) : undefined;
+  const prefix = flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
+  return readKeyFile(fileArgument(context, name), host, { format, prefix });
+}
+
 /** Named differently because `import` is a word of the language. */
 export const importKeys: Command = async (context) => {
-  const { flags, host, print, session } = context;
-  const file = await KeyFile.open(fileArgument(context, "import"), host);
-  const { prefix, leases } = await file.check();
+  const { flags, print, session } = context;
+  const file = await readFile(context, "import");
+  const { prefix, leases } = file;
   const store = await session();
   const ignoresLeases = flags.bool("ignore-leases");
   if (!ignoresLeases) await refuseLostLeases(store, leases);
@@ -40,6 +48,7 @@ export const importKeys: Command = async (context) => {
   const isFresh = prefix !== undefined && (await isEmpty(store, prefix));
   if (!isFresh && !flags.bool("force")) await applier.refuseOverwriting();
   await applier.write(isFresh);
+  await file.close();
   const { revision, unchanged } = applier;
   if (isDryRun) {
     await plan.end({ unchanged, revision });
@@ -56,7 +65,7 @@ export const importKeys: Command = async (context) => {
 };
 
 /** The prefix below which keys that the file lacks are deleted. */
-function prunedPrefix({ flags }: CommandContext, file: FileSummary): Uint8Array {
+function prunedPrefix({ flags }: CommandContext, file: KeyFile): Uint8Array {
   // Such a file often comes from a program that has failed.
   const isEmptyFile = file.keys === 0 && file.prefix === undefined;
   if (isEmptyFile) throw badArguments("the file is empty, so --prune deletes nothing");
@@ -68,12 +77,11 @@ function prunedPrefix({ flags }: CommandContext, file: FileSummary): Uint8Array 
 
 export const apply: Command = async (context) => {
   const { flags, host, print, session } = context;
-  const file = await KeyFile.open(fileArgument(context, "apply"), host);
-  const summary = await file.check();
-  const pruned = flags.bool("prune") ? prunedPrefix(context, summary) : undefined;
+  const file = await readFile(context, "apply");
+  const pruned = flags.bool("prune") ? prunedPrefix(context, file) : undefined;
   const store = await session();
   const [isDryRun, ignoresLeases] = [flags.bool("dry-run"), flags.bool("ignore-leases")];
-  if (!ignoresLeases) await refuseLostLeases(store, summary.leases);
+  if (!ignoresLeases) await refuseLostLeases(store, file.leases);
   const plan = new PlanPrinter({ print, format: store.printer.format, isDryRun });
   const applier = new FileApplier(store, file, {
     isDryRun,
@@ -83,6 +91,7 @@ export const apply: Command = async (context) => {
   const missing = pruned === undefined ? [] : await missingKeys(store, file, pruned);
   if (!isDryRun) await confirmDeletion(host, missing.length);
   await applier.write();
+  await file.close();
   await applier.delete(missing);
   await plan.end({ unchanged: applier.unchanged, revision: applier.revision });
   return undefined;

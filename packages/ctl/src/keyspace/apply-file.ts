@@ -118,11 +118,13 @@ export class FileApplier {
       const there = isFresh ? [] : await readKeys(this.#store, keys);
       return records.map((wanted, i) => ({ wanted, there: there[i] }));
     };
-    for await (const record of this.#file.records()) {
-      records.push(record);
-      if (records.length < OPERATIONS_MAX) continue;
-      yield await compared();
-      records = [];
+    for await (const batch of this.#file.records()) {
+      for (const record of batch) {
+        records.push(record);
+        if (records.length < OPERATIONS_MAX) continue;
+        yield await compared();
+        records = [];
+      }
     }
     if (records.length > 0) yield await compared();
   }
@@ -147,17 +149,12 @@ export async function missingKeys(
   file: KeyFile,
   prefix: Uint8Array,
 ): Promise<readonly Guard[]> {
-  const kept = file.sortedKeys();
-  let next = await kept.next();
   const missing: Guard[] = [];
   for await (const { kvs } of pagesOf(store, withPrefix(fromBytes(prefix)), { keysOnly: true })) {
     for (const { key, modRevision } of kvs) {
-      while (next.done !== true && Buffer.compare(next.value, key) < 0) next = await kept.next();
-      const isKept = next.done !== true && Buffer.compare(next.value, key) === 0;
-      if (!isKept) missing.push({ key: Buffer.from(key), modRevision });
+      if (!file.has(key)) missing.push({ key: Buffer.from(key), modRevision });
     }
   }
-  await kept.return();
   return missing;
 }
 

@@ -1,4 +1,5 @@
 /** Definitions of the commands of our own for everyday work on keys. */
+import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Key-value commands";
@@ -225,6 +226,8 @@ Nothing is overwritten without --force, except by the same value. An import that
       usage: "print the keys that would be written, and write none",
     },
     { name: "force", kind: "bool", usage: "overwrite keys that exist and have another value" },
+    { name: "format", kind: "string", usage: `one of ${INPUT_FORMATS.join(", ")}` },
+    { name: "prefix", kind: "string", usage: "where the keys of a nested map or .env file go" },
     IGNORE_LEASES,
   ],
   load: async () => (await import("../import.ts")).importKeys,
@@ -255,6 +258,7 @@ With --prune, keys are deleted that the file does not have, but only below the p
       kind: "string",
       usage: "with --prune: the prefix, instead of the one that the file names",
     },
+    { name: "format", kind: "string", usage: `one of ${INPUT_FORMATS.join(", ")}` },
     IGNORE_LEASES,
   ],
   load: async () => (await import("../import.ts")).apply,
