@@ -112,6 +112,9 @@ importers:
       fastest-levenshtein:
         specifier: 1.0.16
         version: 1.0.16
+      get-east-asian-width:
+        specifier: 1.7.0
+        version: 1.7.0
       ink:
         specifier: 6.8.0
         version: 6.8.0(@types/react@19.3.0)(react@19.3.1)
