@@ -16,6 +16,8 @@ import {
 import { findCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, scanArguments, scannedFlags } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
+import { multiline } from "./host/escape.ts";
+import { type EscapePolicy, escapingHost } from "./host/escaping-host.ts";
 import type { Host } from "./host/host.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
@@ -38,14 +40,16 @@ class Run {
   readonly #host: Host;
   readonly #path: CommandPath;
   readonly #flags: FlagValues;
+  readonly #policy: EscapePolicy;
   readonly #toldCauses = new Set<string>();
   #session: Promise<OpenSession> | undefined;
   #printer: Promise<Printer> | undefined;
 
-  constructor(host: Host, path: CommandPath, flags: FlagValues) {
+  constructor(host: Host, path: CommandPath, flags: FlagValues, policy: EscapePolicy) {
     this.#host = host;
     this.#path = path;
     this.#flags = flags;
+    this.#policy = policy;
   }
 
   async command(scanned: ScannedArguments): Promise<void> {
@@ -110,20 +114,24 @@ class Run {
 
   async #print(report: Report): Promise<void> {
     const printer = await this.#openPrinter();
-    await this.#write((output) => printer.print(report, output));
+    // etcdctl has no listings, even where one of its commands prints them for a flag of ours.
+    const isOwn = this.#policy.escapesInPipes || report.kind === "listing";
+    await this.#write((output) => printer.print(report, output), isOwn);
   }
 
   async #endOutput(): Promise<void> {
     const printer = await this.#printer;
-    if (printer?.end !== undefined) await this.#write((output) => printer.end?.(output));
+    if (printer?.end !== undefined) await this.#write((output) => printer.end?.(output), true);
   }
 
-  async #write(print: (output: Output) => void): Promise<void> {
-    const output = new Output(await this.#host.styleOf("stdout"), this.#host.columns);
+  async #write(print: (output: Output) => void, isOwn: boolean): Promise<void> {
+    const { columns } = this.#host;
+    const style = await this.#host.styleOf("stdout");
+    const output = new Output(style, columns, isOwn || columns !== undefined);
     print(output);
     const text = output.stdout;
     if (text.length > 0) this.#host.out(text);
-    if (output.stderr !== "") this.#host.err(output.stderr);
+    for (const line of output.errorLines) this.#host.err(line);
     await this.#host.flush();
   }
 }
@@ -143,14 +151,15 @@ async function showHelp(host: Host, path: CommandPath): Promise<void> {
   const { helpText } = await import("./grammar/help-text.ts");
   const { examplesOf } = await import("./commands/tree/examples.ts");
   const { strong } = await host.styleOf("stdout");
-  host.out(helpText(path, strong, examplesOf(path)));
+  host.out(multiline(helpText(path, strong, examplesOf(path))));
 }
 
-async function dispatch(host: Host): Promise<void> {
+async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
   if (host.args[0] === COMPLETE_COMMAND) return answerShell(host);
   const { path, args, error } = findCommand(ROOT, host.args);
+  policy.escapesInPipes = path.some(({ own }) => own === true);
   if (error !== undefined) {
-    throw new UsageError(error, `Run '${pathName(path)} --help' for usage.\n`);
+    throw new UsageError(multiline(error), `Run '${pathName(path)} --help' for usage.\n`);
   }
   const flags = allFlags(path);
   const scanned = scanArguments(flags, args);
@@ -160,7 +169,8 @@ async function dispatch(host: Host): Promise<void> {
   if (isHelp || command.load === undefined) return showHelp(host, path);
   const wrong = command.argumentRule?.(scanned.args, pathName(path));
   if (wrong !== undefined) throw await usageError(wrong, path);
-  return new Run(host, path, scannedFlags(flags, scanned)).command(scanned);
+  policy.escapesInPipes ||= scanned.given.some(({ flag }) => flag.name === "output");
+  return new Run(host, path, scannedFlags(flags, scanned), policy).command(scanned);
 }
 
 /** The message and the exit status for an error. */
@@ -173,21 +183,25 @@ function verdict(error: unknown): { message: string; code: number; after: string
     return { message: errorText(error), code: ExitCode.error, after: "" };
   }
   const isBug = error instanceof TypeError || error instanceof RangeError;
-  const text = error instanceof Error ? (isBug && error.stack) || error.message : String(error);
+  const stack = isBug && multiline(error.stack ?? "");
+  const text = error instanceof Error ? stack || error.message : String(error);
   return { message: text, code: ExitCode.error, after: "" };
 }
 
 /** Runs one command line; resolves to its exit status and never rejects. */
-export async function run(host: Host): Promise<number> {
+export async function run(rawHost: Host): Promise<number> {
+  const policy: EscapePolicy = { escapesInPipes: false };
+  const host = escapingHost(rawHost, policy);
   try {
-    await dispatch(host);
+    await dispatch(host, policy);
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;
     const { message, code, after } = verdict(error);
     const { bad } = await host.styleOf("stderr");
     const advice = host.stderrHasAudience && (await import("./session/advice.ts")).adviceOn(error);
-    host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n${after}`);
+    host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n`);
+    if (after !== "") host.err(multiline(after));
     return code;
   }
 }

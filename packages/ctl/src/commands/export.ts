@@ -75,7 +75,7 @@ export const exportKeys: Command = async (context) => {
   if (format !== "simple" && format !== "json") throw noForm(format);
   if (path === "") {
     await write(context, (text) => {
-      host.out(text);
+      host.out(Buffer.from(text));
       return host.flush();
     });
     return undefined;

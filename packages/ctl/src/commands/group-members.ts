@@ -4,6 +4,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { toBytes } from "../go/byte-string.ts";
 import { shown, textField } from "../keyspace/key-text.ts";
 import { onInterruption } from "../host/signals.ts";
+import { alignedLines } from "../printers/columns.ts";
 import { badArguments } from "./arguments.ts";
 
 const nameText = ({ name }: GroupMember): string => shown(toBytes(name));
@@ -47,17 +48,11 @@ export const groupMembers: Command = async (context) => {
     return undefined;
   }
   const members = await call((options) => group.members(options));
-  const width = Math.max(0, ...members.map((member) => nameText(member).length));
+  const rows = members.map((member) => [nameText(member), shown(member.value)]);
   return {
     kind: "listing",
-    lines: () =>
-      members.map((member) =>
-        `${nameText(member).padEnd(width)}  ${shown(member.value)}`.trimEnd(),
-      ),
-    table: () => ({
-      header: ["name", "value"],
-      rows: members.map((member) => [nameText(member), shown(member.value)]),
-    }),
+    lines: () => alignedLines(rows, () => false).map((line) => line.trimEnd()),
+    table: () => ({ header: ["name", "value"], rows }),
     json: () => ({ members: members.map(memberJson) }),
   };
 };

@@ -2,6 +2,7 @@ import type { Command } from "../command.ts";
 import { quote } from "../go/quote.ts";
 import { findCommand } from "../grammar/find-command.ts";
 import { helpText, usageText } from "../grammar/help-text.ts";
+import { multiline } from "../host/escape.ts";
 import { examplesOf } from "./tree/examples.ts";
 
 /** Quotes like Go's `%#q`: in back quotes where possible. */
@@ -13,10 +14,10 @@ export const help: Command = async ({ args, host, path }) => {
   const found = findCommand(path[0], args);
   if (found.error !== undefined) {
     const topic = args.map(quoteRaw).join(" ");
-    host.err(`Unknown help topic [${topic}]\n${usageText([path[0]])}`);
+    host.err(multiline(`Unknown help topic [${topic}]\n${usageText([path[0]])}`));
     return undefined;
   }
   const { strong } = await host.styleOf("stdout");
-  host.out(helpText(found.path, strong, examplesOf(found.path)));
+  host.out(multiline(helpText(found.path, strong, examplesOf(found.path))));
   return undefined;
 };

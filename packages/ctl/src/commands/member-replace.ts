@@ -3,6 +3,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { plain } from "../diagnosis/findings-text.ts";
 import { ExitCode } from "../exit-codes.ts";
+import { LINE_BREAK } from "../host/escape.ts";
 import { shellWord } from "../host/shell-word.ts";
 import { checkPeerUrls } from "../input/peer-urls.ts";
 import { isAgreed } from "../keyspace/confirm-deletion.ts";
@@ -42,7 +43,7 @@ export const memberReplace: Command = async (context) => {
   // Other formats than text have the plan on stdout and the rest on stderr.
   const isText = open.printer.format === "simple";
   const tell = (...lines: readonly string[]): void => {
-    const text = `${lines.join("\n")}\n`;
+    const text = `${lines.join(LINE_BREAK)}\n`;
     if (isText) host.out(text);
     else host.err(text);
   };

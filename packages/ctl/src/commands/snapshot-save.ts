@@ -5,6 +5,7 @@ import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import { humanizeBytes } from "../go/humanize.ts";
+import { LINE_BREAK } from "../host/escape.ts";
 import type { Host } from "../host/host.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../host/output-stream.ts";
 import { openProgress, type Progress } from "../host/progress.ts";
@@ -103,7 +104,7 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
     progress.end();
   }
   const { version, leftOut } = received;
-  const about = version === "" ? "" : `\nServer version ${version}`;
+  const about = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
   if (stream?.isStdout !== true) {
     await say(context, `Snapshot saved at ${path}${about}`, { file: path, version });
   }

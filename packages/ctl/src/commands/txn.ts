@@ -7,6 +7,7 @@ import { localFlags } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 import { scannedFlags, scanArguments } from "../grammar/flag-scan.ts";
 import { usageText } from "../grammar/help-text.ts";
+import { multiline } from "../host/escape.ts";
 import type { Host } from "../host/host.ts";
 import { StdinLines } from "../host/stdin-lines.ts";
 import { argify } from "../input/argify.ts";
@@ -44,7 +45,7 @@ async function parseOperation(line: string, host: Host): Promise<RequestOp> {
   const found = findCommand(OPERATIONS, words);
   const scanned = scanArguments(localFlags(found.path), found.args);
   if (scanned.error !== undefined && found.error === undefined) {
-    host.err(`${usageText(found.path)}\n`);
+    host.err(multiline(`${usageText(found.path)}\n`));
   }
   if (found.error !== undefined || scanned.error !== undefined || found.path.length < 2) {
     throw invalidInput(`invalid txn request: ${line}`);

@@ -101,6 +101,6 @@ export const undo: Command = async (context) => {
     written = await write(store, steps, { plan, revision });
   }
   await plan.end({ unchanged: 0, revision: written });
-  if (note !== undefined) host.err(`${[note, ...others].join("\n")}\n`);
+  if (note !== undefined) for (const line of [note, ...others]) host.err(`${line}\n`);
   return undefined;
 };

@@ -1,4 +1,5 @@
 import type { Command } from "../command.ts";
+import { multiline } from "../host/escape.ts";
 import { API_VERSION, ETCD_VERSION, VERSION } from "../version.ts";
 import { say } from "./say.ts";
 
@@ -8,6 +9,6 @@ export const version: Command = async (context) => {
     `API version: ${API_VERSION}\n` +
     `etcd compatibility: ${ETCD_VERSION}`;
   const facts = { version: VERSION, apiVersion: API_VERSION, etcdCompatibility: ETCD_VERSION };
-  await say(context, text, facts);
+  await say(context, multiline(text), facts);
   return undefined;
 };

@@ -2,6 +2,7 @@
 import type { Style } from "../host/style.ts";
 import { shown } from "../keyspace/key-text.ts";
 import { timeText } from "../past/wall-time.ts";
+import { displayWidth } from "../printers/display-width.ts";
 import { grouped } from "./grouped.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
@@ -17,7 +18,7 @@ function wrapped(text: string, indent: string, first = ""): string[] {
   let line = first;
   for (const word of text.split(" ")) {
     const longer = line.trim() === "" ? line + word : `${line} ${word}`;
-    const fits = longer.length <= COLUMNS || line.trim() === "";
+    const fits = displayWidth(longer) <= COLUMNS || line.trim() === "";
     if (!fits) lines.push(line);
     line = fits ? longer : indent + word;
   }

@@ -21,6 +21,7 @@ export interface Host {
   /** True when a person probably reads stderr: it is a terminal, not a pipe or another program. */
   readonly stderrHasAudience: boolean;
   readonly stdinIsTerminal: boolean;
+  /** A string is one line, and `escapingHost` escapes its control characters. Bytes are written exactly. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
   /**

@@ -3,6 +3,7 @@
  * elsewhere.
  */
 import { humanizeBytes } from "../go/humanize.ts";
+import { escapeCell } from "./escape.ts";
 import type { Host } from "./host.ts";
 import { logLine } from "./log.ts";
 
@@ -35,9 +36,13 @@ function logProgress(host: Host): Progress {
 export async function openSpinner(host: Host, title: string): Promise<Spinner> {
   if (!host.stderrHasAudience) return { show: () => undefined, end: () => undefined };
   const { default: ora } = await import("ora");
-  const spinner = ora({ text: title, stream: process.stderr, discardStdin: false }).start();
+  const spinner = ora({
+    text: escapeCell(title),
+    stream: process.stderr,
+    discardStdin: false,
+  }).start();
   return {
-    show: (text) => void (spinner.text = `${title}: ${text}`),
+    show: (text) => void (spinner.text = escapeCell(`${title}: ${text}`)),
     end: () => void spinner.stop(),
   };
 }
@@ -46,14 +51,18 @@ export async function openSpinner(host: Host, title: string): Promise<Spinner> {
 export async function openProgress(host: Host, title: string): Promise<Progress> {
   if (!host.stderrHasAudience) return logProgress(host);
   const { default: ora } = await import("ora");
-  const spinner = ora({ text: title, stream: process.stderr, discardStdin: false }).start();
+  const spinner = ora({
+    text: escapeCell(title),
+    stream: process.stderr,
+    discardStdin: false,
+  }).start();
   const start = performance.now();
   return {
     log: () => undefined,
     advance: (done, total) => {
       const seconds = Math.max((performance.now() - start) / 1000, MIN_SECONDS);
       const rate = humanizeBytes(Math.round(done / seconds));
-      spinner.text = `${title}: ${humanizeBytes(done)} of ${humanizeBytes(total)}, ${rate}/s`;
+      spinner.text = `${escapeCell(title)}: ${humanizeBytes(done)} of ${humanizeBytes(total)}, ${rate}/s`;
     },
     end: () => void spinner.stop(),
   };

@@ -1,4 +1,9 @@
-/** Colours for people at terminals. Pipes, files and programs get plain text. */
+/**
+ * Colours for people at terminals. Pipes, files and programs get plain text. Styled text holds markers, which become
+ * colours when it is written: see `escape.ts`.
+ */
+import { styleMarker } from "./escape.ts";
+
 export interface Style {
   readonly good: (text: string) => string;
   readonly bad: (text: string) => string;
@@ -9,6 +14,19 @@ export interface Style {
 const same = (text: string): string => text;
 
 export const unstyled: Style = { good: same, bad: same, strong: same, dim: same };
+
+function styled(on: number, off: number): (text: string) => string {
+  const [open, close] = [styleMarker(on), styleMarker(off)];
+  // An inner style may end with the same parameter, which would end this one too.
+  return (text) => (text === "" ? "" : open + text.replaceAll(close, close + open) + close);
+}
+
+export const coloured: Style = {
+  good: styled(32, 39),
+  bad: styled(31, 39),
+  strong: styled(1, 22),
+  dim: styled(2, 22),
+};
 
 /**
  * The style of an output. chalk decides whether the terminal has colours, from TERM, NO_COLOR and
@@ -23,10 +41,5 @@ export async function styleOf(
   if (!hasAudience || (noColor !== undefined && noColor !== "")) return unstyled;
   const { default: stdout, chalkStderr } = await import("chalk");
   const chalk = output === "stdout" ? stdout : chalkStderr;
-  return {
-    good: (text) => chalk.green(text),
-    bad: (text) => chalk.red(text),
-    strong: (text) => chalk.bold(text),
-    dim: (text) => chalk.dim(text),
-  };
+  return chalk.level === 0 ? unstyled : coloured;
 }

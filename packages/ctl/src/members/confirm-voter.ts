@@ -23,9 +23,9 @@ export async function confirmVoter(host: Host, session: Session, name: string): 
   if (!hasPerson(host)) return;
   const danger = dangerOf(votesOf(await new ClusterView(session).read()));
   if (danger === undefined) return;
+  host.err(`Until ${plain(name)} runs, ${danger}.\n`);
   host.err(
-    `Until ${plain(name)} runs, ${danger}.\n` +
-      "With --learner it comes without a vote, and member promote gives it one; --force does not ask.\n",
+    "With --learner it comes without a vote, and member promote gives it one; --force does not ask.\n",
   );
   if (await isAgreed(host, "Add it with a vote now?")) return;
   throw new CtlError(ExitCode.interrupted, "no member was added");

@@ -18,6 +18,7 @@ export function kindOf({ before, after, origin }: Change): Kind {
 export function authorOf({ origin }: Change): string {
   return [origin?.user, origin?.address]
     .filter((part) => part !== undefined && part !== "")
+    .map((part = "") => shown(Buffer.from(part)))
     .join(", ");
 }
 

@@ -1,4 +1,5 @@
 /** Tables without a frame: cells below one another, with two blanks between them. */
+import { escapeCell } from "../host/escape.ts";
 import { atLeft, atRight, displayWidth } from "./display-width.ts";
 
 export const GAP = "  ";
@@ -9,7 +10,8 @@ type Row = readonly string[];
 export function widthsOf(rows: readonly Row[]): readonly number[] {
   const widths: number[] = [];
   for (const row of rows) {
-    for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, displayWidth(cell));
+    for (const [i, cell] of row.entries())
+      widths[i] = Math.max(widths[i] ?? 0, displayWidth(escapeCell(cell)));
   }
   return widths;
 }
@@ -19,8 +21,10 @@ export function alignedCells(
   rows: readonly Row[],
   isFigure: (column: number) => boolean,
 ): readonly Row[] {
-  const widths = widthsOf(rows);
-  return rows.map((row) =>
+  // Escapes take room, so they must be there before the cells are measured.
+  const escaped = rows.map((row) => row.map(escapeCell));
+  const widths = widthsOf(escaped);
+  return escaped.map((row) =>
     row.map((cell, i) => {
       if (isFigure(i)) return atRight(cell, widths[i] ?? 0);
       return i === row.length - 1 ? cell : atLeft(cell, widths[i] ?? 0);

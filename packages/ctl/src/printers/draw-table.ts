@@ -1,7 +1,9 @@
 /**
  * Draws tables that fit the terminal. Pipes, files and programs always get the whole table, as etcdctl draws it.
  */
+import { escapeCell } from "../host/escape.ts";
 import { cut, displayWidth } from "./display-width.ts";
+import { etcdctlTable } from "./etcdctl-table.ts";
 import type { Output } from "./output.ts";
 import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
 import type { Rows } from "./rows.ts";
@@ -60,7 +62,9 @@ function withShortCells(grid: Grid, room: number): Grid | undefined {
 function blocks({ header, rows }: Rows): string {
   const width = Math.max(...header.map(displayWidth));
   const block = (row: readonly string[]): string =>
-    header.map((title, i) => `${title.padEnd(width)}  ${(row[i] ?? "").trim()}\n`).join("");
+    header
+      .map((title, i) => `${title.padEnd(width)}  ${escapeCell(row[i] ?? "").trim()}\n`)
+      .join("");
   return rows.map(block).join("\n");
 }
 
@@ -89,9 +93,10 @@ export function fitTable(rows: Rows, room: number): Fitted {
 }
 
 export function drawTable(rows: Rows, output: Output): void {
+  if (!output.isEscaped) return output.exact(etcdctlTable(rows));
   const { columns = Infinity, style } = output;
   const { text, leftOut } = fitTable(rows, columns);
-  output.write(text);
+  output.block(text);
   if (leftOut.length === 0) return;
   const count = leftOut.length === 1 ? "1 more column does" : `${leftOut.length} more columns do`;
   output.line(style.dim(`${count} not fit here; -o yaml shows all`));

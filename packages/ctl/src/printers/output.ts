@@ -1,4 +1,6 @@
 /** Collects a printed report: any bytes for stdout, and lines for stderr. */
+import { fromBytes } from "../go/byte-string.ts";
+import { escapeLine, render } from "../host/escape.ts";
 import { type Style, unstyled } from "../host/style.ts";
 
 export type Part = string | Uint8Array;
@@ -7,32 +9,57 @@ export class Output {
   readonly style: Style;
   /** The width of the terminal that a person reads; undefined for pipes, files and programs. */
   readonly columns: number | undefined;
+  /** False only where programs expect etcdctl's exact bytes. */
+  readonly isEscaped: boolean;
   readonly #stdout: Uint8Array[] = [];
+  readonly #errorLines: string[] = [];
   #pending = "";
-  #stderr = "";
 
-  constructor(style: Style = unstyled, columns?: number) {
+  constructor(
+    style: Style = unstyled,
+    columns?: number,
+    isEscaped: boolean = columns !== undefined,
+  ) {
     this.style = style;
     this.columns = columns;
+    this.isEscaped = isEscaped;
   }
 
+  /** Writes parts of one line. Control characters in them are escaped, including newlines. */
   write(...parts: readonly Part[]): void {
     for (const part of parts) {
-      if (typeof part === "string") {
-        this.#pending += part;
-      } else {
-        this.#flush();
-        this.#stdout.push(part);
-      }
+      if (typeof part === "string") this.#pending += this.#finished(part);
+      else if (this.isEscaped) this.#pending += escapeLine(fromBytes(part));
+      else this.exact(part);
     }
   }
 
   line(...parts: readonly Part[]): void {
-    this.write(...parts, "\n");
+    this.write(...parts);
+    this.#pending += "\n";
   }
 
+  /** Writes lines that a printer has laid out: the newlines are its own, the rest is escaped. */
+  block(text: string): void {
+    this.#pending += text
+      .split("\n")
+      .map((line) => this.#finished(line))
+      .join("\n");
+  }
+
+  /** Writes data that is never escaped: values that the user asked for, and binary formats. */
+  exact(part: Part): void {
+    if (typeof part === "string") {
+      this.#pending += part;
+    } else {
+      this.#flush();
+      this.#stdout.push(part);
+    }
+  }
+
+  /** The line is escaped when it reaches the host. */
   errorLine(text: string): void {
-    this.#stderr += `${text}\n`;
+    this.#errorLines.push(`${text}\n`);
   }
 
   get stdout(): Buffer {
@@ -40,8 +67,12 @@ export class Output {
     return Buffer.concat(this.#stdout);
   }
 
-  get stderr(): string {
-    return this.#stderr;
+  get errorLines(): readonly string[] {
+    return this.#errorLines;
+  }
+
+  #finished(text: string): string {
+    return render(this.isEscaped ? escapeLine(text) : text);
   }
 
   #flush(): void {

@@ -31,14 +31,14 @@ import { createPrinter, type Printer } from "./printer.ts";
 
 function message<T>(type: MessageType<T>) {
   return ({ response }: { readonly response: T }, output: Output): void =>
-    output.write(type.encode(response));
+    output.exact(type.encode(response));
 }
 
 function headerOnly(
   { response }: { readonly response: { header: ResponseHeader | undefined } },
   output: Output,
 ): void {
-  output.write(ResponseHeader.encode(response.header ?? ResponseHeader.create()));
+  output.exact(ResponseHeader.encode(response.header ?? ResponseHeader.create()));
 }
 
 export function createProtobufPrinter(): Printer {
@@ -50,7 +50,7 @@ export function createProtobufPrinter(): Printer {
     watch: ({ response }, output) => {
       const { header, events, compactRevision, canceled, created } = response;
       const shown = { header, events, compactRevision, canceled, created };
-      output.write(WatchResponse.encode(WatchResponse.create(shown)));
+      output.exact(WatchResponse.encode(WatchResponse.create(shown)));
     },
     leaseGrant: headerOnly,
     leaseRevoke: message(LeaseRevokeResponse),
@@ -66,7 +66,7 @@ export function createProtobufPrinter(): Printer {
     moveLeader: message(MoveLeaderResponse),
     downgrade: message(DowngradeResponse),
     authChange: ({ response: { header } }, output) =>
-      output.write(AuthEnableResponse.encode({ header })),
+      output.exact(AuthEnableResponse.encode({ header })),
     authStatus: message(AuthStatusResponse),
     roleGet: message(AuthRoleGetResponse),
     roleList: message(AuthRoleListResponse),

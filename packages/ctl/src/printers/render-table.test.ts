@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { renderTable } from "./render-table.ts";
+import { gridOf, renderGrid } from "./render-table.ts";
+import type { Rows } from "./rows.ts";
+
+const renderTable = (rows: Rows): string => renderGrid(gridOf(rows));
 
 test("titles are centred in capitals, cells are aligned to the right", () => {
   const table = renderTable({

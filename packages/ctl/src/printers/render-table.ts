@@ -1,5 +1,6 @@
 /** Draws a table like Go's tablewriter: centred titles in capitals, cells aligned to the right. */
-import { atLeft, atRight, displayWidth } from "./display-width.ts";
+import { escapeCell } from "../host/escape.ts";
+import { displayWidth } from "./display-width.ts";
 import type { Rows } from "./rows.ts";
 
 /** A table with the lines of its titles, all of which fit their columns. */
@@ -7,6 +8,8 @@ export interface Grid {
   readonly titles: readonly (readonly string[])[];
   readonly cells: readonly (readonly string[])[];
   readonly isLeftAligned: boolean;
+  /** The columns that a cell takes. */
+  readonly measure: (cell: string) => number;
 }
 
 function centred(text: string, width: number): string {
@@ -23,23 +26,27 @@ function rowLine(cells: readonly string[]): string {
   return `│${cells.map((cell) => ` ${cell} `).join("│")}│\n`;
 }
 
-/** The titles and cells of a table, before its width is considered. */
+/** The titles and cells of a table, before its width is considered. The cells are escaped. */
 export function gridOf({ header, rows, isLeftAligned = false }: Rows): Grid {
   return {
     titles: header.map((title) => [title.replaceAll("_", " ").toUpperCase()]),
-    cells: rows.map((row) => row.map((cell) => cell.trim())),
+    cells: rows.map((row) => row.map((cell) => escapeCell(cell).trim())),
     isLeftAligned,
+    measure: displayWidth,
   };
 }
 
-export function columnWidths({ titles, cells }: Grid): number[] {
+export function columnWidths({ titles, cells, measure }: Grid): number[] {
   return titles.map((lines, column) =>
-    Math.max(...lines.map(displayWidth), ...cells.map((row) => displayWidth(row[column] ?? ""))),
+    cells.reduce(
+      (width, row) => Math.max(width, measure(row[column] ?? "")),
+      Math.max(...lines.map(displayWidth)),
+    ),
   );
 }
 
 export function renderGrid(grid: Grid): string {
-  const { titles, cells, isLeftAligned } = grid;
+  const { titles, cells, isLeftAligned, measure } = grid;
   const isText = titles.map(
     (_, i) => isLeftAligned && !cells.every((row) => /^\d*$/.test(row[i] ?? "")),
   );
@@ -53,15 +60,12 @@ export function renderGrid(grid: Grid): string {
   }
   if (cells.length > 0) lines.push(border(widths, ["├", "┼", "┤"]));
   for (const row of cells) {
-    const aligned = row.map((cell, i) =>
-      (isText[i] === true ? atLeft : atRight)(cell, widths[i] ?? 0),
-    );
+    const aligned = row.map((cell, i) => {
+      const padding = " ".repeat((widths[i] ?? 0) - measure(cell));
+      return isText[i] === true ? cell + padding : padding + cell;
+    });
     lines.push(rowLine(aligned));
   }
   lines.push(border(widths, ["└", "┴", "┘"]));
   return lines.join("");
-}
-
-export function renderTable(rows: Rows): string {
-  return renderGrid(gridOf(rows));
 }

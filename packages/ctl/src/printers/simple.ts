@@ -1,4 +1,4 @@
-/** The format for people and shell scripts. Keys and values are printed as they are stored. */
+/** The format for people and shell scripts. Values are printed as they are stored, and so are keys in a pipe. */
 import {
   AlarmType,
   type DeleteRangeResponse,
@@ -51,7 +51,8 @@ class KeyValueForms {
 
   pair(pair: KeyValue, output: Output, valueOnly = false): void {
     if (!valueOnly) output.line(this.#bytes(pair.key));
-    output.line(this.#bytes(pair.value));
+    output.exact(this.#bytes(pair.value));
+    output.line();
   }
 
   get(response: RangeResponse, output: Output, valueOnly = false): void {
@@ -160,8 +161,7 @@ export function createSimplePrinter(hex: boolean): Printer {
   const pairs = new KeyValueForms(hex);
   return createPrinter("simple", {
     listing: ({ lines }, output) => {
-      const all = lines(output.style);
-      if (all.length > 0) output.line(all.join("\n"));
+      for (const line of lines(output.style)) output.line(line);
     },
     get: ({ response, valueOnly }, output) => pairs.get(response, output, valueOnly),
     put: ({ response }, output) => pairs.put(response, output),

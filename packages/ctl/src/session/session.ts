@@ -81,7 +81,7 @@ export async function withEnvironment(
 /** Prints every flag under the name of its variable, for `--debug`. */
 function showFlags(path: CommandPath, flags: FlagValues, host: Host): void {
   const lines = etcdctlFlags(path).map((flag) => `${variableOf(flag.name)}=${flags.text(flag)}\n`);
-  host.err(lines.toSorted().join(""));
+  for (const line of lines.toSorted()) host.err(line);
 }
 
 /**

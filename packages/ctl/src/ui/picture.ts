@@ -2,10 +2,12 @@
  * The screen as data. The state modules make it, and the views turn it into text. Nothing in it has a class of its
  * own, because the views are loaded from another bundle.
  */
+import { escapeCell, render } from "../host/escape.ts";
+
 export type Look = "good" | "bad" | "strong" | "dim";
 
 export interface Cell {
-  /** One line without control characters. What does not fit is cut off. */
+  /** One line; the painters escape its control characters. What does not fit is cut off. */
   readonly text: string;
   /** In columns. A cell without a width takes what the others leave. */
   readonly width?: number;
@@ -34,6 +36,12 @@ export interface Size {
 
 export const textLine = (text: string, look?: Look): Line => ({ cells: [{ text, look }] });
 export const EMPTY_LINE: Line = textLine("");
+
+/** The line as it may reach a terminal. */
+export function escapedLine(line: Line): Line {
+  const cells = line.cells.map((cell) => ({ ...cell, text: render(escapeCell(cell.text)) }));
+  return { ...line, cells };
+}
 
 /** Names and values side by side, as in "revision 12   version 3". */
 export function facts(pairs: readonly (readonly [name: string, value: string | number])[]): string {

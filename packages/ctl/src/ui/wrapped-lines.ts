@@ -1,19 +1,15 @@
 /** Long lines in as many rows as they need. */
-import { displayWidth } from "../printers/display-width.ts";
-
-/** Characters that take one column each. */
-const EVEN = /^[ -~]*$/;
+import { graphemesOf, isAscii } from "../printers/display-width.ts";
 
 function breakUneven(line: string, width: number): readonly string[] {
   const rows: string[] = [];
   let [row, taken] = ["", 0];
-  for (const character of line) {
-    const more = displayWidth(character);
+  for (const { text, width: more } of graphemesOf(line)) {
     if (taken + more > width && row !== "") {
       rows.push(row);
       [row, taken] = ["", 0];
     }
-    row += character;
+    row += text;
     taken += more;
   }
   return [...rows, row];
@@ -21,7 +17,7 @@ function breakUneven(line: string, width: number): readonly string[] {
 
 /** Breaks a line into rows of at most `width` columns. */
 export function wrapped(line: string, width: number): readonly string[] {
-  if (!EVEN.test(line)) return breakUneven(line, width);
+  if (!isAscii(line)) return breakUneven(line, width);
   const count = Math.max(1, Math.ceil(line.length / width));
   return Array.from({ length: count }, (_, i) => line.slice(i * width, (i + 1) * width));
 }

@@ -3,6 +3,7 @@ import type { WatchResponse } from "@kvorum/proto";
 import { Box, Text, useApp, useInput, useStdout } from "ink";
 import type { ReactNode } from "react";
 import { useLiveRows } from "../hooks/use-live-rows.ts";
+import { escapeCell } from "../host/escape.ts";
 import { ageText, FRESH_MS, type LiveRow, type LiveRows } from "./live-rows.ts";
 
 /** Lines besides the rows: title, column heads, the count of hidden rows, and the cursor's line. */
@@ -113,7 +114,7 @@ export function LiveTable(props: LiveTableProps): ReactNode {
     <Box flexDirection="column" width={columns}>
       {props.hasKeyboard ? <Keyboard /> : null}
       <Text wrap="truncate-end">
-        <Text bold>{props.title}</Text>
+        <Text bold>{escapeCell(props.title)}</Text>
         <Text dimColor>{`  ${rows.keyCount} keys, revision ${rows.revision}, q quits`}</Text>
       </Text>
       <Line cells={["KEY", "VALUE", "VERSION", "REVISION", "CHANGED"]} columns={columns} isStrong />

@@ -23,7 +23,7 @@ function plainPrinter(
 function jsonPrinter(): Printer {
   return plainPrinter((report, output) => {
     for (const { fields } of documentsOf(report)) {
-      output.line(jsonText(readable(fields), output.columns !== undefined));
+      output.block(`${jsonText(readable(fields), output.columns !== undefined)}\n`);
     }
   });
 }
@@ -35,7 +35,7 @@ async function yamlPrinter(): Promise<Printer> {
     for (const { fields } of documentsOf(report)) {
       if (!isFirst) output.line("---");
       isFirst = false;
-      output.write(yamlText(readable(fields)));
+      output.block(yamlText(readable(fields)));
     }
   });
 }

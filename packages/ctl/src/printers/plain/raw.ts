@@ -37,5 +37,5 @@ export function writeValues(report: Report, output: Output): void {
     const text = "-o raw writes the values of keys, and this command reads none; take -o json";
     throw new CtlError(ExitCode.badFeature, text);
   }
-  for (const { value } of pairs) output.write(value);
+  for (const { value } of pairs) output.exact(value);
 }

@@ -46,6 +46,11 @@ function asText(value: unknown): Part {
   return bytesOf(value) ?? inlineText(value);
 }
 
+/** Values are printed exactly, because the user asked for them. Keys and other names are escaped. */
+function isValue(entry: Fields, [name = "", ...rest]: readonly string[]): boolean {
+  return [name, ...rest].includes("value") || entry[name] instanceof StoredValue;
+}
+
 export class Template {
   readonly #pieces: readonly Piece[];
 
@@ -57,10 +62,12 @@ export class Template {
     const entries = entriesOf(document);
     const known = new Set(entries.flatMap((entry) => Object.keys(entry)));
     for (const entry of entries) {
-      const parts = this.#pieces.map((piece) =>
-        typeof piece === "string" ? piece : this.#field(entry, piece.path, known),
-      );
-      output.line(...parts);
+      for (const piece of this.#pieces) {
+        if (typeof piece === "string") output.exact(piece);
+        else if (isValue(entry, piece.path)) output.exact(this.#field(entry, piece.path, known));
+        else output.write(this.#field(entry, piece.path, known));
+      }
+      output.line();
     }
   }
 

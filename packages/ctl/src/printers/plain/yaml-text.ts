@@ -1,14 +1,26 @@
 /** Plain data as YAML for people: the lines of a text are lines. */
 import { parseDocument, Scalar, stringify, visit } from "yaml";
-import { CONTROLS, escapedControl } from "../../plain-json.ts";
+import { isSafe } from "../../host/escape.ts";
+import { escapedControl } from "../../plain-json.ts";
 import { JsonText } from "./json-text.ts";
 
 /** Quotes what older readers take for a number or a truth, and never folds a line. */
-const STYLE = { lineWidth: 0, compat: "yaml-1.1", aliasDuplicateObjects: false } as const;
+const STYLE = {
+  lineWidth: 0,
+  compat: "yaml-1.1",
+  aliasDuplicateObjects: false,
+  doubleQuotedMinMultiLineLength: Infinity,
+} as const;
 
-/** In double quotes if it has characters that must be escaped. */
+/** Lines of nothing but blanks, which the library's block scalars do not always bring back. */
+const BLANK_LINE = /(?:^|\n)[ \t]+(?:\n|$)/;
+
+/** Only double quotes allow escapes. */
+const needsQuotes = (text: string): boolean =>
+  !isSafe(text.replaceAll("\n", "")) || BLANK_LINE.test(text) || text.includes("\ufeff");
+
 function yamlScalar(text: string): string | Scalar {
-  if (text.search(CONTROLS) < 0) return text;
+  if (!needsQuotes(text)) return text;
   const quoted = new Scalar(text);
   quoted.type = Scalar.QUOTE_DOUBLE;
   return quoted;
@@ -21,7 +33,7 @@ function fromJson({ text }: JsonText): unknown {
     Collection: (_, node) => void (node.flow = node.items.length === 0),
     Scalar: (_, node) => {
       // Without JSON's quotes, unless they are needed.
-      if (typeof node.value === "string" && node.value.search(CONTROLS) < 0) delete node.type;
+      if (typeof node.value === "string" && !needsQuotes(node.value)) delete node.type;
     },
   });
   return document.contents;
@@ -32,10 +44,12 @@ function nodes(value: unknown): unknown {
   if (value instanceof JsonText) return fromJson(value);
   if (Array.isArray(value)) return value.map(nodes);
   if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, nodes(member)]));
+  return new Map(Object.entries(value).map(([name, member]) => [yamlScalar(name), nodes(member)]));
 }
 
 /** Ends with a newline. */
 export function yamlText(value: unknown): string {
-  return stringify(nodes(value), STYLE).replaceAll(CONTROLS, escapedControl);
+  return stringify(nodes(value), STYLE).replaceAll(/[^\n -~]/gu, (character) =>
+    isSafe(character) ? character : escapedControl(character),
+  );
 }

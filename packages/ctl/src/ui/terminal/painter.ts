@@ -2,7 +2,7 @@
  * Turns panes into the bytes that change the screen, and sends only rows that are different. Each pane begins at its
  * own column, so a character whose width the terminal sees differently shifts nothing beside it.
  */
-import type { Pane } from "../picture.ts";
+import { escapedLine, type Pane } from "../picture.ts";
 
 export type DrawLines = (lines: Pane["lines"], width: number) => readonly string[];
 
@@ -33,7 +33,7 @@ export class Painter implements Paint {
     const isFirst = this.#shown.length === 0;
     const wanted = Array.from({ length: rows }, () => "");
     for (const { row, column, width, lines } of panes) {
-      for (const [i, text] of this.#draw(lines, width).entries()) {
+      for (const [i, text] of this.#draw(lines.map(escapedLine), width).entries()) {
         const there = wanted[row + i];
         if (there === undefined) break;
         wanted[row + i] = `${there}${ESCAPE}${column + 1}G${text}`;

@@ -1,6 +1,6 @@
 /** Prints the whole screen again below the last one when it has changed, for terminals that only print lines. */
 import { displayWidth } from "../../printers/display-width.ts";
-import type { Pane } from "../picture.ts";
+import { escapedLine, type Pane } from "../picture.ts";
 import type { DrawLines, Paint } from "./painter.ts";
 
 export class PlainPainter implements Paint {
@@ -18,7 +18,7 @@ export class PlainPainter implements Paint {
   paint(panes: readonly Pane[], rows: number): string {
     const wanted = Array.from({ length: rows }, () => "");
     for (const { row, column, width, lines } of panes) {
-      for (const [i, text] of this.#draw(lines, width).entries()) {
+      for (const [i, text] of this.#draw(lines.map(escapedLine), width).entries()) {
         const there = wanted[row + i];
         if (there === undefined) break;
         const gap = " ".repeat(Math.max(0, column - displayWidth(there)));

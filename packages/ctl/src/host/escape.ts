@@ -1,0 +1,65 @@
+/**
+ * Keeps text from servers and files from controlling a terminal or forging lines. Commands put such text into their
+ * messages as it is, and it is escaped on the way out: by `escapingHost`, by `Output`, and by whatever draws a screen.
+ *
+ * By then our own colours and line breaks could not be told from those in a name, so they travel as markers, and only
+ * `render` turns them into the real thing.
+ */
+
+/** Starts a marker. It differs in each process and is never printed, so no stored name can contain it. */
+const MARKER = `\ufdd0${Math.random().toString(36).slice(2)}:`;
+const STYLE_MARKERS = new RegExp(`${MARKER}\\d+m`, "g");
+
+/** A line break of our own. A bare newline inside a message is escaped, because it may come from a name. */
+export const LINE_BREAK: string = `${MARKER}\n`;
+
+/**
+ * C0 and C1 controls except the tab, line separators, bidirectional controls, and lone surrogates. Listed as ranges,
+ * because Unicode properties take time to compile and every command passes through here.
+ */
+const UNSAFE =
+  // oxlint-disable-next-line no-control-regex -- finding them is the purpose
+  /[\0-\x08\n-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu;
+
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r" };
+
+const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
+
+/** Everything that `JSON.stringify` leaves unescaped gets a `\u` escape, so JSON stays valid and means the same. */
+function escapeCharacter(character: string): string {
+  const code = character.charCodeAt(0);
+  if (code < 0x20) return SHORT_ESCAPES[character] ?? `\\x${hex(code, 2)}`;
+  // `fromBytes` represents a byte that is not UTF-8 by such a surrogate.
+  if (code >= 0xdc80 && code <= 0xdcff) return `\\x${hex(code & 0xff, 2)}`;
+  return `\\u${hex(code, 4)}`;
+}
+
+/** True if the text can be printed as it is, on one line. */
+export const isSafe = (text: string): boolean => text.search(UNSAFE) < 0;
+
+/** Escapes all unsafe characters, including newlines. Markers survive, and escaping twice changes nothing. */
+export function escapeLine(text: string): string {
+  if (isSafe(text)) return text;
+  const lines = text.split(LINE_BREAK);
+  return lines.map((line) => line.replace(UNSAFE, escapeCharacter)).join(LINE_BREAK);
+}
+
+/** Escapes text for a column, where tabs and line breaks would shift what follows. */
+export function escapeCell(text: string): string {
+  return escapeLine(text.replaceAll(LINE_BREAK, " ")).replaceAll("\t", "\\t");
+}
+
+/** Declares all newlines of a text as our own. Names in it must have been quoted or escaped before. */
+export const multiline = (text: string): string =>
+  text.split(LINE_BREAK).join("\n").replaceAll("\n", LINE_BREAK);
+
+/** The marker for an SGR parameter, such as 31 for red. */
+export const styleMarker = (parameter: number): string => `${MARKER}${parameter}m`;
+
+export const withoutStyles = (text: string): string => text.replace(STYLE_MARKERS, "");
+
+/** Turns markers into line breaks and SGR sequences. This is the last step: its result must not be escaped. */
+export function render(text: string): string {
+  if (!text.includes(MARKER)) return text;
+  return text.replaceAll(LINE_BREAK, "\n").replaceAll(MARKER, "\u001b[");
+}

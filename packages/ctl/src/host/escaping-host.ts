@@ -1,0 +1,31 @@
+/** The host that commands get: all text that they write passes through `escapeLine`. */
+import { escapeLine, render } from "./escape.ts";
+import type { Host } from "./host.ts";
+
+export interface EscapePolicy {
+  /** False for etcdctl's commands, whose output is escaped only for people: programs get etcdctl's bytes. */
+  escapesInPipes: boolean;
+}
+
+/** A string is one line, with or without its newline. `multiline` marks text that has more. */
+function finished(text: string, isEscaped: boolean): string {
+  if (!isEscaped) return render(text);
+  const end = text.endsWith("\n") ? "\n" : "";
+  // The marker of a final line break gets its newline back before it is rendered.
+  return render(escapeLine(end === "" ? text : text.slice(0, -1)) + end);
+}
+
+/** Bytes pass unchanged: they are values, exports, or reports that `Output` has escaped already. */
+export function escapingHost(host: Host, policy: Readonly<EscapePolicy>): Host {
+  const out: Host["out"] = (data) => {
+    if (typeof data !== "string") return host.out(data);
+    host.out(finished(data, policy.escapesInPipes || host.columns !== undefined));
+  };
+  const err: Host["err"] = (text) =>
+    host.err(finished(text, policy.escapesInPipes || host.stderrHasAudience));
+  // Copying descriptors keeps the getter of stdin lazy, where a spread would open it.
+  return Object.create(Object.getPrototypeOf(host) as object, {
+    ...Object.getOwnPropertyDescriptors(host),
+    ...Object.getOwnPropertyDescriptors({ out, err }),
+  }) as Host;
+}

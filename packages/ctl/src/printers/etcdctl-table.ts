@@ -1,0 +1,34 @@
+/** Tables of etcdctl's commands in a pipe: the same bytes as Go's tablewriter draws, whatever the cells hold. */
+import { codePointsWidth } from "./display-width.ts";
+import { gridOf, renderGrid } from "./render-table.ts";
+import type { Rows } from "./rows.ts";
+
+/** tablewriter's default; it also guesses other widths from the environment and the working folder. */
+const TAB = " ".repeat(8);
+/** Go's white space differs from that of JavaScript's `trim`. */
+const OUTER_SPACE = /^\p{White_Space}+|\p{White_Space}+$/gu;
+/** The CSI and OSC sequences to which tablewriter gives no width. */
+// oxlint-disable-next-line no-control-regex -- finding them is the purpose
+const SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\n]*?(?:\x1b\\|\x07)/g;
+
+const trimmed = (text: string): string => text.replace(OUTER_SPACE, "");
+
+function linesOf(cell: string): readonly string[] {
+  const lines = trimmed(cell).replaceAll("\t", TAB).split("\n");
+  return lines.filter((line) => trimmed(line) !== "");
+}
+
+/** A row takes as many lines as its highest cell. */
+function lineRows(row: readonly string[]): readonly (readonly string[])[] {
+  const cells = row.map(linesOf);
+  const length = Math.max(1, ...cells.map((lines) => lines.length));
+  return Array.from({ length }, (_, i) => cells.map((lines) => lines[i] ?? ""));
+}
+
+export function etcdctlTable(table: Rows): string {
+  return renderGrid({
+    ...gridOf({ ...table, rows: [] }),
+    cells: table.rows.flatMap(lineRows),
+    measure: (cell) => codePointsWidth(cell.replace(SEQUENCES, "")),
+  });
+}
