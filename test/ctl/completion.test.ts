@@ -1,16 +1,11 @@
 /** Completion as shells ask for it: names that are in the cluster now, and silence when there is none. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { after, test } from "node:test";
 import { connect, startCluster } from "../client/connect.ts";
 import { runHere } from "../golden/programs.ts";
-import { temporaryFolder } from "../harness/cleanup.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { runCommand } from "../harness/run-command.ts";
 
-const folder = temporaryFolder("completion");
 const KEYS = [
   "/app/db/host",
   "/app/db/port",
@@ -75,37 +70,7 @@ test("without an answer there are no names, and no complaints", async () => {
   assert.deepEqual(await complete("--cacert=/nonexistent", "get", "/"), []);
 });
 
-test("bash inserts what is missing, with quotes where it needs them", async () => {
-  const [node = "", ...program] = ctl.command;
-  const script = join(folder, "script.bash");
-  writeFileSync(script, await ctl.out("completion", "bash"));
-  const typed = async (line: string): Promise<string> => {
-    // Bash splits the line like this, with ":" and "=" as words of their own.
-    const words = line.match(/[^\s:=]+|[:=]+/g) ?? [];
-    const test = `
-      kvorumctl() { ${[node, ...program].join(" ")} "$@"; }
-      source ${script}
-      COMP_LINE="$1"; COMP_POINT=\${#1}; shift
-      COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
-      _kvorumctl_complete
-      printf '%s\\n' "\${COMPREPLY[@]}"`;
-    const env = { ETCDCTL_ENDPOINTS: ctl.endpoints, PATH: process.env["PATH"] };
-    const args = [
-      "--norc",
-      "-c",
-      test,
-      "bash",
-      line,
-      ...words,
-      ...(line.endsWith(" ") ? [""] : []),
-    ];
-    const result = await runCommand("bash", args, { env });
-    assert.equal(result.stderr, "");
-    return result.stdout.trimEnd();
-  };
-  assert.equal(await typed("kvorumctl get /app/n"), "/app/name");
-  assert.equal(await typed("kvorumctl get /app/t"), "/app/two\\ cells");
-  assert.equal(await typed("kvorumctl get /app/a:b/"), "b/c");
-  assert.equal(await typed("kvorumctl get --order=A"), "ASCEND");
-  assert.equal(await typed("kvorumctl mem"), "member");
+test("names that cannot be typed are left out", async () => {
+  await ctl.out("role", "add", "w\u001b]0;title\u0007\nforged");
+  assert.deepEqual(await complete("role", "get", "w"), ["writer"]);
 });

@@ -136,12 +136,6 @@ class Run {
   }
 }
 
-async function answerShell(host: Host): Promise<void> {
-  const { complete } = await import("./completion/complete.ts");
-  const words = host.args.slice(host.args[1] === "--" ? 2 : 1);
-  for (const candidate of await complete(ROOT, words, host)) host.out(`${candidate}\n`);
-}
-
 async function usageError(message: string, path: CommandPath): Promise<UsageError> {
   const { usageText } = await import("./grammar/help-text.ts");
   return new UsageError(message, `${usageText(path)}\n`);
@@ -155,7 +149,9 @@ async function showHelp(host: Host, path: CommandPath): Promise<void> {
 }
 
 async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
-  if (host.args[0] === COMPLETE_COMMAND) return answerShell(host);
+  if (host.args[0] === COMPLETE_COMMAND) {
+    return (await import("./completion/answer-shell.ts")).answerShell(ROOT, host);
+  }
   const { path, args, error } = findCommand(ROOT, host.args);
   policy.escapesInPipes = path.some(({ own }) => own === true);
   if (error !== undefined) {

@@ -15,6 +15,7 @@ import { findCommand } from "../grammar/find-command.ts";
 import { scanArguments, scannedFlags } from "../grammar/flag-scan.ts";
 import type { Host } from "../host/host.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
+import { canBeTyped } from "./can-be-typed.ts";
 
 const PATIENCE_MS = 1000;
 
@@ -114,5 +115,6 @@ export async function complete(
     ? await (await import("./grammar-completions.ts")).grammarCompletions(root, words)
     : [];
   const names = await namesInTime(host, place);
-  return [...known, ...names.filter((name) => name.startsWith(place.text)).toSorted()];
+  const fitting = names.filter((name) => name.startsWith(place.text) && canBeTyped(name));
+  return [...known, ...fitting.toSorted()];
 }

@@ -3,65 +3,75 @@
 import { COMPLETE_COMMAND } from "../grammar/command-spec.ts";
 
 /**
- * Bash ends words at ":" and "=" too, so the words are taken from the line, and what it keeps of the last one is cut off the
- * candidates. It inserts them as they are, hence the quotes.
+ * Bash splits COMP_WORDS at ":" and "=" too, leaves the quotes in them, and inserts replies as they are. So kvorumctl gets
+ * the line itself, and answers with quoted text.
  */
 function bashScript(name: string): string {
   return `# bash completion for ${name}
 
 _${name}_complete()
 {
-    local line="\${COMP_LINE:0:COMP_POINT}" breaks="\${COMP_WORDBREAKS//[^:=]/}" kept="" word found
-    local -a words
-    read -ra words <<< "$line"
-    [[ "$line" == *[[:space:]] ]] && words+=("")
-    word="\${words[\${#words[@]}-1]}"
-    [[ -n "$breaks" && "$word" == *["$breaks"]* ]] && kept="\${word%"\${word##*["$breaks"]}"}"
+    local found
     COMPREPLY=()
     while IFS= read -r found; do
-        printf -v found %q "\${found#"$kept"}"
         COMPREPLY+=("$found")
-    done < <("\${COMP_WORDS[0]}" ${COMPLETE_COMMAND} -- "\${words[@]:1}" 2>/dev/null)
+    done < <("\${COMP_WORDS[0]}" ${COMPLETE_COMMAND} --bash "\${COMP_LINE:0:COMP_POINT}" "$COMP_WORDBREAKS" 2>/dev/null)
     # A folder, or a flag's name, goes on.
     [[ \${#COMPREPLY[@]} == 1 && "\${COMPREPLY[0]}" == *[/=] ]] && compopt -o nospace 2>/dev/null
+    return 0
 }
 
 complete -o bashdefault -o default -F _${name}_complete ${name}
 `;
 }
 
+/** zsh quotes the candidates itself, but cannot take an open quote off a word. */
 function zshScript(name: string): string {
   return `#compdef ${name}
 
 _${name}()
 {
     local -a found open
-    found=("\${(@f)$("\${(Q)words[1]}" ${COMPLETE_COMMAND} -- "\${(@Q)words[2,CURRENT]}" 2>/dev/null)}")
+    local line="\${(j: :)words[1,CURRENT-1]} $QIPREFIX$PREFIX"
+    found=("\${(@f)$("\${(Q)words[1]}" ${COMPLETE_COMMAND} --line "$line" 2>/dev/null)}")
     # A folder, or a flag's name, goes on.
     open=(\${(M)found:#*[/=]})
     found=(\${found:#*[/=]})
     if (( \${#found} + \${#open} )); then
         compadd -S '' -- $open
         compadd -- $found
-    else
+    elif [[ $words[CURRENT] != *[\\\`\\(]* ]]; then
+        # _files would run a command substitution in the name of a folder.
         _files
     fi
 }
 
 compdef _${name} ${name}
+
+# Loaded from $fpath, this file is the function's body and has to answer the first Tab itself.
+if [[ $funcstack[1] == _${name} ]]; then
+    _${name} "$@"
+fi
 `;
 }
 
+/** fish takes the quotes off all words but the last, whose open quote or backslash must be dealt with first. */
 function fishScript(name: string): string {
   return `# fish completion for ${name}
 
 function __${name}_complete
-    set -l words (commandline -opc) (commandline -ct)
+    set -l words (commandline -opc)
+    set -l typed (commandline -ct)
+    set -l last
+    for closed in "$typed" "$typed'" "$typed\\"" (string replace -r '\\\\\\\\$' '' -- "$typed")
+        set last (string unescape -- $closed); and break
+    end
+    set -a words "$last"
     set -l found ($words[1] ${COMPLETE_COMMAND} -- $words[2..-1] 2>/dev/null)
     if set -q found[1]
         printf '%s\\n' $found
     else
-        __fish_complete_path (commandline -ct)
+        __fish_complete_path "$typed"
     end
 end
 
@@ -70,18 +80,29 @@ complete -c ${name} -a '(__${name}_complete)' -f
 `;
 }
 
+/**
+ * Words and candidates travel in base64: before 7.3, PowerShell drops empty arguments and quotes on their way to a
+ * program, and on Windows it reads the answer in the console's code page.
+ */
 function powershellScript(name: string): string {
   return `# powershell completion for ${name}
 
 Register-ArgumentCompleter -Native -CommandName '${name}' -ScriptBlock {
     param($word, $line, $position)
-    $words = @($line.CommandElements | ForEach-Object { $_.ToString() })
-    $given = @($words | Select-Object -Skip 1)
-    # Until 7.3 an empty argument is lost unless it is quoted.
-    $empty = if ($PSVersionTable.PSVersion -lt [version]'7.3') { '""' } else { '' }
-    if ($word -eq '') { $given += $empty }
-    & $words[0] ${COMPLETE_COMMAND} '--' $given 2>$null | ForEach-Object {
-        [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_)
+    $typed = @($line.CommandElements | Where-Object { $_.Extent.StartOffset -lt $position })
+    $words = @($typed | ForEach-Object {
+        if ($_.StringConstantType -ne $null) { $_.Value } else { $_.Extent.Text }
+    })
+    if ($typed[-1].Extent.EndOffset -lt $position) { $words += '' }
+    $utf8 = [System.Text.Encoding]::UTF8
+    $request = [Convert]::ToBase64String($utf8.GetBytes($words -join [char]0))
+    & $words[0] ${COMPLETE_COMMAND} '--base64' $request 2>$null | ForEach-Object {
+        $found = $utf8.GetString([Convert]::FromBase64String($_))
+        $text = $found
+        if ($found -notmatch '^[\\w%+=:./-]+$') {
+            $text = "'" + [System.Management.Automation.Language.CodeGeneration]::EscapeSingleQuotedStringContent($found) + "'"
+        }
+        [System.Management.Automation.CompletionResult]::new($text, $found, 'ParameterValue', $found)
     }
 }
 `;

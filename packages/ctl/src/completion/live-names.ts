@@ -1,15 +1,15 @@
 /** Names of things that are there now, for completion. */
-import { isUtf8 } from "node:buffer";
 import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
+import { fromBytes } from "../go/byte-string.ts";
 import type { NamedThing } from "../grammar/command-spec.ts";
 import type { Host } from "../host/host.ts";
 import { type KeyRange, prefixEnd, withPrefix } from "../input/key-range.ts";
 import { FolderNames } from "../keyspace/folders.ts";
-import { shown } from "../keyspace/key-text.ts";
 import { after, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/rows.ts";
 import type { Session } from "../session/session.ts";
+import { canBeTyped } from "./can-be-typed.ts";
 
 /** A shell asks before it shows more. */
 const NAMES_MAX = 100;
@@ -26,9 +26,8 @@ async function keys(store: Session, text: string): Promise<readonly string[]> {
   while (rest !== undefined) {
     const { kvs, more } = await reader.page(rest, true);
     for (const { key } of kvs) {
-      const name = Buffer.from(key.subarray(0, folders.ends(key, 1)[0]));
-      // Other bytes cannot be typed.
-      if (isUtf8(name) && shown(name) === name.toString()) found.add(name.toString());
+      const name = fromBytes(key.subarray(0, folders.ends(key, 1)[0]));
+      if (canBeTyped(name)) found.add(name);
       if (found.size > NAMES_MAX) return [text, ...found];
     }
     const last = kvs.at(-1)?.key;

@@ -1,0 +1,4 @@
+/** Completion in bash, on a terminal. */
+import { testShell } from "./completion-shells.ts";
+
+testShell("bash", ["--norc"]);

@@ -1,0 +1,127 @@
+/** The completion scripts in real shells: a line is typed, completed and run, and the arguments that arrive count. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { after, test } from "node:test";
+import { shellWord } from "../../packages/ctl/src/host/shell-word.ts";
+import { connect, startCluster } from "../client/connect.ts";
+import { runHere } from "../golden/programs.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import { bareEnvironment, runCommand } from "../harness/run-command.ts";
+import { launcher } from "../harness/server-kind.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { Screen } from "./screen.ts";
+
+const folder = temporaryFolder("completion-shells");
+const cluster = await startCluster({ after }, { size: 1 });
+const ODD = `/odd $x!\`"it's"\\;(*)"`;
+for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", ODD]) {
+  await connect({ after }, cluster).kv.put({ key: Buffer.from(key), value: Buffer.from("x") });
+}
+
+// Completes like kvorumctl. For any other command, it records the last argument.
+const RECORD = join(folder, "arguments");
+writeFileSync(
+  join(folder, "kvorumctl"),
+  `#!/bin/sh
+[ "$1" = __complete ] && exec ${launcher("kvorumctl").map(shellWord).join(" ")} "$@"
+for last; do :; done
+printf '%s\\n' "$last" >>${shellWord(RECORD)}
+`,
+  { mode: 0o755 },
+);
+const PATH = process.env["PATH"] ?? "";
+const env = {
+  PATH: `${folder}${delimiter}${PATH}`,
+  HOME: folder,
+  LANG: "C.UTF-8",
+  ETCDCTL_ENDPOINTS: cluster.endpoints,
+};
+const EVALUATED = join(folder, "evaluated");
+
+function missing(shell: string): string | false {
+  const isThere = PATH.split(delimiter).some((place) => existsSync(join(place, shell)));
+  return !isThere && `${shell} is not installed`;
+}
+
+async function scriptFor(shell: string): Promise<string> {
+  const path = join(folder, `script.${shell === "powershell" ? "ps1" : shell}`);
+  writeFileSync(path, (await runHere({ args: ["completion", shell], env: {} })).stdout);
+  return path;
+}
+
+/** What is typed after the program's name, and the last argument that it must become. */
+const CASES: readonly (readonly [string, string])[] = [
+  ["get /my\\ dir/k\t", "/my dir/key"],
+  ['get "/my d\tk\t', "/my dir/key"],
+  ["get /o\t", ODD],
+  ['get "/odd \\$\t', ODD],
+  ["get '/odd $\t", ODD],
+  ["get /a:b=c@\t", "/a:b=c@d e"],
+  [`'get' --sort-by "a b" --order=c\\ d /日\t`, "/日本 語"],
+  ["get --order=A\t", "--order=ASCEND"],
+];
+
+/** Defines the test for a shell with a line editor. `setup` runs before the script is loaded. */
+export function testShell(shell: string, args: readonly string[], setup = ""): void {
+  test(`${shell} completes through quotes and escapes`, { skip: missing(shell) }, async (t) => {
+    const screen = new Screen([shell, ...args, "-i"], { env, columns: 200 });
+    t.after(() => screen.close());
+    rmSync(EVALUATED, { force: true });
+    let count = 0;
+    // Waiting for each prompt keeps the keys from reaching a terminal that is not in raw mode yet.
+    const type = async (keys: string): Promise<void> => {
+      screen.press(keys, `echo ready-${++count}\r`);
+      await screen.shows(new RegExp(`^ready-${count}\\n.*\\S`, "m"));
+    };
+    await type(`cd ${folder}; ${setup}source ${await scriptFor(shell)}; `);
+    for (const [keys, expected] of CASES) {
+      writeFileSync(RECORD, "");
+      await type(`kvorumctl ${keys}; `);
+      const arrived = await waitFor(() => readFileSync(RECORD, "utf8"), "the command to run");
+      assert.equal(arrived, `${expected}\n`, `${keys}\n${screen.text}`);
+    }
+    // Ctrl-U clears the line without running it.
+    const touch = "$(touch evaluated)";
+    await type(`kvorumctl get --user "${touch}" "${touch}/\t\u0015`);
+    await type(`kvorumctl get ${touch}/\t\u0015`);
+    await type(`kvorumctl get \`touch evaluated\`/\t\u0015`);
+    assert.ok(!existsSync(EVALUATED), "the line was evaluated");
+  });
+}
+
+export function testPowerShell(): void {
+  test("PowerShell completes through quotes and escapes", { skip: missing("pwsh") }, async () => {
+    const cases: readonly (readonly [string, string])[] = [
+      ["get '/my dir/k", "/my dir/key"],
+      ["get /my` dir/k", "/my dir/key"],
+      ['get "/odd `$', ODD],
+      ["get /a:b=c@", "/a:b=c@d e"],
+      [`'get' --sort-by "a b" --order '' /日`, "/日本 語"],
+      ["get --order=A", "--order=ASCEND"],
+      [`get "$(touch ${EVALUATED})" /my`, ""],
+      ["config set ", "auto-compaction-mode"],
+    ];
+    const lines = join(folder, "lines");
+    writeFileSync(lines, cases.map(([line]) => `kvorumctl ${line}\n`).join(""));
+    writeFileSync(RECORD, "");
+    rmSync(EVALUATED, { force: true });
+    const script = `. ${await scriptFor("powershell")}
+    foreach ($line in Get-Content ${lines}) {
+      $found = TabExpansion2 $line $line.Length
+      if ($line -match 'touch') { kvorumctl ''; continue }
+      Invoke-Expression ($line.Substring(0, $found.ReplacementIndex) + $found.CompletionMatches[0].CompletionText)
+    }`;
+    const quiet = { POWERSHELL_TELEMETRY_OPTOUT: "1", POWERSHELL_UPDATECHECK: "Off" };
+    const result = await runCommand("pwsh", ["-NoProfile", "-Command", script], {
+      env: bareEnvironment({ ...env, ...quiet, DOTNET_SYSTEM_GLOBALIZATION_INVARIANT: "1" }),
+      timeoutMs: 120_000,
+    });
+    assert.equal(result.stderr, "");
+    assert.equal(
+      readFileSync(RECORD, "utf8"),
+      cases.map(([, expected]) => `${expected}\n`).join(""),
+    );
+    assert.ok(!existsSync(EVALUATED), "the line was evaluated");
+  });
+}
