@@ -54,9 +54,9 @@ test("a key is edited, its history shown, the change undone, and the key deleted
   screen.press("y");
   await screen.shows("deleted; u brings it back", "no keys");
   screen.press("u");
-  await screen.shows("make /life/name second again? y/n");
+  await screen.shows("undo the deletion: bring back /life/name? y/n");
   screen.press("y");
-  await screen.shows("/life/name is what it was", /> +name/);
+  await screen.shows("brought back /life/name", /> +name/);
   assert.equal(await ui.ctl("get", "/life/name"), "/life/name\nsecond\n");
 });
 
@@ -126,7 +126,7 @@ test("with --read-only, no key changes anything", async (context) => {
   const before = await ui.ctl("get", "/safe/key", "-w", "json");
   const screen = ui.open(context, ["--read-only", "/safe/"]);
   await screen.shows("read-only", /│ value$/m);
-  for (const key of ["e", "u", KEYS.ctrlD]) {
+  for (const key of ["n", "e", "u", KEYS.ctrlD]) {
     screen.press(key);
     await screen.shows("nothing can be changed: --read-only");
     screen.press("y");

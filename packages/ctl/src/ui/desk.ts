@@ -17,6 +17,8 @@ export interface Desk {
   say(text: string): void;
   /** Does `work` if the user answers with y. */
   ask(question: string, work: () => Promise<void>): void;
+  /** Lets the user type a line after `label`, starting with `text`. Enter passes it on, Esc drops it. */
+  prompt(label: string, text: string, onAccept: (text: string) => void): void;
   /** Tells the user if `work` fails. */
   attempt(work: () => Promise<void>): Promise<void>;
   /** Gives the terminal to another program as long as `work` runs. */

@@ -82,6 +82,7 @@ export class Program {
         onChange();
       },
       ask: (question, work) => this.#dialog.ask(question, () => void this.#desk.attempt(work)),
+      prompt: (label, text, onAccept) => this.#dialog.prompt(label, text, onAccept),
       attempt: async (work) => {
         try {
           await work();
@@ -136,7 +137,7 @@ export class Program {
         row: pane.row + 1,
         lines: pane.lines.slice(0, inner.rows),
       })),
-      { row: rows - 1, column: 0, width: columns, lines: [this.#dialog.line(hints)] },
+      { row: rows - 1, column: 0, width: columns, lines: [this.#dialog.line(hints, columns)] },
     ];
   }
 

@@ -4,7 +4,7 @@ import { type Key, typedText } from "./terminal/keyboard.ts";
 export type PromptEvent = "changed" | "accepted" | "left" | "nothing";
 
 export class Prompt {
-  /** Stands before the text: "/" or ":". */
+  /** Stands before the text: "/", ":" or a label. */
   readonly sign: string;
   text: string;
 

@@ -17,6 +17,7 @@ Users whose roles cover a part of the keys give a prefix within that part.`,
   own: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "change nothing, whatever key is pressed" },
+    { name: "prefix", kind: "bool", usage: "has no effect: the argument is always a prefix" },
     {
       name: "separator",
       kind: "string",

@@ -78,6 +78,9 @@ export class KeyTree implements KeyList {
     let folder: Folder | undefined = this.#root;
     while (folder !== undefined) {
       await folder.readUpTo(name);
+      // The key may be newer than what has been read, and a refresh covers only the rows on the screen.
+      const place = folder.placeOf(name);
+      (await folder.readAgain(folder.items.slice(Math.max(0, place - 1), place + 1)))();
       const around: Item | undefined = folder.folderOf(name);
       folder = around && (around.open ?? folder.open(around));
       if (around?.name.length === name.length) break;

@@ -1,9 +1,15 @@
 /** Everything by which the `ui` changes keys. With `--read-only` there is none. */
-import { deleteOp } from "@kvorum/client";
+import { deleteOp, putOp } from "@kvorum/client";
+import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { oneKey, withPrefix } from "../../input/key-range.ts";
 import { keyCount } from "../../keyspace/key-count.ts";
-import { GuardedWriter, type Step } from "../../keyspace/guarded-writer.ts";
+import {
+  ChangedMeanwhileError,
+  type Guard,
+  GuardedWriter,
+  type Step,
+} from "../../keyspace/guarded-writer.ts";
 import { shown } from "../../keyspace/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../past/last-change.ts";
@@ -14,10 +20,17 @@ import type { Lend } from "../desk.ts";
 import type { ChosenKey } from "./key-list.ts";
 
 /** A change that waits for the user's consent. */
-export interface Proposal {
+export interface Proposal<Result = string> {
   readonly question: string;
   /** Makes the change, and says what has been done. */
-  readonly run: () => Promise<string>;
+  readonly run: () => Promise<Result>;
+}
+
+/** A deletion that has been made, of a key or of all keys in a folder. */
+export interface Deletion {
+  readonly target: ChosenKey;
+  readonly revision: number;
+  readonly count: number;
 }
 
 /** Opens the user's editor with the value of a key. Says what has been done. */
@@ -62,9 +75,52 @@ export class KeyWriter {
     };
   }
 
+  /**
+   * Brings back the keys that one deletion removed. Keys that somebody has written since, and all other keys of the
+   * folder, stay as they are.
+   */
+  async undoingDeletion({ target, revision, count }: Deletion): Promise<Proposal> {
+    const { name, isFolder } = target;
+    const range = (isFolder ? withPrefix : oneKey)(fromBytes(name));
+    const past = await openPast(this.#store, range);
+    const order = { range, revision: revision - 1, withoutLease: false };
+    const plan = await planRestore(this.#store, past, order);
+    const steps = plan.steps.filter(({ action }) => action === "create");
+    const why = plan.leftOut.length > 0 ? "lease ended or written since" : "written since";
+    if (steps.length === 0) throw new Error(`nothing to bring back (${why}): ${shown(name)}`);
+    const what = isFolder ? `${keyCount(steps.length)} in ${shown(name)}` : shown(name);
+    const others = steps.length < count ? `, but not ${count - steps.length} (${why})` : "";
+    return {
+      question: `undo the deletion: bring back ${what}${others}?`,
+      run: async () => {
+        try {
+          await restore(this.#store, steps, () => undefined);
+        } catch (error) {
+          if (!(error instanceof ChangedMeanwhileError)) throw error;
+          throw new Error("somebody wrote there meanwhile; u offers what is still missing", {
+            cause: error,
+          });
+        }
+        return `brought back ${what}`;
+      },
+    };
+  }
+
+  /** Writes a key that does not exist. Resolves to false, and changes nothing, if it does. */
+  async create(name: Uint8Array, value: Uint8Array): Promise<boolean> {
+    try {
+      await this.#writeIfUnchanged({ key: name, modRevision: 0 }, putOp(name, value));
+      return true;
+    } catch (error) {
+      if (error instanceof ChangedMeanwhileError) return false;
+      throw error;
+    }
+  }
+
   /** Deletes a key if it is still as it was when the user was asked, or all keys of a folder. */
-  async deletion({ name, isFolder }: ChosenKey): Promise<Proposal> {
+  async deletion(target: ChosenKey): Promise<Proposal<Deletion>> {
     const { client, call } = this.#store;
+    const { name, isFolder } = target;
     if (isFolder) {
       const range = withPrefix(fromBytes(name));
       const { count } = await call((limits) =>
@@ -73,22 +129,30 @@ export class KeyWriter {
       return {
         question: `delete the ${keyCount(count)} in ${shown(name)}?`,
         run: async () => {
-          const { deleted } = await call((limits) => client.kv.deleteRange(range, limits));
-          return `${keyCount(deleted)} deleted`;
+          const { deleted, header } = await call((limits) => client.kv.deleteRange(range, limits));
+          // Without a deletion, the revision in the header is that of somebody else's change.
+          if (deleted === 0) throw new Error(`${shown(name)} is gone already`);
+          return { target, revision: header?.revision ?? 0, count: deleted };
         },
       };
     }
     const [kv] = (await call((limits) => client.kv.range({ key: name, keysOnly: true }, limits)))
       .kvs;
+    if (kv === undefined) throw new Error(`${shown(name)} is gone already`);
     return {
       question: `delete ${shown(name)}?`,
       run: async () => {
-        const writer = new GuardedWriter<Step>(this.#store);
-        const guards = [{ key: name, modRevision: kv?.modRevision ?? 0 }];
-        await writer.add({ guards, operations: [deleteOp(name)] });
-        await writer.end();
-        return `${shown(name)} deleted`;
+        const guard = { key: name, modRevision: kv.modRevision };
+        return { target, revision: await this.#writeIfUnchanged(guard, deleteOp(name)), count: 1 };
       },
     };
+  }
+
+  /** Resolves to the revision of the change. */
+  async #writeIfUnchanged(guard: Guard, operation: RequestOp): Promise<number> {
+    const writer = new GuardedWriter<Step>(this.#store);
+    await writer.add({ guards: [guard], operations: [operation] });
+    await writer.end();
+    return writer.revision;
   }
 }

@@ -1,6 +1,7 @@
 /** The keys as a tree, with the chosen key's value or history beside it. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
 import { shown } from "../../keyspace/key-text.ts";
 import type { Desk, Hint, Page } from "../desk.ts";
 import { Latest } from "../latest.ts";
@@ -12,18 +13,20 @@ import { FoundKeys } from "./found-keys.ts";
 import type { ChosenKey, KeyList } from "./key-list.ts";
 import { KeySearch } from "./key-search.ts";
 import { KeyTree } from "./key-tree.ts";
-import type { KeyWriter, Proposal } from "./key-writer.ts";
+import type { Deletion, KeyWriter } from "./key-writer.ts";
 
 const READING: readonly Hint[] = [
   ["h", "history"],
   ["w", "watch"],
 ];
 const WRITING: readonly Hint[] = [
+  ["n", "new"],
   ["e", "edit"],
   ["u", "undo"],
-  ["ctrl-d", "delete"],
+  ["^D", "delete"],
 ];
 
+const READ_ONLY = "nothing can be changed: --read-only";
 const FOLDER_HISTORY = "choose a key; for a folder there is kvorumctl history --prefix";
 
 export class KeysPage implements Page {
@@ -35,8 +38,13 @@ export class KeysPage implements Page {
   readonly #details: DetailsPane;
   readonly #searching = new Latest();
   #found: FoundKeys | undefined;
-  /** The key that has just been deleted. */
-  #deleted: ChosenKey | undefined;
+  /**
+   * The deletions that `u` takes back, the last one first. The cursor lands on a neighbour that the user never chose, so
+   * they are kept until the user moves it or writes a key.
+   */
+  #deletions: Deletion[] = [];
+  /** Settles when the last deletion is in that list, or has failed. */
+  #deleting: Promise<unknown> | undefined;
 
   /** Without a writer, nothing can be changed. */
   constructor(desk: Desk, writer: KeyWriter | undefined) {
@@ -56,6 +64,11 @@ export class KeysPage implements Page {
   }
 
   set filter(text: string) {
+    if (text !== this.filter) this.#deletions = [];
+    this.#search(text);
+  }
+
+  #search(text: string): void {
     this.#found?.search.stop();
     this.#details.leave();
     this.#found = undefined;
@@ -76,7 +89,8 @@ export class KeysPage implements Page {
     if (!name.startsWith(prefix)) {
       return this.#desk.say(`only keys below ${shown(toBytes(prefix))} are here`);
     }
-    this.filter = "";
+    this.#deletions = [];
+    this.#search("");
     await this.#tree.reveal(toBytes(name));
     const { chosen } = this.#tree;
     const isThere = chosen !== undefined && startsWith(chosen.name, toBytes(name));
@@ -85,9 +99,12 @@ export class KeysPage implements Page {
 
   onKey(key: Key): boolean {
     if (this.#onAction(key)) return true;
-    this.#deleted = undefined;
     if (this.#details.isActive) return this.#details.onKey(key);
-    if (this.#list.onKey(key)) return true;
+    const before = this.#list.chosen?.name;
+    if (this.#list.onKey(key)) {
+      if (this.#list.chosen?.name !== before) this.#deletions = [];
+      return true;
+    }
     if (key !== "return" && key !== "right") return false;
     this.#details.isActive = this.#list.chosen !== undefined;
     return true;
@@ -95,7 +112,16 @@ export class KeysPage implements Page {
 
   /** True if the key did something with the chosen row. */
   #onAction(key: Key): boolean {
-    const chosen = key === "u" ? (this.#deleted ?? this.#list.chosen) : this.#list.chosen;
+    const { chosen } = this.#list;
+    if (key === "n") {
+      if (this.#writer === undefined) this.#desk.say(READ_ONLY);
+      else this.#askForNewKey();
+      return true;
+    }
+    if (key === "u") {
+      this.#write((writer) => this.#undo(writer, chosen));
+      return true;
+    }
     if (chosen === undefined) return false;
     switch (key) {
       case "h":
@@ -108,13 +134,8 @@ export class KeysPage implements Page {
       case "e":
         this.#write((writer) => this.#edit(writer, chosen));
         return true;
-      case "u":
-        this.#write(async (writer) => this.#propose(await writer.undoing(chosen)));
-        return true;
       case "ctrl-d":
-        this.#write(async (writer) => {
-          this.#propose(await writer.deletion(chosen), chosen.isFolder ? undefined : chosen);
-        });
+        this.#write((writer) => this.#delete(writer, chosen));
         return true;
       default:
         return false;
@@ -132,21 +153,89 @@ export class KeysPage implements Page {
 
   #write(work: (writer: KeyWriter) => Promise<void>): void {
     const writer = this.#writer;
-    if (writer === undefined) this.#desk.say("nothing can be changed: --read-only");
+    if (writer === undefined) this.#desk.say(READ_ONLY);
     else void this.#desk.attempt(() => work(writer));
   }
 
-  /** `deleted` is what the next undo is for. */
-  #propose({ question, run }: Proposal, deleted?: ChosenKey): void {
+  async #delete(writer: KeyWriter, chosen: ChosenKey): Promise<void> {
+    const { question, run } = await writer.deletion(chosen);
     this.#desk.ask(question, async () => {
-      const done = await run();
-      this.#deleted = deleted;
-      this.#desk.say(deleted === undefined ? done : `${done}; u brings it back`);
+      const deletions = this.#deletions;
+      const deleting = run();
+      this.#deleting = deleting.then(
+        (deletion) => deletions.push(deletion),
+        () => undefined,
+      );
+      const { count } = await deleting;
+      const what = chosen.isFolder ? keyCount(count) : shown(chosen.name);
+      this.#desk.say(`${what} deleted; u brings ${count === 1 ? "it" : "them"} back`);
       await this.refresh();
     });
   }
 
+  /** Takes back the last deletion if there is one, and otherwise the last change of the chosen key. */
+  async #undo(writer: KeyWriter, chosen: ChosenKey | undefined): Promise<void> {
+    await this.#deleting;
+    const deletion = this.#deletions.at(-1);
+    const proposal =
+      deletion === undefined ? chosen && writer.undoing(chosen) : writer.undoingDeletion(deletion);
+    if (proposal === undefined) return;
+    const { question, run } = await proposal;
+    this.#desk.ask(question, async () => {
+      const done = await run();
+      this.#deletions = this.#deletions.filter((other) => other !== deletion);
+      await (deletion === undefined ? this.refresh() : this.#reveal(deletion.target.name));
+      this.#desk.say(done);
+    });
+  }
+
+  /**
+   * Asks for a name, and then for a value. The second prompt opens without waiting for the cluster, so that text which
+   * is typed ahead is never taken for commands.
+   */
+  #askForNewKey(): void {
+    const desk = this.#desk;
+    desk.prompt("new key: ", this.#currentFolder(), (text) => {
+      if (text === "") return;
+      const name = toBytes(text);
+      desk.prompt(`value of ${shown(name)}: `, "", (value) =>
+        this.#write((writer) => this.#create(writer, name, toBytes(value))),
+      );
+    });
+  }
+
+  /** The chosen folder, or the one that holds the chosen key. */
+  #currentFolder(): string {
+    const { prefix, separator } = this.#desk;
+    const name = fromBytes(this.#list.chosen?.name ?? toBytes(prefix));
+    const last = name.lastIndexOf(separator);
+    return last < prefix.length ? prefix : name.slice(0, last + separator.length);
+  }
+
+  async #create(writer: KeyWriter, name: Uint8Array, value: Uint8Array): Promise<void> {
+    const prefix = toBytes(this.#desk.prefix);
+    if (!startsWith(name, prefix)) {
+      return this.#desk.say(`nothing was written: only keys below ${shown(prefix)} are here`);
+    }
+    const isCreated = await writer.create(name, value);
+    this.#deletions = [];
+    await this.#reveal(name);
+    this.#desk.say(
+      isCreated
+        ? `${shown(name)} created`
+        : `nothing was written: ${shown(name)} exists; e edits it`,
+    );
+  }
+
+  /** Moves the cursor to a key that has just been written. */
+  async #reveal(name: Uint8Array): Promise<void> {
+    this.#search("");
+    await this.#tree.reveal(name);
+    await this.refresh();
+  }
+
   async #edit(writer: KeyWriter, chosen: ChosenKey): Promise<void> {
+    if (!chosen.isFolder) this.#deletions = [];
     this.#desk.say(await writer.edit(chosen, this.#desk.lend));
     await this.refresh();
   }

@@ -50,7 +50,7 @@ export class LeasesPage implements Page {
 
   constructor(desk: Desk) {
     this.#desk = desk;
-    this.hints = desk.isReadOnly ? [] : [["ctrl-d", "revoke"]];
+    this.hints = desk.isReadOnly ? [] : [["^D", "revoke"]];
   }
 
   get filter(): string {
