@@ -1,7 +1,8 @@
 # Settings of a Kvorum member. As they stand, it is a cluster of one that serves this machine alone.
 #
-# A key that is commented out shows its default: remove its "#" to change it. Durations are nanoseconds. With this
-# file, other flags of the command line and ETCD_ variables are ignored.
+# A key that is commented out shows its default: remove its "#" to change it. Sizes are written like 4GiB or
+# 500MB, durations like 90s, 12h or 7d; where a default has a unit of time, a plain number means nanoseconds. With
+# this file, other flags of the command line and ETCD_ variables are ignored.
 #
 # `pnpm test:deploy configuration` shows it working; `pnpm generate` writes it.
 
@@ -36,7 +37,7 @@ initial-cluster-state: new
 auto-compaction-retention: "1h"
 
 # Database size at which writes stop. 0 is 2 GiB.
-quota-backend-bytes: 2147483648
+quota-backend-bytes: 2GiB
 
 # --- Member ---
 
@@ -71,7 +72,7 @@ quota-backend-bytes: 2147483648
 #backend-bbolt-freelist-type: ""
 
 # Longest wait before a checkpoint. (not supported yet: only the default is accepted)
-#backend-batch-interval: 0
+#backend-batch-interval: 0s
 
 # Most changes before a checkpoint. (not supported yet: only the default is accepted)
 #backend-batch-limit: 0
@@ -103,13 +104,13 @@ quota-backend-bytes: 2147483648
 #max-concurrent-streams: 4294967295
 
 # Shortest time between two pings that a client may send.
-#grpc-keepalive-min-time: 5000000000 # 5s
+#grpc-keepalive-min-time: 5s
 
 # Time between the server's pings on a quiet connection; 0 for none.
-#grpc-keepalive-interval: 7200000000000 # 2h
+#grpc-keepalive-interval: 2h
 
 # Time for a ping's answer before the connection is closed.
-#grpc-keepalive-timeout: 20000000000 # 20s
+#grpc-keepalive-timeout: 20s
 
 # Set SO_REUSEPORT on listeners. (not supported yet: only the default is accepted)
 #socket-reuse-port: false
@@ -124,10 +125,10 @@ quota-backend-bytes: 2147483648
 #enable-v2: false
 
 # How long another member may be silent before its connection is closed; at least 5s.
-#raft-read-timeout: 5000000000 # 5s
+#raft-read-timeout: 5s
 
 # How long another member may leave messages unanswered; at least 5s.
-#raft-write-timeout: 5000000000 # 5s
+#raft-write-timeout: 5s
 
 # --- Clustering ---
 
@@ -156,7 +157,7 @@ quota-backend-bytes: 2147483648
 #join: ""
 
 # Remove an invited member that has not caught up after this time. 0 waits for ever.
-#join-timeout: 3600000000000 # 1h
+#join-timeout: 1h
 
 # --- Leadership (not in etcd) ---
 
@@ -172,16 +173,16 @@ quota-backend-bytes: 2147483648
 #discovery-endpoints: []
 
 # Longest wait for a connection.
-#discovery-dial-timeout: 2000000000 # 2s
+#discovery-dial-timeout: 2s
 
 # Longest wait for an answer.
-#discovery-request-timeout: 5000000000 # 5s
+#discovery-request-timeout: 5s
 
 # Time between pings.
-#discovery-keepalive-time: 2000000000 # 2s
+#discovery-keepalive-time: 2s
 
 # Longest wait for a ping's answer.
-#discovery-keepalive-timeout: 6000000000 # 6s
+#discovery-keepalive-timeout: 6s
 
 # Connect without TLS.
 #discovery-insecure-transport: true
@@ -330,10 +331,10 @@ quota-backend-bytes: 2147483648
 #log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 
 # Log a warning when applying entries is delayed for longer.
-#warning-apply-duration: 100000000 # 100ms
+#warning-apply-duration: 100ms
 
 # Log a warning when a unary request takes longer.
-#warning-unary-request-duration: 300000000 # 300ms
+#warning-unary-request-duration: 300ms
 
 # --- Profiling, monitoring and tracing ---
 
@@ -364,22 +365,22 @@ quota-backend-bytes: 2147483648
 # --- Tuning ---
 
 # Time between corruption checks; 0 is off.
-#corrupt-check-time: 0
+#corrupt-check-time: 0s
 
 # Time between compaction hash checks.
-#compact-hash-check-time: 60000000000 # 1m
+#compact-hash-check-time: 1m
 
 # Revisions removed in one step; 0 is 1000. (no effect)
 #compaction-batch-limit: 0
 
 # Pause between steps; 0 is 10ms. (no effect)
-#compaction-sleep-interval: 0
+#compaction-sleep-interval: 0s
 
 # Time between progress notices to quiet watchers; 0 is 10m.
-#watch-progress-notify-interval: 0
+#watch-progress-notify-interval: 0s
 
 # Time between downgrade checks. (not supported yet: only the default is accepted)
-#downgrade-check-time: 5000000000 # 5s
+#downgrade-check-time: 5s
 
 # Defragment at the start if that frees so many MiB; 0 is never.
 #bootstrap-defrag-threshold-megabytes: 0
@@ -387,10 +388,10 @@ quota-backend-bytes: 2147483648
 # --- History (not in etcd) ---
 
 # Keep what compactions drop so long; 0 is not.
-#history-retention: 86400000000000 # 24h
+#history-retention: 24h
 
 # Disk space that it may take; the oldest goes first.
-#history-max-bytes: 4294967296
+#history-max-bytes: 4GiB
 
 # --- Unsafe (these give up guarantees) ---
 

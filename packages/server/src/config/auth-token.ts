@@ -2,9 +2,9 @@
  * Parses the flag `--auth-token`: a kind of token, and for `jwt` its options, as in
  * `jwt,priv-key=FILE,sign-method=RS256`.
  */
+import { parseDurationMs } from "@kvorum/proto";
 import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
-import { parseGoDurationMs } from "./go-values.ts";
 
 const JWT_TTL_MS = 5 * 60 * 1000;
 
@@ -51,7 +51,7 @@ function jwtSettings(text: string, options: ReadonlyMap<string, string>): JwtSet
     throw refusal(text, "there is neither pub-key nor priv-key");
   }
   const ttl = options.get("ttl");
-  const ttlMs = ttl === undefined ? JWT_TTL_MS : parseGoDurationMs(ttl);
+  const ttlMs = ttl === undefined ? JWT_TTL_MS : parseDurationMs(ttl);
   if (ttlMs === undefined || ttlMs <= 0) throw refusal(text, `ttl ${quote(ttl ?? "")} is no time`);
   return { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs };
 }

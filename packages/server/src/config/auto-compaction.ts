@@ -1,5 +1,5 @@
 /** Automatic compaction: what `--auto-compaction-mode` and `--auto-compaction-retention` say together. */
-import { parseGoDurationMs } from "./go-values.ts";
+import { parseDurationMs } from "@kvorum/proto";
 
 export type AutoCompaction =
   | { readonly mode: "off" }
@@ -24,7 +24,7 @@ export function parseCompaction({ mode, retention }: CompactionTexts): AutoCompa
     if (count === undefined) return undefined;
     return count === 0 ? { mode: "off" } : { mode, revisions: count };
   }
-  const periodMs = count === undefined ? parseGoDurationMs(retention) : count * HOUR_MS;
+  const periodMs = count === undefined ? parseDurationMs(retention) : count * HOUR_MS;
   if (mode !== "periodic" || periodMs === undefined || periodMs < 0) return undefined;
   return periodMs === 0 ? { mode: "off" } : { mode, periodMs };
 }

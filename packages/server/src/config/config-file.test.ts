@@ -60,7 +60,7 @@ test("configuration file: booleans and numbers follow YAML 1.1", () => {
   }
   for (const [written, value] of Object.entries(INTEGERS)) {
     const read = (): unknown => valueOf("quota-backend-bytes", written);
-    if (value === undefined) assert.throws(read, /a whole number is expected/, written);
+    if (value === undefined) assert.throws(read, /a whole number .*is expected/, written);
     else assert.equal(read(), value, written);
   }
   assert.equal(valueOf("corrupt-check-time", "8_000_000_000"), 8_000);

@@ -1,7 +1,7 @@
 /**
  * Settings from a YAML or JSON file. Keys are flag names; settings for security, discovery and sockets
- * are in nested maps, whose keys are mapped to flags. As in etcd, durations are integer nanoseconds, and
- * `null` keeps the default.
+ * are in nested maps, whose keys are mapped to flags. As in etcd, a duration without a unit is in
+ * nanoseconds, and `null` keeps the default.
  */
 import { ValueError } from "../lib/value-error.ts";
 import { readFileValue } from "./file-values.ts";

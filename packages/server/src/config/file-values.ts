@@ -1,9 +1,9 @@
 /** Reads a value of the configuration file as its flag's kind requires. */
-import { formatGoDuration } from "../lib/go-duration.ts";
+import { parseDurationMs } from "@kvorum/proto";
 import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagKind } from "./flags/flag-kinds.ts";
-import { parseGoDurationMs } from "./go-values.ts";
+import { unitHint } from "./flags/flag-units.ts";
 import type { YamlValue } from "./yaml-file.ts";
 
 /** The boolean words of YAML 1.1, which etcd's library accepts. */
@@ -34,21 +34,16 @@ export function readFileValue(flag: FlagDefinition, value: YamlValue): string | 
   if (LISTS.has(flag.name)) return listOf(value);
   if (value.kind !== "text") throw expected("one value", value);
   if (flag.kind === "bool") return truthOf(value);
-  if (INTEGERS.has(flag.kind)) return integerOf(flag.kind, value);
+  if (INTEGERS.has(flag.kind)) return integerOf(flag, value);
   return value.text;
 }
 
 /** A string that YAML 1.1 and 1.2 both read as a string without quotes. */
 const PLAIN = /^(?!(?:y|n|on|no|off|yes|true|false|null)$)[a-z/][\w./:=-]*$/i;
 
-/** Writes a flag's value for the configuration file. `readFileValue` converts it back. Throws `ValueError`. */
+/** Writes a flag's value for the configuration file. `readFileValue` converts it back. */
 export function writeFileValue(flag: FlagDefinition, text: string): string {
   if (LISTS.has(flag.name)) return `[${text}]`;
-  if (flag.kind === "duration") {
-    const ms = parseGoDurationMs(text);
-    if (ms === undefined) throw new ValueError(`${quote(text)} is no duration`);
-    return String(Math.round(ms * 1e6));
-  }
   if (flag.kind === "bool" || INTEGERS.has(flag.kind) || PLAIN.test(text)) return text;
   return /["\\]/.test(text) ? `'${text.replaceAll("'", "''")}'` : `"${text}"`;
 }
@@ -78,15 +73,20 @@ function truthOf(value: YamlText): string {
   throw expected("true or false", value, truth === undefined ? "" : " in quotes");
 }
 
-function integerOf(kind: FlagKind, value: YamlText): string {
-  const integer = value.isQuoted ? undefined : parseYamlInteger(value.text);
-  if (integer !== undefined) return kind === "duration" ? `${integer}ns` : String(integer);
-  if (kind !== "duration") {
-    throw expected("a whole number", value, value.isQuoted ? " in quotes" : "");
-  }
-  const ms = parseGoDurationMs(value.text);
-  const hint = ms === undefined ? "" : `; ${formatGoDuration(ms)} is ${Math.round(ms * 1e6)}`;
-  throw expected("a whole number of nanoseconds", value, hint);
+/** A plain number means what it means to etcd: for a duration, nanoseconds. */
+function integerOf(flag: FlagDefinition, value: YamlText): string {
+  const { text, isQuoted } = value;
+  const isDuration = flag.kind === "duration";
+  const integer = parseYamlInteger(text);
+  if (integer !== undefined && !isQuoted) return isDuration ? `${integer}ns` : String(integer);
+  const hasUnit = isDuration
+    ? parseDurationMs(text) !== undefined
+    : (flag.normalize?.(text) ?? text) !== text;
+  if (hasUnit) return text;
+  const number = isDuration ? "a whole number of nanoseconds" : "a whole number";
+  const withUnit = integer === undefined ? unitHint(flag) : undefined;
+  if (withUnit !== undefined) throw expected(`${number} or ${withUnit}`, value);
+  throw expected(number, value, isQuoted ? " in quotes" : "");
 }
 
 /** Integers may have a base (`0x`, or `0` for octal), underscores, or an exponent. */

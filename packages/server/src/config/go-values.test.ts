@@ -1,29 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { parseGoDurationMs, parseGoInteger } from "./go-values.ts";
-
-const DURATIONS: [string, number | undefined][] = [
-  ["0", 0],
-  ["5s", 5000],
-  ["1h30m", 5_400_000],
-  ["1.5s", 1500],
-  [".5s", 500],
-  ["-1s", -1000],
-  ["+2ms", 2],
-  ["1us", 0.001],
-  ["1µs", 0.001],
-  ["", undefined],
-  ["5", undefined],
-  ["s", undefined],
-  [".s", undefined],
-  ["1s ", undefined],
-  ["1d", undefined],
-  ["9999999h", undefined],
-];
-for (const [text, ms] of DURATIONS) {
-  test(`durations: reads ${JSON.stringify(text)}`, () => assert.equal(parseGoDurationMs(text), ms));
-}
+import { parseGoInteger } from "./go-values.ts";
 
 test("durations: are printed like Go's", () => {
   const shown = [0, 0.5, 100, 1500, 60_000, 3_600_000, -1000].map(formatGoDuration);

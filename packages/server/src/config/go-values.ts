@@ -1,5 +1,5 @@
 /**
- * Values in the syntax of Go's `flag`, `strconv` and `time` packages, with their error texts: operators
+ * Values in the syntax of Go's `flag` and `strconv` packages, with their error texts: operators
  * and scripts for etcd rely on both.
  */
 
@@ -43,34 +43,4 @@ export function parseGoInteger(text: string, range: IntegerRange): number | Inte
   const value = sign === "-" ? -magnitude : magnitude;
   if (value < range.min || value > range.max) return "range";
   return Math.max(Math.min(Number(value), Number.MAX_SAFE_INTEGER), Number.MIN_SAFE_INTEGER);
-}
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  μs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-const DURATION_MS_MAX = 2 ** 63 / 1e6;
-const DURATION_PART = /([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h)/y;
-
-/** Parses a Go duration (`1h30m`, `300ms`, `-1.5s`, `0`) into milliseconds; undefined when it is malformed. */
-export function parseGoDurationMs(text: string): number | undefined {
-  const negative = text.startsWith("-");
-  const body = /^[+-]/.test(text) ? text.slice(1) : text;
-  if (body === "0") return 0;
-  if (body === "") return undefined;
-  let total = 0;
-  DURATION_PART.lastIndex = 0;
-  while (DURATION_PART.lastIndex < body.length) {
-    const part = DURATION_PART.exec(body);
-    if (part === null) return undefined;
-    total += Number(part[1]) * (UNIT_MS[part[2] ?? ""] ?? Number.NaN);
-  }
-  if (!(total <= DURATION_MS_MAX)) return undefined;
-  return negative ? -total : total;
 }

@@ -24,8 +24,10 @@ export const USAGE = `Usage:
 
   kvorum --config-file FILE
     Start with the settings of a YAML or JSON file. Other flags and ETCD_ variables are then
-    ignored. Durations in the file are integer nanoseconds (600000000000 for 10m), except
-    heartbeat-interval and election-timeout, which are milliseconds.
+    ignored. A duration without a unit is in nanoseconds there, except heartbeat-interval
+    and election-timeout, which are milliseconds.
+
+  Sizes may have a unit (4GiB, 500MB), and durations may have days and weeks (7d, 1d12h, 2w).
 `;
 
 const SUPPORT_NOTES: Readonly<Record<FlagSupport, string>> = {

@@ -699,9 +699,10 @@ test("configuration file: reads JSON, from the variable's path too", () => {
 });
 
 const bad: [string, string][] = [
+  ["name: a\nsnapshot-count: 5s", '2: snapshot-count: a whole number is expected, not "5s"'],
   [
-    "name: a\nheartbeat-interval: 5s",
-    '2: heartbeat-interval: a whole number is expected, not "5s"',
+    "history-max-bytes: 4G",
+    '1: history-max-bytes: a whole number or a size such as 4GiB or 500MB is expected, not "4G"',
   ],
   [
     "heartbeat-interval: '5'",
@@ -711,8 +712,8 @@ const bad: [string, string][] = [
   ['pre-vote: "x"', '1: pre-vote: true or false is expected, not "x"'],
   ['pre-vote: "yes"', '1: pre-vote: true or false is expected, not "yes" in quotes'],
   [
-    "watch-progress-notify-interval: 5s",
-    '1: watch-progress-notify-interval: a whole number of nanoseconds is expected, not "5s"; 5s is 5000000000',
+    "watch-progress-notify-interval: 5y",
+    '1: watch-progress-notify-interval: a whole number of nanoseconds or a duration such as 90s, 12h or 7d is expected, not "5y"',
   ],
   ["log-outputs: abc", '1: log-outputs: a list is expected, not "abc"; write [abc]'],
   ["My member\nname: a", '1: this is no setting; write "name: value", and "#" before a remark'],

@@ -9,8 +9,9 @@ const WIDTH = 110;
 
 const HEAD = `# Settings of a Kvorum member. As they stand, it is a cluster of one that serves this machine alone.
 #
-# A key that is commented out shows its default: remove its "#" to change it. Durations are nanoseconds. With this
-# file, other flags of the command line and ETCD_ variables are ignored.
+# A key that is commented out shows its default: remove its "#" to change it. Sizes are written like 4GiB or
+# 500MB, durations like 90s, 12h or 7d; where a default has a unit of time, a plain number means nanoseconds. With
+# this file, other flags of the command line and ETCD_ variables are ignored.
 #
 # \`pnpm test:deploy configuration\` shows it working; \`pnpm generate\` writes it.
 `;
@@ -51,7 +52,7 @@ const CHOICES: readonly Choice[] = [
     value: "1h",
     remark: "Without it the history fills the database.",
   },
-  { name: "quota-backend-bytes", value: String(2 * 1024 ** 3) },
+  { name: "quota-backend-bytes", value: "2GiB" },
 ];
 
 export function sampleFile(): string {
@@ -69,8 +70,7 @@ export function sampleFile(): string {
 }
 
 function setting(flag: FlagDefinition, text: string): string {
-  const remark = flag.kind === "duration" && text !== "0s" ? ` # ${text}` : "";
-  return `${flag.name}: ${writeFileValue(flag, text)}${remark}\n`;
+  return `${flag.name}: ${writeFileValue(flag, text)}\n`;
 }
 
 /** Lines that begin with "# ", broken between words. */

@@ -1,11 +1,11 @@
 /** Checks that settings go together, in etcd's order and with its texts. */
+import { parseDurationMs } from "@kvorum/proto";
 import { parseCompaction } from "./auto-compaction.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { parseGoDurationMs } from "./go-values.ts";
 import { isSocketUrl, joinUrls, type MemberUrl, placeOf } from "../lib/member-url.ts";
 import { checkTracing } from "./tracing-settings.ts";
 import { checkTls } from "./validate-tls.ts";
@@ -138,7 +138,7 @@ function checkCompaction(config: Config): void {
   const retention = config.autoCompactionRetention;
   if (parseCompaction({ mode, retention }) !== undefined) return;
   throw new ValueError(
-    parseGoDurationMs(retention) === undefined
+    parseDurationMs(retention) === undefined
       ? `error parsing CompactionRetention: time: invalid duration ${quote(retention)}`
       : `invalid auto-compaction-retention ${quote(retention)} for mode ${mode}`,
   );

@@ -15,6 +15,7 @@ const PORT_STEP = 10_000;
 
 const COMMAND = {
   words: "dev",
+  own: true,
   summary:
     "Start a cluster for development. Ctrl-C ends it and deletes its data, unless --data-dir keeps them.",
   flags: [

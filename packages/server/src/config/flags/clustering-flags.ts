@@ -1,3 +1,4 @@
+import { toGoDuration } from "@kvorum/proto";
 import { type FlagSection, idle, works } from "./definition.ts";
 
 const CLUSTERING: FlagSection = {
@@ -48,6 +49,7 @@ const CLUSTERING: FlagSection = {
       "string",
       "0",
       "History to keep: hours or a duration, or a count of revisions. 0 keeps all.",
+      { normalize: toGoDuration },
     ),
     idle("v2-deprecation", "choices", "write-only", "Has no effect. Deprecated.", {
       valid: ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
@@ -66,12 +68,14 @@ const JOINING: FlagSection = {
       "string",
       "",
       "Join a cluster: a token of 'kvorumctl member invite', or a member's client URL. Ignored once the member has joined.",
+      { own: true },
     ),
     works(
       "join-timeout",
       "duration",
       "1h",
       "Remove an invited member that has not caught up after this time. 0 waits for ever.",
+      { own: true },
     ),
   ],
 };
@@ -84,6 +88,7 @@ const LEADERSHIP: FlagSection = {
       "int",
       "0",
       "The member with the highest number leads while it is well. It may be negative.",
+      { own: true },
     ),
   ],
 };

@@ -19,6 +19,10 @@ export interface FlagDefinition {
   readonly deprecation?: string;
   /** Shown instead of the default by the help text. */
   readonly shownDefault?: string;
+  /** True when etcd has no such flag. */
+  readonly own?: boolean;
+  /** Rewrites a value with a unit in etcd's syntax. Flags of the kind `duration` need none. */
+  readonly normalize?: (text: string) => string;
 }
 
 export interface FlagSection {
@@ -26,7 +30,9 @@ export interface FlagSection {
   readonly flags: readonly FlagDefinition[];
 }
 
-type Extras = Partial<Pick<FlagDefinition, "valid" | "deprecation" | "shownDefault">>;
+type Extras = Partial<
+  Pick<FlagDefinition, "valid" | "deprecation" | "shownDefault" | "own" | "normalize">
+>;
 
 function definer(support: FlagSupport) {
   return (

@@ -1,7 +1,8 @@
 /** How each kind of flag reads its text, and when two of its values are the same. */
+import { parseDurationMs } from "@kvorum/proto";
 import { type FeatureGates, parseFeatureGates } from "../feature-gates.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
-import { type IntegerRange, parseGoBool, parseGoDurationMs, parseGoInteger } from "../go-values.ts";
+import { type IntegerRange, parseGoBool, parseGoInteger } from "../go-values.ts";
 import { type MemberUrl, parseUrlList } from "../../lib/member-url.ts";
 
 /** Durations are in milliseconds; `ignored` flags have no value. */
@@ -43,7 +44,7 @@ function parseUint32(text: string): number {
 }
 
 function parseDuration(text: string): number {
-  const ms = parseGoDurationMs(text);
+  const ms = parseDurationMs(text);
   if (ms === undefined) throw new ValueError("parse error");
   return ms;
 }

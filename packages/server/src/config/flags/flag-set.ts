@@ -2,6 +2,7 @@
  * The parts of Go's `flag` package that a server's command line needs: parsing, error texts, and which
  * flags were set.
  */
+import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
 import {
   type FlagKind,
   type FlagValue,
@@ -10,6 +11,7 @@ import {
   sameFlagValue,
 } from "./flag-kinds.ts";
 import type { FlagDefinition } from "./definition.ts";
+import { unitHint } from "./flag-units.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
 
 /** A command line that Go's `flag` would refuse; the message is the line it prints. */
@@ -28,7 +30,7 @@ type Definitions = ReadonlyMap<string, FlagDefinition>;
 export class FlagSet {
   readonly #definitions: Definitions;
   readonly #values = new Map<string, FlagValue>();
-  /** The text of each flag that was set. */
+  /** The text of each flag that was set, with units rewritten in etcd's syntax. */
   readonly #set = new Map<string, string>();
 
   constructor(definitions: Definitions) {
@@ -69,8 +71,8 @@ export class FlagSet {
   /** Throws `ValueError`; an empty URL list leaves the default, as it does in etcd. */
   set(name: string, text: string): void {
     const flag = this.#definition(name);
-    const value = parseFlagValue(flag.kind, text, flag.valid);
-    this.#set.set(name, text);
+    const value = valueOf(flag, text);
+    this.#set.set(name, normalized(flag, text));
     if (flag.kind === "urls" && text === "") return;
     this.#values.set(name, value);
   }
@@ -108,6 +110,12 @@ export class FlagSet {
     const isBoolean = flag.kind === "bool" || flag.kind === "ignored";
     const text = inline ?? (isBoolean ? "true" : rest.shift());
     if (text === undefined) throw new FlagSyntaxError(`flag needs an argument: -${flag.name}`);
+    if (inline === undefined && this.#isMistakenForValue(text, flag)) {
+      throw new FlagSyntaxError(
+        `flag needs an argument: -${flag.name} is followed by a flag; ` +
+          `give it a value, as --${flag.name}=VALUE if the value begins with a dash`,
+      );
+    }
     try {
       this.set(flag.name, text);
     } catch (error) {
@@ -120,6 +128,16 @@ export class FlagSet {
     }
   }
 
+  /**
+   * Go's `flag` takes any argument as a value, and between two flags of etcd that stays so. But with an unset variable,
+   * `--name $NAME --join=TOKEN` would found a new cluster instead of joining one.
+   */
+  #isMistakenForValue(next: string, flag: FlagDefinition): boolean {
+    if (!looksLikeFlag(next)) return false;
+    const name = /^--?([^=]*)/.exec(next)?.[1] ?? "";
+    return flag.own === true || this.#definitions.get(name)?.own === true;
+  }
+
   #definition(name: string): FlagDefinition {
     const flag = this.#definitions.get(name);
     if (flag === undefined) throw new TypeError(`no flag named ${name}`);
@@ -127,8 +145,23 @@ export class FlagSet {
   }
 }
 
+function normalized(flag: FlagDefinition, text: string): string {
+  return flag.kind === "duration" ? toGoDuration(text) : (flag.normalize?.(text) ?? text);
+}
+
+/** Flags of etcd keep its "parse error". Our own say what they take. */
+function valueOf(flag: FlagDefinition, text: string): FlagValue {
+  try {
+    return parseFlagValue(flag.kind, normalized(flag, text), flag.valid);
+  } catch (error) {
+    const takes = flag.own === true ? unitHint(flag) : undefined;
+    if (!(error instanceof ValueError) || takes === undefined) throw error;
+    throw new ValueError(`${takes} is expected`);
+  }
+}
+
 function defaultOf(flag: FlagDefinition): FlagValue {
-  return parseFlagValue(flag.kind, flag.default, flag.valid);
+  return valueOf(flag, flag.default);
 }
 
 function unknownFlag(name: string): Error {

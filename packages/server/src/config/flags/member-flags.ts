@@ -1,4 +1,5 @@
 import { type FlagSection, idle, planned, works } from "./definition.ts";
+import { toBytes, toMilliseconds } from "./flag-units.ts";
 import { describeGates } from "../feature-gates.ts";
 
 const STORAGE_AND_NAMES: FlagSection = {
@@ -16,12 +17,15 @@ const STORAGE_AND_NAMES: FlagSection = {
       "5000",
       "Entries kept behind a Raft snapshot for followers that are slow.",
     ),
-    works("heartbeat-interval", "uint", "100", "Milliseconds between the leader's heartbeats."),
+    works("heartbeat-interval", "uint", "100", "Milliseconds between the leader's heartbeats.", {
+      normalize: toMilliseconds,
+    }),
     works(
       "election-timeout",
       "uint",
       "1000",
       "Milliseconds without a leader before an election; at least 5 heartbeats.",
+      { normalize: toMilliseconds },
     ),
     idle(
       "initial-election-tick-advance",
@@ -29,7 +33,9 @@ const STORAGE_AND_NAMES: FlagSection = {
       "true",
       "Shorten the first election timeout after the start.",
     ),
-    works("quota-backend-bytes", "int", "0", "Database size at which writes stop. 0 is 2 GiB."),
+    works("quota-backend-bytes", "int", "0", "Database size at which writes stop. 0 is 2 GiB.", {
+      normalize: toBytes,
+    }),
     planned("memory-mlock", "bool", "false", "Keep the database's pages in memory."),
     idle("max-snapshots", "uint", "5", "Snapshot files to keep. Deprecated.", {
       deprecation: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
@@ -64,7 +70,9 @@ const LISTENERS: FlagSection = {
       "Where to serve HTTP; listen-client-urls then serves only gRPC.",
     ),
     works("max-txn-ops", "uint", "128", "Most operations in one transaction."),
-    works("max-request-bytes", "uint", "1572864", "Largest request that is accepted, in bytes."),
+    works("max-request-bytes", "uint", "1572864", "Largest request that is accepted, in bytes.", {
+      normalize: toBytes,
+    }),
     works(
       "max-concurrent-streams",
       "uint32",

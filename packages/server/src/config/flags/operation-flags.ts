@@ -1,4 +1,5 @@
 import { type FlagSection, planned, works, idle } from "./definition.ts";
+import { toBytes, toMebibytes } from "./flag-units.ts";
 
 const ROTATION =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}';
@@ -90,6 +91,7 @@ const TUNING: FlagSection = {
       "uint",
       "0",
       "Defragment at the start if that frees so many MiB; 0 is never.",
+      { normalize: toMebibytes },
     ),
   ],
 };
@@ -97,12 +99,15 @@ const TUNING: FlagSection = {
 const HISTORY: FlagSection = {
   title: "History (not in etcd)",
   flags: [
-    works("history-retention", "duration", "24h", "Keep what compactions drop so long; 0 is not."),
+    works("history-retention", "duration", "24h", "Keep what compactions drop so long; 0 is not.", {
+      own: true,
+    }),
     works(
       "history-max-bytes",
       "uint",
-      "4294967296",
+      "4GiB",
       "Disk space that it may take; the oldest goes first.",
+      { own: true, normalize: toBytes },
     ),
   ],
 };

@@ -1,4 +1,5 @@
 import { type FlagSection, idle, works } from "./definition.ts";
+import { toSeconds, withGoTtl } from "./flag-units.ts";
 
 const CLIENT_TLS: FlagSection = {
   title: "Security of client connections",
@@ -59,13 +60,18 @@ const TLS_AND_AUTH: FlagSection = {
       "string",
       "",
       "Key of the trusted authority, with which the member signs certificates for invited members.",
+      { own: true },
     ),
     works("cipher-suites", "strings", "", "Cipher suites to allow, by Go's names."),
     works("tls-min-version", "string", "TLS1.2", "Lowest TLS version: TLS1.2 or TLS1.3."),
     works("tls-max-version", "string", "", "Highest TLS version: TLS1.2 or TLS1.3."),
-    works("auth-token", "string", "simple", "Kind of auth tokens: 'simple' or 'jwt,…'."),
+    works("auth-token", "string", "simple", "Kind of auth tokens: 'simple' or 'jwt,…'.", {
+      normalize: withGoTtl,
+    }),
     works("bcrypt-cost", "uint", "10", "Cost of a password's bcrypt hash, 4 to 31."),
-    works("auth-token-ttl", "uint", "300", "Seconds after which an unused simple token expires."),
+    works("auth-token-ttl", "uint", "300", "Seconds after which an unused simple token expires.", {
+      normalize: toSeconds,
+    }),
   ],
 };
 

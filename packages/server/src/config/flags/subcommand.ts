@@ -8,6 +8,8 @@ export interface Subcommand {
   /** One sentence for the usage text. */
   readonly summary?: string;
   readonly flags: readonly FlagDefinition[];
+  /** True when etcd has no such subcommand. */
+  readonly own?: boolean;
 }
 
 /** The usage text is to be printed instead of running the command; `code` is the exit code. */
@@ -32,7 +34,8 @@ function usageText({ words, summary, flags }: Subcommand): string {
 
 /** Flags may be placed before, between and after the words. Throws `UsageRequested`. */
 export function parseSubcommand(command: Subcommand, argv: readonly string[]): FlagSet {
-  const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, flag])));
+  const own = command.own === true;
+  const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, { own, ...flag }])));
   const words: string[] = [];
   try {
     for (let rest = [...argv]; rest.length > 0; ) {

@@ -82,3 +82,12 @@ test("mode and retention of the compaction come and go together", () => {
     unset: [],
   });
 });
+
+test("days and weeks go into the log as hours, which release 0.2.0 can read", () => {
+  const set = { "history-retention": "1w", "auto-compaction-retention": "1d12h" };
+  assert.deepEqual(checked({ set }).set, {
+    "auto-compaction-mode": "periodic",
+    "auto-compaction-retention": "36h",
+    "history-retention": "168h",
+  });
+});

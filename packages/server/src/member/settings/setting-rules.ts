@@ -1,8 +1,8 @@
 /** Each setting of a cluster has a rule for the values that it takes. */
-import type { ClusterSetting } from "@kvorum/proto";
+import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import { parseCompaction } from "../../config/auto-compaction.ts";
 import { parseQuota } from "./setting-values.ts";
-import { parseCount, parseDuration, parseSize } from "./units.ts";
+import { parseCount, parseDuration } from "./units.ts";
 
 export interface SettingRule {
   /** Ends the sentence that refuses other values. */
@@ -29,7 +29,7 @@ export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
       MODES.some((mode) => parseCompaction({ mode, retention }) !== undefined),
   },
   "history-retention": {
-    takes: "a time such as 24h, or 0 to keep nothing",
+    takes: "a time such as 24h or 7d, or 0 to keep nothing",
     accepts: (text) => parseDuration(text) !== undefined,
   },
   "history-max-bytes": {

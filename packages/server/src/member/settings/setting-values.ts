@@ -1,11 +1,11 @@
 /** The settings that a cluster can have for all its members, as values and as texts. */
-import type { ClusterSetting } from "@kvorum/proto";
+import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import {
   type AutoCompaction,
   type CompactionTexts,
   parseCompaction,
 } from "../../config/auto-compaction.ts";
-import { formatDuration, formatSize, parseCount, parseDuration, parseSize } from "./units.ts";
+import { formatDuration, formatSize, parseCount, parseDuration } from "./units.ts";
 
 export interface SettingValues {
   /** 0: no quota. */

@@ -1,24 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatDuration, formatSize, parseDuration, parseSize } from "./units.ts";
-
-test("sizes have binary or decimal units, or none", () => {
-  const cases: readonly (readonly [string, number | undefined])[] = [
-    ["8GiB", 8 * 1024 ** 3],
-    ["1.5 gib", 1.5 * 1024 ** 3],
-    ["8GB", 8e9],
-    ["100kB", 1e5],
-    ["512B", 512],
-    ["123456789", 123_456_789],
-    ["0", 0],
-    ["9000000TiB", undefined],
-    ["8G", undefined],
-    ["-1", undefined],
-    ["GiB", undefined],
-    ["", undefined],
-  ];
-  for (const [text, bytes] of cases) assert.equal(parseSize(text), bytes, text);
-});
+import { parseSize } from "@kvorum/proto";
+import { formatDuration, formatSize, parseDuration } from "./units.ts";
 
 test("what is formatted can be parsed, and equal values have equal texts", () => {
   const sizes = { "8GiB": 8 * 1024 ** 3, "1536MiB": 1.5 * 1024 ** 3, "1000": 1000, "0": 0 };

@@ -1,18 +1,6 @@
-/** Sizes, durations and counts as people write them. Whatever is formatted here can be parsed here. */
-import { parseGoDurationMs } from "../../config/go-values.ts";
+/** Sizes, durations and counts as the log stores them, in a form that every release can parse. */
+import { parseDurationMs } from "@kvorum/proto";
 import { formatGoDuration } from "../../lib/go-duration.ts";
-
-const SIZE = /^(\d+(?:\.\d+)?) ?([kmgt]i?b|b|)$/i;
-const LETTERS = "bkmgt";
-
-/** `8GiB`, `1.5 GB`, or a plain number of bytes; undefined for anything else. */
-export function parseSize(text: string): number | undefined {
-  const [, amount = "", unit = ""] = SIZE.exec(text) ?? [];
-  if (amount === "") return undefined;
-  const base = /^.i/i.test(unit) ? 1024 : 1000;
-  const bytes = Number(amount) * base ** Math.max(0, LETTERS.indexOf(unit.charAt(0).toLowerCase()));
-  return bytes <= Number.MAX_SAFE_INTEGER ? Math.round(bytes) : undefined;
-}
 
 /** In the largest binary unit that leaves no fraction. */
 export function formatSize(bytes: number): string {
@@ -26,11 +14,11 @@ export function formatSize(bytes: number): string {
 
 /** A duration of 0 or more, in ms. */
 export function parseDuration(text: string): number | undefined {
-  const ms = parseGoDurationMs(text);
+  const ms = parseDurationMs(text);
   return ms === undefined || ms < 0 ? undefined : ms;
 }
 
-/** As Go prints it, without zeros at the end: `24h`, `1h30m`, `0`. */
+/** As Go prints it, without zeros at the end: `24h`, `1h30m`, `0`. Release 0.2.0 knows no days. */
 export function formatDuration(ms: number): string {
   if (ms === 0) return "0";
   return formatGoDuration(ms)

@@ -1,0 +1,81 @@
+/** The one syntax of sizes and durations, for flags, variables, configuration files and cluster settings. */
+
+const SIZE = /^(\d+(?:\.\d+)?) ?([kmgt]i?b|b|)$/i;
+const LETTERS = "bkmgt";
+
+/** Parses `8GiB`, `1.5 GB` or a plain number of bytes. Returns undefined for anything else. */
+export function parseSize(text: string): number | undefined {
+  const [, amount = "", unit = ""] = SIZE.exec(text) ?? [];
+  if (amount === "") return undefined;
+  const base = /^.i/i.test(unit) ? 1024 : 1000;
+  const bytes = Number(amount) * base ** Math.max(0, LETTERS.indexOf(unit.charAt(0).toLowerCase()));
+  return bytes <= Number.MAX_SAFE_INTEGER ? Math.round(bytes) : undefined;
+}
+
+/** For flags that read plain numbers by Go's rules, in which `010` is eight and `1.5` is an error. */
+export function parseSizeWithUnit(text: string): number | undefined {
+  return /b$/i.test(text) ? parseSize(text) : undefined;
+}
+
+const SECOND_NS = 1e9;
+const HOUR_NS = 3600 * SECOND_NS;
+const DURATION_NS_MAX = 2 ** 63;
+const UNIT_NS: ReadonlyMap<string, number> = new Map([
+  ["ns", 1],
+  ["us", 1e3],
+  ["µs", 1e3],
+  ["μs", 1e3],
+  ["ms", 1e6],
+  ["s", SECOND_NS],
+  ["m", 60 * SECOND_NS],
+  ["h", HOUR_NS],
+  ["d", 24 * HOUR_NS],
+  ["w", 7 * 24 * HOUR_NS],
+]);
+/** Further digits of a fraction are below a nanosecond, even in weeks. */
+const FRACTION_DIGITS_MAX = 15;
+
+/** The failures are those that Go's error texts tell apart. */
+export type ScannedDuration =
+  | { readonly nanoseconds: number; readonly failure?: undefined }
+  | { readonly failure: "invalid" | "missingUnit" }
+  | { readonly failure: "unknownUnit"; readonly unit: string };
+
+/** Parses a Go duration (`1h30m`, `-1.5s`, `0`) that may also have days of 24 hours and weeks (`1d12h`, `2w`). */
+export function scanDuration(text: string): ScannedDuration {
+  let rest = text.replace(/^[+-]/, "");
+  if (rest === "0") return { nanoseconds: 0 };
+  let total = 0;
+  do {
+    const [part = "", whole = "", fraction = "", unit = ""] =
+      /^(\d*)(?:\.(\d*))?([^\d.]*)/.exec(rest) ?? [];
+    if (whole === "" && fraction === "") return { failure: "invalid" };
+    if (unit === "") return { failure: "missingUnit" };
+    const unitNs = UNIT_NS.get(unit);
+    if (unitNs === undefined) return { failure: "unknownUnit", unit };
+    // The fraction is scaled apart, as in Go: 4.35 * 1e9 is not a whole number in floating point.
+    const digits = fraction.slice(0, FRACTION_DIGITS_MAX);
+    total += Number(whole) * unitNs + Math.trunc(Number(digits) * (unitNs / 10 ** digits.length));
+    rest = rest.slice(part.length);
+  } while (rest !== "");
+  if (total >= DURATION_NS_MAX) return { failure: "invalid" };
+  return { nanoseconds: text.startsWith("-") ? -total : total };
+}
+
+/** Returns undefined if the text is not a duration. */
+export function parseDurationMs(text: string): number | undefined {
+  const scanned = scanDuration(text);
+  return scanned.failure === undefined ? scanned.nanoseconds / 1e6 : undefined;
+}
+
+/**
+ * Rewrites days and weeks in units that etcd and release 0.2.0 can read: `1d12h` becomes `36h`. Any other text is
+ * returned as it is.
+ */
+export function toGoDuration(text: string): string {
+  const scanned = scanDuration(text);
+  if (scanned.failure !== undefined || !/[dw]/.test(text)) return text;
+  const { nanoseconds } = scanned;
+  const unit = ["h", "m", "s"].find((name) => nanoseconds % (UNIT_NS.get(name) ?? 1) === 0) ?? "ns";
+  return `${nanoseconds / (UNIT_NS.get(unit) ?? 1)}${unit}`;
+}
