@@ -14,8 +14,9 @@ import {
   pathName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
-import { type ScannedArguments, scanArguments, scannedFlags } from "./grammar/flag-scan.ts";
+import { type ScannedArguments, scannedFlags } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
+import { scanCommand } from "./grammar/scan-command.ts";
 import type { Host } from "./host/host.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
@@ -153,7 +154,7 @@ async function dispatch(host: Host): Promise<void> {
     throw new UsageError(error, `Run '${pathName(path)} --help' for usage.\n`);
   }
   const flags = allFlags(path);
-  const scanned = scanArguments(flags, args);
+  const scanned = scanCommand(path, args);
   if (scanned.error !== undefined) throw await usageError(scanned.error, path);
   const command = commandOf(path);
   const isHelp = scanned.given.findLast(({ flag }) => flag.name === HELP_FLAG)?.value === true;

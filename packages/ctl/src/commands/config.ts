@@ -1,4 +1,5 @@
 /** `config set` and `config unset`: flags for all members at once. */
+import { toGoDuration } from "@kvorum/proto";
 import type { Command } from "../command.ts";
 import { badArguments } from "./arguments.ts";
 import { answerOfKvorum } from "./own-services.ts";
@@ -16,9 +17,13 @@ export const configSet: Command = async ({ args, session }) => {
   const set = Object.fromEntries(pairs);
   const twice = pairs.find(([name, value]) => set[name] !== value);
   if (twice !== undefined) throw badArguments(`${twice[0]} has two values`);
+  // The member that is asked may still run a release that knows no days and weeks.
+  const sent = Object.fromEntries(
+    pairs.map(([name, value]) => [name, name.endsWith("-retention") ? toGoDuration(value) : value]),
+  );
   const { client, call } = await session();
   await answerOfKvorum(
-    call((options) => client.cluster.changeSettings({ set }, options)),
+    call((options) => client.cluster.changeSettings({ set: sent }, options)),
     NO_SETTINGS,
   );
   return {

@@ -3,6 +3,7 @@ import type { Command } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { parseInt64, toSafeNumber } from "../go/strconv.ts";
+import { toSeconds } from "../grammar/flag-units.ts";
 import { badArguments, leaseIdArgument, parsedOr } from "./arguments.ts";
 import { errorText } from "../error-text.ts";
 
@@ -28,7 +29,7 @@ async function orFail<T>(promise: Promise<T>, exitCode: number, text = "%s"): Pr
 
 export const leaseGrant: Command = async ({ args, session }) => {
   const text = only(args, "lease grant command needs TTL argument");
-  const ttl = toSafeNumber(parsedOr(parseInt64(text, 10), "bad TTL (%s)"));
+  const ttl = toSafeNumber(parsedOr(parseInt64(toSeconds(text), 10), "bad TTL (%s)"));
   const { client, call } = await session();
   const granted = call((options) => client.lease.grant({ TTL: ttl }, options));
   const response = await orFail(granted, ExitCode.error, "failed to grant lease (%s)");

@@ -1,22 +1,10 @@
 /** Go's durations. Here they are numbers of nanoseconds (exact up to 104 days). */
+import { scanDuration } from "@kvorum/proto";
 import { quote } from "./quote.ts";
 
-const NANOSECOND = 1;
 const MICROSECOND = 1e3;
 export const MILLISECOND = 1e6;
 export const SECOND = 1e9;
-
-const UNITS: Readonly<Record<string, number>> = {
-  ns: NANOSECOND,
-  us: MICROSECOND,
-  µs: MICROSECOND,
-  μs: MICROSECOND,
-  ms: MILLISECOND,
-  s: SECOND,
-  m: 60 * SECOND,
-  h: 3600 * SECOND,
-};
-const LONGEST = 2 ** 63;
 
 /** `value / unit`, without trailing zeros: 1500 µs is "1.5" ms. */
 function inUnit(value: number, unit: number): string {
@@ -47,26 +35,17 @@ export type ParsedDuration =
   | { readonly nanoseconds: number; readonly error?: undefined }
   | { readonly nanoseconds?: undefined; readonly error: string };
 
-/** Parses a duration like Go's time.ParseDuration, with its error texts. */
+/** Parses a duration, with the error texts of Go's time.ParseDuration. */
 export function parseDuration(text: string): ParsedDuration {
-  const invalid = { error: `time: invalid duration ${quote(text)}` };
-  let rest = text.replace(/^[+-]/, "");
-  const sign = text.startsWith("-") ? -1 : 1;
-  if (rest === "0") return { nanoseconds: 0 };
-  if (rest === "") return invalid;
-  let total = 0;
-  while (rest !== "") {
-    const number = /^(?:\d+\.?\d*|\.\d+)/.exec(rest)?.[0];
-    if (number === undefined) return invalid;
-    rest = rest.slice(number.length);
-    const unitName = /^[^\d.]*/.exec(rest)?.[0] ?? "";
-    if (unitName === "") return { error: `time: missing unit in duration ${quote(text)}` };
-    const unit = UNITS[unitName];
-    if (unit === undefined) {
-      return { error: `time: unknown unit ${quote(unitName)} in duration ${quote(text)}` };
-    }
-    total += Number(number) * unit;
-    rest = rest.slice(unitName.length);
+  const scanned = scanDuration(text);
+  switch (scanned.failure) {
+    case undefined:
+      return { nanoseconds: scanned.nanoseconds };
+    case "invalid":
+      return { error: `time: invalid duration ${quote(text)}` };
+    case "missingUnit":
+      return { error: `time: missing unit in duration ${quote(text)}` };
+    case "unknownUnit":
+      return { error: `time: unknown unit ${quote(scanned.unit)} in duration ${quote(text)}` };
   }
-  return total >= LONGEST ? invalid : { nanoseconds: sign * Math.trunc(total) };
 }

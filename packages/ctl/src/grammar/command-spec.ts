@@ -15,6 +15,8 @@ export interface FlagSpec {
   readonly name: string;
   readonly shorthand?: string;
   readonly kind: FlagKind;
+  /** What a plain number counts. The flag also takes a size or a duration with a unit. */
+  readonly unit?: "bytes" | "seconds";
   /** The kind's zero value when absent. */
   readonly default?: FlagValue;
   readonly usage: string;
@@ -97,6 +99,11 @@ export function inheritedFlags(path: CommandPath): FlagSpec[] {
 
 export function allFlags(path: CommandPath): FlagSpec[] {
   return [...localFlags(path), ...inheritedFlags(path)];
+}
+
+/** True when etcdctl lacks the command, or one above it. */
+export function isOwnCommand(path: CommandPath): boolean {
+  return path.some(({ own }) => own === true);
 }
 
 export function isRunnable(command: CommandSpec): boolean {

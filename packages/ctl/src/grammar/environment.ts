@@ -35,7 +35,7 @@ export function flagsFromEnvironment(
       shadowed.add(variable);
     } else if (text !== undefined && text !== "") {
       used.add(variable);
-      const parsed = parseFlagValue(flag.kind, text);
+      const parsed = parseFlagValue(flag, text);
       if (parsed.error === undefined) values.set(flag.name, parsed.value);
     }
   }

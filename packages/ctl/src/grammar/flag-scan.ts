@@ -2,9 +2,14 @@
  * Reads an argument list by the rules of Go's pflag, as etcdctl does. yargs cannot follow them: a flag that
  * needs a value takes the next argument, even if it looks like a flag; a boolean never takes one (`put
  * --prev-kv true x` writes the key "true"); everything after `--` is an argument.
+ *
+ * The first rule lets an unset shell variable turn `--prefix $PREFIX --dry-run` into a real run. So it holds only
+ * where etcdctl dictates it: between two of its own flags, in one of its own commands.
  */
+import { looksLikeFlag } from "@kvorum/proto";
 import { quote, quoteRune } from "../go/quote.ts";
 import type { FlagSpec, FlagValue } from "./command-spec.ts";
+import { unitHint } from "./flag-units.ts";
 import { defaultOf, FlagValues, parseFlagValue } from "./flag-values.ts";
 
 /** A flag that was given, with the text of its value. */
@@ -24,14 +29,19 @@ export interface ScannedArguments {
   readonly error?: string;
 }
 
+/** Never a value, even in commands that lack the flag: whoever types it expects that nothing changes. */
+const DRY_RUN = /^--?dry[-_]?run(?:=|$)/i;
+
 class FlagScanner {
   readonly given: GivenFlag[] = [];
   readonly args: string[] = [];
   dashAt: number | undefined;
   readonly #flags: readonly FlagSpec[];
   readonly #rest: string[];
+  readonly #isOwnCommand: boolean;
 
-  constructor(flags: readonly FlagSpec[], args: readonly string[]) {
+  constructor(flags: readonly FlagSpec[], args: readonly string[], isOwnCommand: boolean) {
+    this.#isOwnCommand = isOwnCommand;
     this.#flags = flags;
     this.#rest = [...args];
   }
@@ -65,10 +75,42 @@ class FlagScanner {
     const name = equals < 0 ? text : text.slice(0, equals);
     const flag = this.#flags.find((candidate) => candidate.name === name);
     if (flag === undefined) return `unknown flag: --${name}`;
-    if (equals >= 0) return this.#set(flag, text.slice(equals + 1));
+    if (equals >= 0) return this.#inline(flag, text.slice(equals + 1));
     if (flag.kind === "bool") return this.#set(flag, "true");
-    const value = this.#rest.shift();
-    return value === undefined ? `flag needs an argument: --${name}` : this.#set(flag, value);
+    return this.#takeNext(flag, `flag needs an argument: --${name}`);
+  }
+
+  /** `--prefix` takes a value in some commands and none in others, so ours accept `--prefix=/app/` in both. */
+  #inline(flag: FlagSpec, text: string): string | undefined {
+    const isPrefixSwitch = this.#isOwnCommand && flag.name === "prefix" && flag.kind === "bool";
+    if (!isPrefixSwitch || parseFlagValue(flag, text).error === undefined) {
+      return this.#set(flag, text);
+    }
+    // An unset variable must not select all keys.
+    if (text === "") return `--prefix= is empty; give a prefix, or --prefix '' for all keys`;
+    this.args.push(text);
+    return this.#set(flag, "true");
+  }
+
+  #takeNext(flag: FlagSpec, missing: string): string | undefined {
+    const next = this.#rest.shift();
+    if (next === undefined) return missing;
+    if (!this.#isMistakenForValue(next, flag)) return this.#set(flag, next);
+    // The argument is not repeated, because it may be a password.
+    return (
+      `flag needs an argument: --${flag.name} is followed by ${next === "--" ? "--" : "a flag"}; ` +
+      `give it a value, as --${flag.name}=VALUE if the value begins with a dash`
+    );
+  }
+
+  #isMistakenForValue(next: string, flag: FlagSpec): boolean {
+    if (this.#isOwn(flag)) return looksLikeFlag(next);
+    const name = /^--([^=]+)/.exec(next)?.[1];
+    return DRY_RUN.test(next) || this.#flags.some((one) => one.own === true && one.name === name);
+  }
+
+  #isOwn(flag: FlagSpec): boolean {
+    return this.#isOwnCommand || flag.own === true;
   }
 
   #shorts(letters: string): string | undefined {
@@ -89,27 +131,27 @@ class FlagScanner {
 
   #shortValue(flag: FlagSpec, letter: string, after: string, all: string): string | undefined {
     if (after !== "") return this.#set(flag, after);
-    const value = this.#rest.shift();
-    if (value !== undefined) return this.#set(flag, value);
-    return `flag needs an argument: ${quoteRune(letter)} in -${all}`;
+    return this.#takeNext(flag, `flag needs an argument: ${quoteRune(letter)} in -${all}`);
   }
 
   #set(flag: FlagSpec, text: string): string | undefined {
-    const parsed = parseFlagValue(flag.kind, text);
+    const parsed = parseFlagValue(flag, text);
     if (parsed.error === undefined) {
       this.given.push({ flag, text, value: parsed.value });
       return undefined;
     }
     const short = flag.shorthand === undefined ? "" : `-${flag.shorthand}, `;
-    return `invalid argument ${quote(text)} for "${short}--${flag.name}" flag: ${parsed.error}`;
+    const why = (this.#isOwn(flag) ? unitHint(flag) : undefined) ?? parsed.error;
+    return `invalid argument ${quote(text)} for "${short}--${flag.name}" flag: ${why}`;
   }
 }
 
 export function scanArguments(
   flags: readonly FlagSpec[],
   args: readonly string[],
+  isOwnCommand = false,
 ): ScannedArguments {
-  const scanner = new FlagScanner(flags, args);
+  const scanner = new FlagScanner(flags, args, isOwnCommand);
   const error = scanner.scan();
   const dash = scanner.dashAt === undefined ? {} : { dashAt: scanner.dashAt };
   const scanned = { given: scanner.given, args: scanner.args, ...dash };

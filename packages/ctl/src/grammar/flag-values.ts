@@ -2,6 +2,7 @@
 import { formatDuration, parseDuration } from "../go/duration.ts";
 import { type Parsed, parseBool, parseInt64, parseUint64, toSafeNumber } from "../go/strconv.ts";
 import type { FlagKind, FlagSpec, FlagValue } from "./command-spec.ts";
+import { inSyntaxOfKind } from "./flag-units.ts";
 
 const ZERO: Readonly<Record<FlagKind, FlagValue>> = {
   bool: false,
@@ -40,8 +41,9 @@ function parseList(text: string): Parsed<readonly string[]> {
 }
 
 /** Parses a flag's text. Error texts are Go's. */
-export function parseFlagValue(kind: FlagKind, text: string): Parsed<FlagValue> {
-  switch (kind) {
+export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue> {
+  const text = inSyntaxOfKind(flag, given);
+  switch (flag.kind) {
     case "bool":
       return parseBool(text);
     case "string":

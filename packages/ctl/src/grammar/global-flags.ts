@@ -38,12 +38,14 @@ const connection: readonly FlagSpec[] = [
   {
     name: "max-request-bytes",
     kind: "int",
+    unit: "bytes",
     usage:
       "client-side request send limit in bytes (if 0, it defaults to 2.0 MiB (2 * 1024 * 1024).)",
   },
   {
     name: "max-recv-bytes",
     kind: "int",
+    unit: "bytes",
     usage: 'client-side response receive limit in bytes (if 0, it defaults to "math.MaxInt32")',
   },
 ];

@@ -9,6 +9,7 @@ const GRACE_SECONDS = 5;
 export const HOLDER_TTL: FlagSpec = {
   name: "ttl",
   kind: "int",
+  unit: "seconds",
   default: TTL_SECONDS,
   usage: "seconds that others wait if this process dies",
 };
@@ -17,6 +18,7 @@ export const HOLDER_TTL: FlagSpec = {
 export const HOLDER_GRACE: FlagSpec = {
   name: "grace",
   kind: "int",
+  unit: "seconds",
   default: GRACE_SECONDS,
   usage: "seconds that the program may take to end; others wait so much longer",
 };
@@ -36,10 +38,17 @@ const lock: CommandSpec = {
   short: "Acquires a named lock",
   group,
   flags: [
-    { name: "ttl", kind: "int", default: TTL_SECONDS, usage: "timeout for session" },
+    {
+      name: "ttl",
+      kind: "int",
+      unit: "seconds",
+      default: TTL_SECONDS,
+      usage: "timeout for session",
+    },
     {
       name: "grace",
       kind: "int",
+      unit: "seconds",
       usage:
         "end the program within so many seconds when the lock is lost; others wait so much longer",
       own: true,

@@ -1,14 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  allFlags,
-  type CommandPath,
-  commandOf,
-  isRunnable,
-  pathName,
-} from "../../grammar/command-spec.ts";
+import { type CommandPath, commandOf, isRunnable, pathName } from "../../grammar/command-spec.ts";
 import { findCommand } from "../../grammar/find-command.ts";
-import { scanArguments } from "../../grammar/flag-scan.ts";
+import { scanCommand } from "../../grammar/scan-command.ts";
 import { EXAMPLES, examplesOf } from "./examples.ts";
 import { ROOT } from "./root.ts";
 
@@ -34,7 +28,7 @@ for (const path of PATHS) {
       const found = findCommand(ROOT, wordsOf(line));
       assert.equal(found.error, undefined, line);
       assert.ok(isRunnable(commandOf(found.path)), line);
-      const { error, args } = scanArguments(allFlags(found.path), found.args);
+      const { error, args } = scanCommand(found.path, found.args);
       assert.equal(error, undefined, line);
       const { argumentRule } = commandOf(found.path);
       assert.equal(argumentRule?.(args, pathName(found.path)), undefined, line);

@@ -68,6 +68,7 @@ const restore: CommandSpec = {
     {
       name: "initial-memory-map-size",
       kind: "uint",
+      unit: "bytes",
       default: MEMORY_MAP_BYTES,
       usage:
         "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0",

@@ -1,0 +1,24 @@
+/** Sizes and durations with units, for flags and arguments that count bytes or seconds. */
+import { parseDurationMs, parseSizeWithUnit } from "@kvorum/proto";
+import type { FlagSpec } from "./command-spec.ts";
+
+/** Rewrites a duration of whole seconds as their number. Returns any other text as it is. */
+export function toSeconds(text: string): string {
+  const seconds = (parseDurationMs(text) ?? Number.NaN) / 1000;
+  return Number.isInteger(seconds) ? String(seconds) : text;
+}
+
+/** Rewrites a value in the syntax of the flag's kind. Other texts stay, so that they get Go's errors. */
+export function inSyntaxOfKind({ kind, unit }: FlagSpec, text: string): string {
+  if (unit === undefined) return text;
+  if (unit === "bytes") return String(parseSizeWithUnit(text) ?? text);
+  if (kind === "duration") return /^\d+$/.test(text) ? `${text}s` : text;
+  return toSeconds(text);
+}
+
+/** What a flag with units takes, for error messages. Undefined for other flags. */
+export function unitHint({ kind, unit }: FlagSpec): string | undefined {
+  if (unit === "bytes") return "give a number of bytes, or a size such as 4MiB";
+  if (kind === "duration") return "give a duration such as 90s, 12h or 7d";
+  return unit === "seconds" ? "give whole seconds, such as 90, 5m or 1d" : undefined;
+}

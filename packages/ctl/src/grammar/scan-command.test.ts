@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ROOT } from "../commands/tree/root.ts";
+import { allFlags, commandOf, type CommandPath, isOwnCommand, pathName } from "./command-spec.ts";
+import { findCommand } from "./find-command.ts";
+import type { ScannedArguments } from "./flag-scan.ts";
+import { scanCommand } from "./scan-command.ts";
+
+function scan(line: string): ScannedArguments {
+  const { path, args } = findCommand(ROOT, line.split(" "));
+  return scanCommand(path, args);
+}
+
+function valuesOf(line: string): Readonly<Record<string, unknown>> {
+  const { given, error } = scan(line);
+  assert.equal(error, undefined, line);
+  return Object.fromEntries(given.map(({ flag, value }) => [flag.name, value]));
+}
+
+function pathsBelow(path: CommandPath): CommandPath[] {
+  const children = commandOf(path).commands ?? [];
+  return [path, ...children.flatMap((child) => pathsBelow([...path, child]))];
+}
+
+const SWALLOWED = /^flag needs an argument: --[\w-]+ is followed by /;
+
+test("no flag of any command swallows a flag where either one is our own", () => {
+  for (const path of pathsBelow([ROOT])) {
+    for (const flag of allFlags(path).filter(({ kind }) => kind !== "bool")) {
+      const isOwn = isOwnCommand(path) || flag.own === true;
+      const others = isOwn ? ["--dry-rnu", "--hex", "-h", "-prune", "--", "—force"] : [];
+      const spellings = [`--${flag.name}`, ...(flag.shorthand ? [`-${flag.shorthand}`] : [])];
+      for (const next of ["--dry-run", "--dry-run=true", "--context=test", ...others]) {
+        for (const spelling of spellings) {
+          const { error = "" } = scanCommand(path, [spelling, next]);
+          assert.match(error, SWALLOWED, `${pathName(path)} ${spelling} ${next}`);
+        }
+      }
+    }
+  }
+});
+
+test("flags before the name of the command follow the same rules", () => {
+  for (const line of [
+    "--prefix --dry-run apply f --prune",
+    "--context --dry-run del a",
+    "--user --dry-run del a",
+    "member --name --dry-run replace m1",
+  ]) {
+    assert.match(scan(line).error ?? "", SWALLOWED, line);
+  }
+});
+
+test("the refusal does not repeat what may be a password", () => {
+  assert.doesNotMatch(scan("ls --password -secret").error ?? "secret", /secret/);
+});
+
+test("values may still begin with a dash", () => {
+  assert.deepEqual(valuesOf("ls --separator=--x"), { separator: "--x" });
+  assert.deepEqual(valuesOf("ls --separator -"), { separator: "-" });
+  assert.deepEqual(valuesOf("ls --separator ->"), { separator: "->" });
+  assert.deepEqual(valuesOf("queue add q --priority -5"), { priority: -5 });
+  assert.deepEqual(valuesOf("get a --context="), { context: "" });
+  assert.deepEqual(valuesOf("del a --password --prefix"), { password: "--prefix" });
+  assert.deepEqual(valuesOf("del a --password -one"), { password: "-one" });
+});
+
+test("a boolean --prefix of our own takes the prefix after an equals sign", () => {
+  for (const command of ["history", "undo", "cp", "mv", "diff"]) {
+    assert.deepEqual(scan(`${command} --prefix=/a/ /b/`), scan(`${command} --prefix /a/ /b/`));
+  }
+  assert.deepEqual(valuesOf("undo a --prefix=false"), { prefix: false });
+  assert.deepEqual(scan("undo a --prefix=true").args, ["a"]);
+  assert.match(scan("undo --prefix= --to 5").error ?? "", /^--prefix= is empty/);
+  assert.match(scan("del --prefix=/a/").error ?? "", /strconv\.ParseBool/);
+});
+
+test("sizes and durations take units", () => {
+  assert.deepEqual(valuesOf("lead x --ttl 2m --grace 5"), { ttl: 120, grace: 5 });
+  assert.deepEqual(valuesOf("lock x --ttl 1d"), { ttl: 86_400 });
+  assert.deepEqual(valuesOf("member invite --ttl 1w"), { ttl: 604_800e9 });
+  assert.deepEqual(valuesOf("member invite --ttl 90"), { ttl: 90e9 });
+  assert.deepEqual(valuesOf("get a --max-recv-bytes 4MiB --max-request-bytes 010"), {
+    "max-recv-bytes": 4 * 1024 ** 2,
+    "max-request-bytes": 8,
+  });
+  assert.match(scan("lead x --ttl 1500ms").error ?? "", /"1500ms" .*: give whole seconds/);
+  assert.match(scan("lock x --ttl 1500ms").error ?? "", /parsing "1500ms": invalid syntax$/);
+});
+
+test("with --exit-code, a usage error does not have the status of differences", () => {
+  assert.throws(() => scan("diff /a/ --nosuch --exit-code"), { exitCode: 128 });
+  assert.equal(scan("diff /a/ --nosuch").error, "unknown flag: --nosuch");
+});
