@@ -9,7 +9,7 @@ export const TIMER_MS_MAX: number = 2 ** 31 - 1;
  */
 export class CallScope {
   /** A time of the monotonic clock, because the other one may be set meanwhile; Infinity for none. */
-  readonly #end: number;
+  #end: number;
   readonly #signals: readonly AbortSignal[];
 
   constructor(timeoutMs: number | undefined, ...signals: (AbortSignal | undefined)[]) {
@@ -39,6 +39,13 @@ export class CallScope {
   throwIfDone(): void {
     if (this.isAborted) throw EtcdError.from(EtcdErrors.contextCanceled);
     if (this.isOver) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+  }
+
+  /** Moves the deadline by the time that `work` takes. Only for a scope that nothing else waits on meanwhile. */
+  async suspendedFor(work: () => Promise<void>): Promise<void> {
+    const start = performance.now();
+    await work();
+    this.#end += performance.now() - start;
   }
 
   /** Calls `listener` at an abort. Returns a function that removes the listener. */

@@ -10,7 +10,7 @@ import type { Ask } from "./causes/find-no-leader.ts";
 import { LeaderCheck } from "./causes/leader-check.ts";
 import type { Connection } from "./connection.ts";
 import { ConnectionPool } from "./connection-pool.ts";
-import type { CallOptions, ClientOptions } from "./options.ts";
+import type { CallOptions, ClientOptions, EndpointCheck } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import {
   ATTEMPTS_MAX,
@@ -99,10 +99,10 @@ export class Caller {
   #admitted<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
-  ): Request {
+  ): { readonly message: Request; readonly check: EndpointCheck | undefined } {
     const message = method.requestType.create(request);
-    this.#options.guard?.(method.path, message as object);
-    return message;
+    const check = this.#options.guard?.(method.path, message as object);
+    return { message, check: typeof check === "function" ? check : undefined };
   }
 
   async #unary<Request, Response>(
@@ -111,9 +111,10 @@ export class Caller {
     policy: RetryPolicy,
     { headers, ...options }: CallOptions & { readonly headers?: ExtraHeaders },
   ): Promise<Response> {
-    const message = this.#admitted(method, request);
+    const { message, check } = this.#admitted(method, request);
     const scope = this.scope(options, this.commandTimeoutMs);
-    return this.attempts(method.path, policy, scope, options, (connection, metadata) => {
+    const checked = { ...options, check };
+    return this.attempts(method.path, policy, scope, checked, (connection, metadata) => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
       return connection.unary(method, message, metadata, { scope, onHeaders: headers?.onResponse });
     });
@@ -130,7 +131,7 @@ export class Caller {
     options: CallOptions = {},
     headers?: ExtraHeaders,
   ): AsyncGenerator<Response, void, void> {
-    const message = this.#admitted(method, request);
+    const { message, check } = this.#admitted(method, request);
     const scope = this.scope(options);
     const open = async (connection: Connection, metadata: Metadata): Promise<Opened<Response>> => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
@@ -143,7 +144,7 @@ export class Caller {
       method.path,
       "repeatable",
       scope,
-      options,
+      { ...options, check },
       open,
     );
     try {
@@ -176,12 +177,17 @@ export class Caller {
     path: string,
     policy: RetryPolicy,
     scope: CallScope,
-    options: CallOptions,
+    options: CallOptions & { readonly check?: EndpointCheck | undefined },
     attempt: (connection: Connection, metadata: Metadata) => Promise<Result>,
   ): Promise<Result> {
     for (let count = 0; ; count++) {
       await this.#pause(scope, count);
       const connection = await this.#pool.acquire(scope, options.endpoint);
+      const { check } = options;
+      if (check !== undefined) {
+        await scope.suspendedFor(() => check(connection.endpoint.text));
+        scope.throwIfDone();
+      }
       const metadata = await this.#metadata(options);
       try {
         return await attempt(connection, metadata);

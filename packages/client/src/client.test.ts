@@ -101,6 +101,26 @@ describe("unary calls", () => {
     assert.deepEqual([seen, puts], [[rpc.KV.range, rpc.KV.put, rpc.KV.put].map(pathOf), 0]);
   });
 
+  test("the guard can check the endpoint, and the check uses none of the call's time", async (t) => {
+    let puts = 0;
+    const server = new ScriptedServer().unary(rpc.KV.put, () => {
+      puts++;
+      return rpc.PutResponse.create();
+    });
+    const { endpoint } = await start(t, server);
+    let check = (at: string): Promise<void> => Promise.reject(new Error(`not ${at}`));
+    const client = connect(t, { endpoints: [endpoint], guard: () => check });
+    await assert.rejects(client.kv.put({ key: "a" }), { message: `not ${endpoint}` });
+    assert.equal(puts, 0);
+    const now = performance.now.bind(performance);
+    check = () => {
+      t.mock.method(performance, "now", () => now() + 120_000);
+      return Promise.resolve();
+    };
+    await client.kv.put({ key: "a" }, { timeoutMs: 60_000 });
+    assert.equal(puts, 1);
+  });
+
   test("a write that may have been processed is not repeated", async (t) => {
     let puts = 0;
     const count = (): never => {

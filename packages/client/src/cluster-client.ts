@@ -15,6 +15,7 @@ import {
   type SettingsListResponse,
 } from "@kvorum/proto";
 import type { Caller } from "./caller.ts";
+import { identify, type Identity } from "./identify.ts";
 import type { CallOptions } from "./options.ts";
 
 /** The members of the cluster. */
@@ -23,6 +24,11 @@ export class ClusterClient {
 
   constructor(caller: Caller) {
     this.#caller = caller;
+  }
+
+  /** The ids of the cluster and of the member that answers. Needs no user and sends no token. */
+  identify(options: CallOptions = {}): Promise<Identity> {
+    return identify(this.#caller, options);
   }
 
   memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {

@@ -52,13 +52,21 @@ export { StmConflictError, type StmOptions, type StmResult } from "./concurrency
 export type { LockOptions } from "./concurrency/with-lock.ts";
 export { type Endpoint, parseEndpoint } from "./endpoint.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./history-client.ts";
+export type { Identity } from "./identify.ts";
 export type { KeepAliveOptions } from "./keep-alive.ts";
 export type { TxnBuilder } from "./txn-builder.ts";
 export type { KvClient } from "./kv-client.ts";
 export type { LeaseClient } from "./lease-client.ts";
 export type { MaintenanceClient } from "./maintenance-client.ts";
 export type { Namespace } from "./namespace/namespace.ts";
-export type { CallOptions, ClientLog, ClientOptions, TlsOptions, WriteOptions } from "./options.ts";
+export type {
+  CallOptions,
+  ClientLog,
+  ClientOptions,
+  EndpointCheck,
+  TlsOptions,
+  WriteOptions,
+} from "./options.ts";
 export { type Credentials, passwordToken } from "./password-token.ts";
 export { type Proxy, proxyFor } from "./proxy.ts";
 export type { Balancing } from "./rotation.ts";

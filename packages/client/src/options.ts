@@ -59,9 +59,17 @@ export interface ClientOptions {
   /**
    * Called before each request is sent, with the path of its method, such as "/etcdserverpb.KV/Put". The call fails
    * with what it throws. Watches and keep-alives, which change nothing, are not asked about.
+   *
+   * If the decision depends on where the request goes, the guard returns a check of the endpoint.
    */
-  readonly guard?: ((method: string, request: object) => void) | undefined;
+  readonly guard?: ((method: string, request: object) => EndpointCheck | void) | undefined;
 }
+
+/**
+ * Called before each attempt of a call, with the endpoint that is about to get it. The call fails if it rejects. Its
+ * time does not count towards the call's timeout, so it needs a limit of its own.
+ */
+export type EndpointCheck = (endpoint: string) => Promise<void>;
 
 /** PEM texts. */
 export interface TlsOptions {
