@@ -72,7 +72,8 @@ export const checkDatascale: Command = async (context) => {
   const { flags, host, path, session } = context;
   const model = MODELS[loadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
-  const { client } = await session();
+  const { client, checkWritable } = await session();
+  await checkWritable();
   await refuseLeftovers(client, prefix, `${path[0].name} del --prefix ${prefix}`);
   const before = await memoryOr(context, "before");
   const size = `${KEY_BYTES + VALUE_BYTES} bytes per key-value, ${model.clients} concurrent clients`;

@@ -68,7 +68,8 @@ export const checkPerf: Command = async (context) => {
   const { flags, host, path, session } = context;
   const model = MODELS[loadModel(flags.string("load"))];
   const prefix = flags.string("prefix");
-  const { client, another } = await session();
+  const { client, another, checkWritable } = await session();
+  await checkWritable();
   await refuseLeftovers(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
   const clients = [client, ...Array.from({ length: model.clients - 1 }, () => another())];
   const interruption = onInterruption();

@@ -4,6 +4,7 @@ import { withScheme } from "@kvorum/proto";
 import type { Command, CommandContext } from "../command.ts";
 import {
   type Context,
+  CONTEXT_NAME,
   type Contexts,
   contextNamed,
   contextsPath,
@@ -11,9 +12,11 @@ import {
   SECRETS,
   writeContexts,
 } from "../contexts/context-file.ts";
-import { chooseContext } from "../contexts/choose-context.ts";
+import { chooseContexts } from "../contexts/choose-context.ts";
+import { keepIdsOf } from "../contexts/known-ids.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
+import { MILLISECOND } from "../go/duration.ts";
 import { quote } from "../go/quote.ts";
 import type { FlagValue } from "../grammar/command-spec.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
@@ -25,8 +28,6 @@ import { badArguments } from "./arguments.ts";
 
 const NO_PLACE = "there is no place for contexts: set HOME, or KVORUMCTL_CONTEXTS to a file";
 const FILES: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
-/** Names that need no quotes in a shell. */
-const NAME = /^\w[\w.@-]*$/;
 
 function open({ host }: CommandContext): { path: string; contexts: Contexts } {
   const path = contextsPath(host.env);
@@ -61,9 +62,26 @@ function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
   return found.set("user", user).set("password", password);
 }
 
+/** Notes the id by which a read-only cluster is recognised. If the cluster is down, a later command does. */
+async function learnId({ flags, host }: CommandContext, context: Context): Promise<void> {
+  if (!context.isReadOnly) return;
+  const { ContextCluster } = await import("../contexts/context-cluster.ts");
+  const cluster = new ContextCluster(context, flags, host);
+  await cluster.liveId(flags.number("dial-timeout") / MILLISECOND);
+  cluster.close();
+}
+
+function addedText(name: string, earlier: Context | undefined, flags: FlagValues): string {
+  if (earlier === undefined) return `context ${name} added`;
+  const replaced = `context ${name} replaced`;
+  if (!earlier.isReadOnly || flags.bool("read-only")) return replaced;
+  if (flags.changed("read-only")) return `${replaced}; it is no longer read-only`;
+  return `${replaced}; it stays read-only, unless you add it with --read-only=false`;
+}
+
 export const contextAdd: Command = async (command) => {
   const name = nameArgument(command, "add");
-  if (!NAME.test(name)) {
+  if (!CONTEXT_NAME.test(name)) {
     throw badArguments("a context's name has letters, digits and . _ @ - only, no - in front");
   }
   const flags = await withEnvironment(command.path, command.flags, command.host);
@@ -78,11 +96,16 @@ export const contextAdd: Command = async (command) => {
   checkConnectionFlags(flags);
   await tlsOptions(flags); // Reports wrong files now rather than at the first use.
   const { path, contexts } = open(command);
-  const isNew = !contexts.all.has(name);
-  const isReadOnly = flags.bool("read-only");
+  const earlier = contexts.all.get(name);
+  const isKept = earlier?.isReadOnly === true && !flags.changed("read-only");
+  const isReadOnly = isKept || flags.bool("read-only");
   const context = { name, flags: settings(flags), isReadOnly };
-  await writeContexts(path, { ...contexts, all: new Map(contexts.all).set(name, context) });
-  return done(`context ${name} ${isNew ? "added" : "replaced"}`, { context: name, file: path });
+  const all = new Map(contexts.all).set(name, context);
+  await writeContexts(path, { ...contexts, all });
+  keepIdsOf(command.host.env, all.values());
+  await learnId(command, context);
+  const text = addedText(name, earlier, flags);
+  return done(text, { context: name, file: path, readOnly: isReadOnly });
 };
 
 export const contextUse: Command = async (command) => {
@@ -90,8 +113,9 @@ export const contextUse: Command = async (command) => {
   if (isNone && command.args.length > 0) throw badArguments("--none takes no name");
   const current = isNone ? undefined : nameArgument(command, "use");
   const { path, contexts } = open(command);
-  if (current !== undefined) contextNamed(contexts, current);
+  const context = current === undefined ? undefined : contextNamed(contexts, current);
   await writeContexts(path, { ...contexts, current });
+  if (context !== undefined) await learnId(command, context);
   const text = current === undefined ? "no context is in use" : `context ${current} is in use`;
   return done(text, { context: current ?? null });
 };
@@ -104,6 +128,7 @@ export const contextRemove: Command = async (command) => {
   all.delete(name);
   const wasInUse = contexts.current === name;
   await writeContexts(path, { current: wasInUse ? undefined : contexts.current, all });
+  keepIdsOf(command.host.env, all.values());
   const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
   return done(text, { context: name, wasInUse });
 };
@@ -157,7 +182,7 @@ export const contextShow: Command = (command) => {
   const [name] = args;
   const context =
     name === undefined
-      ? chooseContext(flags, host.env)
+      ? chooseContexts(flags, host.env).applied
       : contextNamed(open(command).contexts, name);
   if (context === undefined) throw badArguments("no context is in use");
   const fields = openFields(context);

@@ -3,7 +3,6 @@ import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import type { Command } from "../command.ts";
-import { readOnlyError } from "../contexts/read-only.ts";
 import { CtlError } from "../ctl-error.ts";
 import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -80,7 +79,7 @@ export const edit: Command = async (context) => {
   }
   const key = toBytes(name);
   const store = await context.session();
-  if (store.readOnlyContext !== undefined) throw readOnlyError(store.readOnlyContext);
+  await store.checkWritable();
   const editor = editorOf(context.host);
   const before = await store.call((limits) => store.client.kv.get(key, limits));
   const value = before?.value ?? NOTHING;

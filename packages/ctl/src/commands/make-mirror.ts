@@ -23,7 +23,7 @@ import { keyCount } from "../keyspace/key-count.ts";
 import { GuardedWriter, type Step } from "../keyspace/guarded-writer.ts";
 import { despiteCompactions, pagesOf, type Store } from "../keyspace/pages.ts";
 import type { Report } from "../report.ts";
-import { openClient } from "../session/session.ts";
+import { withDestination } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { refuseLoop } from "./mirror-loop.ts";
 
@@ -184,10 +184,7 @@ export const makeMirror: Command = async (context) => {
     throw badArguments("make-mirror takes one destination argument");
   }
   const question = "Destination Password: ";
-  const destination = await openClient(destinationFlags(flags, endpoint), host, question);
-  try {
-    return await run(context, destination);
-  } finally {
-    destination.close();
-  }
+  return withDestination(destinationFlags(flags, endpoint), host, question, (destination) =>
+    run(context, destination),
+  );
 };

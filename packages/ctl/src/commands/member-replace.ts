@@ -54,6 +54,7 @@ export const memberReplace: Command = async (context) => {
     return undefined;
   }
   if (flags.bool("dry-run")) return undefined;
+  await open.checkWritable();
   if (!(await isAgreed(host, "Go on?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }

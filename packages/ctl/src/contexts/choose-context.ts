@@ -1,8 +1,10 @@
 /**
  * The context of a command: the one that `--context` or $KVORUMCTL_CONTEXT names, or else the one in use. Flags and
- * variables win over its settings.
+ * variables win over its settings, but cannot take it to another cluster.
  */
-import type { FlagValues } from "../grammar/flag-values.ts";
+import { defaultOf, type FlagValues } from "../grammar/flag-values.ts";
+import type { FlagSpec } from "../grammar/command-spec.ts";
+import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import { type Context, contextNamed, contextsPath, readContexts } from "./context-file.ts";
 
 /** Settings that mean nothing beside others, and so go with them. */
@@ -18,29 +20,69 @@ const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "auth-jwt-token": ["user"],
 };
 
+/** The flags that say where a cluster is. */
+export const PLACE_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
+
+export interface ChosenContexts {
+  /** By `--context` or $KVORUMCTL_CONTEXT. */
+  readonly named?: Context | undefined;
+  readonly inUse?: Context | undefined;
+  /** The one whose settings the command takes. */
+  readonly applied?: Context | undefined;
+}
+
 const withoutScheme = (endpoint: string): string => endpoint.trim().replace(/^\w+:\/\//, "");
 
-/** True when flags or variables name another cluster, which must not get the context's passwords. */
-function isElsewhere(flags: FlagValues, context: Context): boolean {
-  if (flags.changed("discovery-srv")) {
-    return flags.string("discovery-srv") !== context.flags.get("discovery-srv");
+/** Empty for a context that finds its cluster by discovery. */
+export function endpointsOf({ flags }: Context): readonly string[] {
+  return (flags.get("endpoints") ?? []) as readonly string[];
+}
+
+/** True when flags or variables may name another cluster, which must not get the context's passwords. */
+export function isElsewhere(flags: FlagValues, context: Context): boolean {
+  const differs = (name: string): boolean =>
+    flags.changed(name) && flags.string(name) !== context.flags.get(name);
+  if (differs("discovery-srv")) return true;
+  if (context.flags.has("discovery-srv")) {
+    // A domain that is given again drops the context's service name.
+    const service = inContext(flags, context).string("discovery-srv-name");
+    const isDiscovered = flags.changed("discovery-srv") || !flags.changed("endpoints");
+    if (isDiscovered) return service !== (context.flags.get("discovery-srv-name") ?? "");
   }
   if (!flags.changed("endpoints")) return false;
-  const own = (context.flags.get("endpoints") ?? []) as readonly string[];
-  const known = new Set(own.map(withoutScheme));
+  const known = new Set(endpointsOf(context).map(withoutScheme));
   return !flags.strings("endpoints").every((endpoint) => known.has(withoutScheme(endpoint)));
 }
 
 /** Throws CtlError if a context is named that does not exist. */
-export function chooseContext(flags: FlagValues, env: NodeJS.ProcessEnv): Context | undefined {
+export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ChosenContexts {
   const isGiven = flags.changed("context");
   const name = isGiven ? flags.string("context") : env["KVORUMCTL_CONTEXT"];
-  if (isGiven && name === "") return undefined;
+  if (isGiven && name === "") return {};
   const path = contextsPath(env);
   const contexts = path === undefined ? undefined : readContexts(path);
-  if (name) return contextNamed(contexts, name);
-  const current = contexts?.all.get(contexts.current ?? "");
-  return current === undefined || isElsewhere(flags, current) ? undefined : current;
+  const inUse = contexts?.all.get(contexts.current ?? "");
+  const named = name ? contextNamed(contexts, name) : undefined;
+  if (named !== undefined) return { named, inUse, applied: named };
+  return { inUse, applied: inUse === undefined || isElsewhere(flags, inUse) ? undefined : inUse };
+}
+
+function replaced(flags: FlagValues, context: Context, which: readonly FlagSpec[]): FlagValues {
+  const values = which.map(
+    (flag) => [flag.name, context.flags.get(flag.name) ?? defaultOf(flag)] as const,
+  );
+  return flags.with(new Map(values));
+}
+
+/** The flags with the place, the user and the certificates of the context, and of nothing else. */
+export function onlyContext(flags: FlagValues, context: Context): FlagValues {
+  return replaced(flags, context, CONTEXT_FLAGS);
+}
+
+/** The flags with the place of the context. */
+export function atContext(flags: FlagValues, context: Context): FlagValues {
+  const place = CONTEXT_FLAGS.filter(({ name }) => PLACE_FLAGS.includes(name));
+  return replaced(flags, context, place);
 }
 
 /** The flags with those of the context where neither flags nor variables say anything. */

@@ -24,6 +24,8 @@ export interface Contexts {
   readonly all: ReadonlyMap<string, Context>;
 }
 
+/** Names that need no quotes in a shell. They have no colon, so none looks like host:port. */
+export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 const READ_ONLY = "read-only";
 /** Settings that only their owner may see. */
 export const SECRETS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);

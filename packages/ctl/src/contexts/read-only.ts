@@ -1,5 +1,5 @@
 /** Keeps a client from changing the cluster of a read-only context. */
-import type { ClientOptions } from "@kvorum/client";
+import type { Client, ClientOptions } from "@kvorum/client";
 import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
@@ -75,8 +75,20 @@ export function readOnlyError(context: string): CtlError {
   return new CtlError(ExitCode.error, text);
 }
 
-export function readOnlyGuard(context: string): NonNullable<ClientOptions["guard"]> {
-  return (method, request) => {
-    if (isChange(method, request)) throw readOnlyError(context);
+export interface WriteGuard {
+  readonly guard: ClientOptions["guard"];
+  /** Rejects as the guard would at the client's first write. */
+  checkWritable(client: Client): Promise<void>;
+  close(): void;
+}
+
+/** For a client that got its endpoints from the read-only context. */
+export function refuseChanges(context: string): WriteGuard {
+  return {
+    guard: (method, request) => {
+      if (isChange(method, request)) throw readOnlyError(context);
+    },
+    checkWritable: () => Promise.reject(readOnlyError(context)),
+    close: () => undefined,
   };
 }

@@ -23,6 +23,7 @@ export async function confirmVoter(host: Host, session: Session, name: string): 
   if (!hasPerson(host)) return;
   const danger = dangerOf(votesOf(await new ClusterView(session).read()));
   if (danger === undefined) return;
+  await session.checkWritable();
   host.err(
     `Until ${plain(name)} runs, ${danger}.\n` +
       "With --learner it comes without a vote, and member promote gives it one; --force does not ask.\n",

@@ -3,18 +3,24 @@
  * are checked in etcdctl's order.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { chooseContext, inContext } from "../contexts/choose-context.ts";
+import { chooseContexts, inContext, isElsewhere } from "../contexts/choose-context.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
-import { type CommandPath, type FlagSpec, inheritedFlags } from "../grammar/command-spec.ts";
+import {
+  type CommandPath,
+  type FlagSpec,
+  inheritedFlags,
+  isOwnCommand,
+} from "../grammar/command-spec.ts";
 import { flagsFromEnvironment, variableOf } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import type { Printer } from "../printers/printer.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import { authTokenSource, checkConnectionFlags, clientOptions } from "./client-options.ts";
+import { guardElsewhere, guardSession, learnId } from "./write-guard.ts";
 
 /** Variables of the watch command that do not stand for a flag. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
@@ -26,14 +32,19 @@ const CONFLICT =
 export interface Session {
   /** The flags of the command line, of the environment and of the context. */
   readonly flags: FlagValues;
-  /** The name of a context that forbids changes. Calls that change the cluster fail. */
+  /**
+   * The name of the session's context, if it forbids changes. A cluster that is reached by other endpoints may be
+   * protected all the same: only `checkWritable` finds that out.
+   */
   readonly readOnlyContext: string | undefined;
+  /** Rejects with the error that the first write would get from a read-only context. For use before prompts and work. */
+  readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
   readonly endpoints: readonly string[];
   readonly client: Client;
   /**
    * One more client of the same cluster, with connections of its own; closed with the session. `more` replaces
-   * options of the first one.
+   * options of the first one; with `guard: undefined`, no read-only context restricts it.
    */
   readonly another: (more?: Partial<ClientOptions>) => Client;
   /** Makes a call within `--command-timeout`. */
@@ -56,7 +67,7 @@ export async function withEnvironment(
   host: Host,
 ): Promise<FlagValues> {
   const found = flagsFromEnvironment(etcdctlFlags(path), flags, host.env);
-  const isOwn = path.some(({ own }) => own === true);
+  const isOwn = isOwnCommand(path);
   if (found.conflict === undefined ? found.unrecognized.length === 0 : isOwn) {
     return flags.with(found.values);
   }
@@ -114,9 +125,30 @@ export async function openClient(flags: FlagValues, host: Host, question: string
   return signedIn(await clientOptions(flags, host, authToken));
 }
 
-async function guardOf(context: string | undefined): Promise<ClientOptions["guard"]> {
-  if (context === undefined) return undefined;
-  return (await import("../contexts/read-only.ts")).readOnlyGuard(context);
+/**
+ * Lends `work` a client of another cluster that it is going to change. Rejects at once if a read-only context protects
+ * that cluster.
+ */
+export async function withDestination<T>(
+  flags: FlagValues,
+  host: Host,
+  question: string,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const contexts = chooseContexts(flags, host.env);
+  const options = await clientOptions(flags, host, await authTokenSource(flags, host, question));
+  const writes = await guardElsewhere(contexts, options, flags, host);
+  const client = await signedIn({ ...options, guard: writes.guard });
+  try {
+    await writes.checkWritable(client).catch((error: unknown) => {
+      // The work may wait for a cluster that is down. The guard then checks its first write.
+      if (error instanceof CtlError) throw error;
+    });
+    return await work(client);
+  } finally {
+    writes.close();
+    client.close();
+  }
 }
 
 /** Throws CtlError or SilentExit with the exit status that etcdctl has for each mistake. */
@@ -126,7 +158,8 @@ export async function openSession(
   host: Host,
 ): Promise<OpenSession> {
   const ownFlags = await withEnvironment(path, given, host);
-  const context = chooseContext(ownFlags, host.env);
+  const contexts = chooseContexts(ownFlags, host.env);
+  const context = contexts.applied;
   const flags = context === undefined ? ownFlags : inContext(ownFlags, context);
   const isReadOnly = context?.isReadOnly === true && !flags.bool("allow-changes");
   const readOnlyContext = isReadOnly ? context.name : undefined;
@@ -135,17 +168,24 @@ export async function openSession(
   checkConnectionFlags(flags);
   const authToken = await authTokenSource(flags, host);
   const printer = await choosePrinter(path, given, flags);
-  const guard = await guardOf(readOnlyContext);
-  const options = { ...(await clientOptions(flags, host, authToken)), guard };
-  if (options.endpoints.length === 0) {
+  const unguarded = await clientOptions(flags, host, authToken);
+  if (unguarded.endpoints.length === 0) {
     throw new CtlError(ExitCode.badConnection, "etcdclient: no available endpoints");
   }
+  if (context !== undefined && isElsewhere(ownFlags, context)) {
+    const { refuseConflict } = await import("../contexts/conflict.ts");
+    await refuseConflict({ context, given, flags, options: unguarded }, host);
+  }
+  const writes = await guardSession(contexts, unguarded, flags, host);
+  const options = { ...unguarded, guard: writes.guard };
   const client = await signedIn(options);
+  if (context?.isReadOnly === true) await learnId(context, client, host);
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const others: Client[] = [];
   return {
     flags,
     readOnlyContext,
+    checkWritable: () => writes.checkWritable(client),
     printer,
     endpoints: options.endpoints,
     client,
@@ -156,6 +196,7 @@ export async function openSession(
     },
     call: (make) => make({ timeoutMs }),
     close: () => {
+      writes.close();
       for (const each of [client, ...others]) each.close();
     },
   };

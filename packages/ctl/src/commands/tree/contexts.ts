@@ -6,7 +6,7 @@ const add: CommandSpec = {
   use: "add [options] <name>",
   short: "Keeps the given endpoints, certificates and user under a name",
   long: `Keeps where a cluster is and who asks it: the flags and ETCDCTL_* variables of this command. A context with the same
-name is replaced.
+name is replaced, but stays read-only unless --read-only=false is given.
 
 A password is kept only if it is given, in a file that nobody else can read. Without it, commands ask.`,
   example: `  kvorumctl context add test --endpoints=10.0.0.9:2379
@@ -74,7 +74,8 @@ export const CONTEXT: CommandSpec = {
 use, or from the one that --context or $KVORUMCTL_CONTEXT names.
 
 Flags and ETCDCTL_* variables win over a context. If they name other endpoints than its own, the context in use does
-not count at all.
+not count, except that a read-only one still protects its cluster, which it knows by its id. A context that is named
+goes only with endpoints of its own cluster.
 
 The file is $KVORUMCTL_CONTEXTS, or kvorumctl/contexts.json below $XDG_CONFIG_HOME or ~/.config.`,
   example: `  kvorumctl context add prod --endpoints=10.0.0.1:2379 --user=ops --read-only

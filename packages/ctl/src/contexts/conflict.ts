@@ -1,0 +1,79 @@
+/**
+ * A context that the user names, together with endpoints that it does not list. They are fine if they are other members
+ * of its cluster. Only that cluster is asked: anybody can claim a cluster id, and unrelated clusters may share one.
+ */
+import type { ClientOptions } from "@kvorum/client";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { errorText } from "../error-text.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { MILLISECOND } from "../go/duration.ts";
+import { variableOf } from "../grammar/environment.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
+import type { Host } from "../host/host.ts";
+import { clientOptions } from "../session/client-options.ts";
+import { hasAddress, isLocal } from "./address.ts";
+import { atContext, endpointsOf, PLACE_FLAGS } from "./choose-context.ts";
+import type { Context } from "./context-file.ts";
+import { Probe } from "./probe.ts";
+
+export interface Conflict {
+  readonly context: Context;
+  /** The flags of the command line alone. */
+  readonly given: FlagValues;
+  /** With those of the environment and the context. */
+  readonly flags: FlagValues;
+  /** What the command would connect with. */
+  readonly options: ClientOptions;
+}
+
+/** The context's endpoints, and the client URLs of the members behind them. */
+async function addressesOf(conflict: Conflict, host: Host): Promise<readonly string[]> {
+  const { context, flags, options } = conflict;
+  const own = await clientOptions(atContext(flags, context), host, options.authToken);
+  const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const probes = own.endpoints.map((endpoint) => new Probe(own, endpoint));
+  try {
+    const members = await Promise.any(probes.map((probe) => probe.members(timeoutMs)));
+    const urls = members.flatMap(({ clientURLs }) => clientURLs);
+    // The "localhost" of a cluster behind a tunnel, or on another machine, is not ours.
+    const isHere = own.endpoints.some((one) => isLocal(one) && hasAddress(urls, one));
+    return [...own.endpoints, ...urls.filter((url) => isHere || !isLocal(url))];
+  } finally {
+    for (const probe of probes) probe.close();
+  }
+}
+
+function refusal({ context, given }: Conflict, host: Host, why: string): CtlError {
+  const sources = PLACE_FLAGS.flatMap((name) => {
+    if (given.changed(name)) return [`--${name}`];
+    return host.env[variableOf(name)] ? [variableOf(name)] : [];
+  }).join(" and ");
+  const naming = given.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
+  const text = `${sources} and ${naming}=${context.name} conflict: ${why}; leave out one of them`;
+  return new CtlError(ExitCode.badArgs, text);
+}
+
+function whyUnknown(failure: unknown): string {
+  const errors: readonly unknown[] = failure instanceof AggregateError ? failure.errors : [failure];
+  const isSilence = (error: unknown): boolean =>
+    error instanceof EtcdError &&
+    (error.is(EtcdErrors.contextCanceled) || error.is(EtcdErrors.contextDeadlineExceeded));
+  const telling = errors.find((error) => !isSilence(error));
+  return telling === undefined ? "no answer" : errorText(telling);
+}
+
+/** Throws CtlError unless all endpoints belong to the context's cluster. Sends nothing to them. */
+export async function refuseConflict(conflict: Conflict, host: Host): Promise<void> {
+  const outside = (known: readonly string[]): string | undefined =>
+    conflict.options.endpoints.find((endpoint) => !hasAddress(known, endpoint));
+  const unlisted = outside(endpointsOf(conflict.context));
+  if (unlisted === undefined) return;
+  const known = await addressesOf(conflict, host).catch((error: unknown) => {
+    const why = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
+    throw refusal(conflict, host, `${why} (${whyUnknown(error)})`);
+  });
+  const stranger = outside(known);
+  if (stranger === undefined) return;
+  throw refusal(conflict, host, `the context's cluster has no member at ${stranger}`);
+}

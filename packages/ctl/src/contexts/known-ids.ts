@@ -1,0 +1,67 @@
+/**
+ * The cluster ids last seen at the endpoints of read-only contexts, for when those endpoints do not answer.
+ *
+ * They have a file of their own beside the contexts: release 0.2.0 rejects unknown fields in a context, and any command
+ * may update an id, which must never undo a concurrent `context add`. The file is a cache, so errors are ignored.
+ */
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { PLACE_FLAGS } from "./choose-context.ts";
+import { type Context, contextsPath } from "./context-file.ts";
+
+type Ids = Readonly<Record<string, unknown>>;
+
+const OWNER_ONLY = 0o600;
+
+function pathOf(env: NodeJS.ProcessEnv): string | undefined {
+  const path = contextsPath(env);
+  return path === undefined ? undefined : `${path}.ids`;
+}
+
+/** Not the name: a context that is pointed at another cluster must not keep its id. */
+function keyOf({ flags }: Context): string {
+  return PLACE_FLAGS.map((name) => String(flags.get(name) ?? ""))
+    .join(" ")
+    .trimEnd();
+}
+
+function read(path: string | undefined): Ids {
+  try {
+    return path === undefined ? {} : { ...(JSON.parse(readFileSync(path, "utf8")) as Ids) };
+  } catch {
+    return {};
+  }
+}
+
+function write(path: string, ids: Ids): void {
+  const part = `${path}.${process.pid}.part`;
+  try {
+    try {
+      writeFileSync(part, `${JSON.stringify(ids, undefined, 2)}\n`, { mode: OWNER_ONLY });
+      renameSync(part, path);
+    } finally {
+      rmSync(part, { force: true });
+    }
+  } catch {
+    // Without the file, the id is asked for whenever it is needed.
+  }
+}
+
+export function knownId(env: NodeJS.ProcessEnv, context: Context): bigint | undefined {
+  const id = read(pathOf(env))[keyOf(context)];
+  return typeof id === "string" && /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
+}
+
+export function rememberId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
+  const path = pathOf(env);
+  if (path === undefined || id === 0n || knownId(env, context) === id) return;
+  write(path, { ...read(path), [keyOf(context)]: id.toString(16) });
+}
+
+/** Drops the ids of all other contexts. */
+export function keepIdsOf(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
+  const path = pathOf(env);
+  const wanted = new Set([...contexts].map(keyOf));
+  const all = Object.entries(read(path));
+  const kept = all.filter(([key]) => wanted.has(key));
+  if (path !== undefined && kept.length < all.length) write(path, Object.fromEntries(kept));
+}

@@ -1,0 +1,116 @@
+/**
+ * Keeps a client whose endpoints did not come from a read-only context from changing that context's cluster. Each
+ * endpoint is checked before the first write that goes to it, so reads cost nothing, and neither do members that are down.
+ */
+import type { Client, ClientOptions, Identity } from "@kvorum/client";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { MILLISECOND } from "../go/duration.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
+import type { Host } from "../host/host.ts";
+import { type Belonging, ContextCluster, type Target } from "./context-cluster.ts";
+import type { Context } from "./context-file.ts";
+import { Probe } from "./probe.ts";
+import { isChange, readOnlyError, type WriteGuard } from "./read-only.ts";
+
+export interface Protected {
+  readonly readOnly: readonly Context[];
+  /** A writable context that the user has named. It permits writes to its own cluster. */
+  readonly permitted?: Context | undefined;
+}
+
+function sameClusterError({ name }: Context, endpoint: string): CtlError {
+  const why = `context ${name} is read-only, and ${endpoint} has the id of its cluster`;
+  const text = `${why}, so nothing was changed; --allow-changes permits it`;
+  return new CtlError(ExitCode.error, text);
+}
+
+export class Protection implements WriteGuard {
+  readonly #readOnly: readonly ContextCluster[];
+  readonly #permitted: ContextCluster | undefined;
+  readonly #options: ClientOptions;
+  readonly #host: Host;
+  readonly #timeoutMs: number;
+  readonly #checks = new Map<string, Promise<void>>();
+  #hasWarned = false;
+
+  /** `options` are those of the client to be guarded. */
+  constructor(contexts: Protected, options: ClientOptions, flags: FlagValues, host: Host) {
+    const clusterOf = (context: Context): ContextCluster =>
+      new ContextCluster(context, flags, host);
+    this.#readOnly = contexts.readOnly.map(clusterOf);
+    this.#permitted = contexts.permitted && clusterOf(contexts.permitted);
+    this.#options = options;
+    this.#host = host;
+    this.#timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  }
+
+  readonly guard: ClientOptions["guard"] = (method, request) =>
+    isChange(method, request) ? (endpoint) => this.#check(endpoint) : undefined;
+
+  async checkWritable(client: Client): Promise<void> {
+    const { endpoints } = client;
+    const listed = endpoints.find((endpoint) => this.#readOnly.some((one) => one.lists(endpoint)));
+    if (listed !== undefined) await this.#check(listed);
+    const { endpoint } = await client.cluster.identify({ timeoutMs: this.#timeoutMs });
+    await this.#check(endpoint);
+  }
+
+  close(): void {
+    for (const cluster of [...this.#readOnly, this.#permitted]) cluster?.close();
+  }
+
+  #check(endpoint: string): Promise<void> {
+    let check = this.#checks.get(endpoint);
+    if (check === undefined) {
+      check = this.#judge(endpoint).catch((error: unknown) => {
+        // A refusal is final, but an endpoint that did not answer is asked again.
+        if (!(error instanceof CtlError)) this.#checks.delete(endpoint);
+        throw error;
+      });
+      this.#checks.set(endpoint, check);
+    }
+    return check;
+  }
+
+  async #judge(endpoint: string): Promise<void> {
+    const probe = new Probe(this.#options, endpoint, { isPatient: true });
+    let identity: Promise<Identity> | undefined;
+    const target: Target = { probe, identity: () => (identity ??= this.#identify(probe)) };
+    try {
+      for (const cluster of this.#readOnly) {
+        const belonging = await cluster.holds(target);
+        if (belonging === "unknown") this.#warn(cluster.context, endpoint);
+        if (belonging === "no" || belonging === "unknown") continue;
+        if (await this.#isPermitted(target, belonging)) return;
+        if (cluster.lists(endpoint)) throw readOnlyError(cluster.context.name);
+        throw sameClusterError(cluster.context, endpoint);
+      }
+    } finally {
+      probe.close();
+    }
+  }
+
+  /** The evidence for the writable context must be as good as that for the read-only one. */
+  async #isPermitted(target: Target, readOnly: Belonging): Promise<boolean> {
+    const belonging = await this.#permitted?.holds(target);
+    return belonging === "yes" || belonging === readOnly;
+  }
+
+  async #identify(probe: Probe): Promise<Identity> {
+    const identity = await probe.identify(this.#timeoutMs).catch(() => undefined);
+    if (identity !== undefined && identity.clusterId !== 0n) return identity;
+    const fromStatus = await probe.identifyByStatus(this.#timeoutMs);
+    if (fromStatus !== undefined) return fromStatus;
+    const why = `${probe.endpoint} tells no cluster id, so it may belong to a read-only context`;
+    throw new CtlError(ExitCode.error, `${why}; --allow-changes permits the change`);
+  }
+
+  #warn({ name }: Context, endpoint: string): void {
+    if (this.#hasWarned || !this.#host.stderrHasAudience) return;
+    this.#hasWarned = true;
+    this.#host.err(
+      `read-only context ${name} has not answered yet; taking ${endpoint} for another cluster\n`,
+    );
+  }
+}

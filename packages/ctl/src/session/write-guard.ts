@@ -1,0 +1,57 @@
+/** Chooses what keeps a client from changing a read-only cluster. Without such a context, nothing is loaded or asked. */
+import type { Client, ClientOptions } from "@kvorum/client";
+import type { ChosenContexts } from "../contexts/choose-context.ts";
+import type { Context } from "../contexts/context-file.ts";
+import type { WriteGuard } from "../contexts/read-only.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
+import type { Host } from "../host/host.ts";
+
+const UNGUARDED: WriteGuard = {
+  guard: undefined,
+  checkWritable: () => Promise.resolve(),
+  close: () => undefined,
+};
+
+const isReadOnly = (context: Context | undefined): context is Context =>
+  context?.isReadOnly === true;
+
+/** For a client whose endpoints did not come from a context. */
+export async function guardElsewhere(
+  { named, inUse }: ChosenContexts,
+  options: ClientOptions,
+  flags: FlagValues,
+  host: Host,
+): Promise<WriteGuard> {
+  const readOnly = [...new Set([named, inUse])].filter(isReadOnly);
+  if (readOnly.length === 0 || flags.bool("allow-changes")) return UNGUARDED;
+  const permitted = named?.isReadOnly === false ? named : undefined;
+  const { Protection } = await import("../contexts/protection.ts");
+  return new Protection({ readOnly, permitted }, options, flags, host);
+}
+
+/** For the client of a session. A writable context permits changes even if another one for its cluster does not. */
+export async function guardSession(
+  contexts: ChosenContexts,
+  options: ClientOptions,
+  flags: FlagValues,
+  host: Host,
+): Promise<WriteGuard> {
+  const { applied } = contexts;
+  if (applied === undefined) return guardElsewhere(contexts, options, flags, host);
+  if (!applied.isReadOnly || flags.bool("allow-changes")) return UNGUARDED;
+  return (await import("../contexts/read-only.ts")).refuseChanges(applied.name);
+}
+
+const LEARN_MS = 1000;
+
+/**
+ * Notes the id of a read-only context's cluster while a command uses it, because the cluster may have been down when
+ * the context was added, or restored since. The command does not wait for the answer.
+ */
+export async function learnId(context: Context, client: Client, host: Host): Promise<void> {
+  const { rememberId } = await import("../contexts/known-ids.ts");
+  void client.cluster.identify({ timeoutMs: LEARN_MS }).then(
+    ({ clusterId }) => rememberId(host.env, context, clusterId),
+    () => undefined, // The command reports a cluster that does not answer.
+  );
+}
