@@ -1,5 +1,8 @@
 /** `diff`: what differs between two states of the keys: two moments, two clusters or two snapshot files. */
 import type { Command, CommandContext } from "../command.ts";
+import { onlyContext } from "../contexts/choose-context.ts";
+import { contextInPlaceOf } from "../contexts/context-or-host.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
 import { withPrefix } from "../input/key-range.ts";
 import { withSnapshotFile } from "../input/snapshot-input.ts";
 import { textField } from "../keyspace/key-text.ts";
@@ -12,6 +15,7 @@ import { StoredValue } from "../printers/plain/stored-value.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
 import { openClient } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
+import { withExitCode } from "./exit-code-flag.ts";
 import { whenFlag } from "./when-flag.ts";
 
 /** The sign of a difference in summaries. */
@@ -32,11 +36,11 @@ function json(difference: Difference): unknown {
   };
 }
 
-/** Prints differences as they are found. People also get their number. */
+/** Prints differences as they are found, and resolves to true if there are any. People also get their number. */
 async function show(
   { host, print }: CommandContext,
   found: AsyncIterable<Difference> | Iterable<Difference>,
-): Promise<void> {
+): Promise<boolean> {
   const compare = await loadValueDiff();
   const counts = { added: 0, removed: 0, changed: 0 };
   for await (const difference of found) {
@@ -47,13 +51,13 @@ async function show(
       json: () => json(difference),
     });
   }
-  if (!host.stderrHasAudience) return;
   const parts = Object.entries(counts).filter(([, count]) => count > 0);
   const text = parts.map(([kind, count]) => `${count} ${kind}`).join(", ");
-  host.err(`${text === "" ? "no difference" : text}\n`);
+  if (host.stderrHasAudience) host.err(`${text === "" ? "no difference" : text}\n`);
+  return parts.length > 0;
 }
 
-async function files(context: CommandContext, before: string, after: string): Promise<void> {
+async function files(context: CommandContext, before: string, after: string): Promise<boolean> {
   await choosePrinter(context.path, context.flags); // Reports an unknown format before a bad file.
   if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
   const input = { host: context.host, operation: "open" } as const;
@@ -62,10 +66,10 @@ async function files(context: CommandContext, before: string, after: string): Pr
       withOffline((offline) => offline.compareSnapshots(first, second)),
     ),
   );
-  await show(context, found);
+  return show(context, found);
 }
 
-async function moments(context: CommandContext, prefix: string): Promise<void> {
+async function moments(context: CommandContext, prefix: string): Promise<boolean> {
   const { flags, session } = context;
   const [from, to] = [whenFlag("from", flags.string("from")), flags.string("to")];
   const store = await session();
@@ -74,23 +78,34 @@ async function moments(context: CommandContext, prefix: string): Promise<void> {
   const then = past.pages(range, await past.moment(from));
   const later =
     to === "" ? pagesOf(store, range) : past.pages(range, await past.moment(whenFlag("to", to)));
-  await show(context, differences(then, later));
+  return show(context, differences(then, later));
 }
 
-/** Compares with another cluster, which takes the same users and certificates. */
-async function clusters(context: CommandContext, prefix: string): Promise<void> {
+/** A context has its own user and certificates. Endpoints take those of the first cluster. */
+function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
+  const against = here.strings("against");
+  const context = contextInPlaceOf(against, env);
+  if (context !== undefined) return onlyContext(here, context);
+  return here.with(
+    new Map<string, string | readonly string[]>([
+      ["endpoints", against],
+      ["discovery-srv", ""],
+    ]),
+  );
+}
+
+async function clusters(context: CommandContext, prefix: string): Promise<boolean> {
   const { flags, host, session } = context;
+  if (flags.strings("against").length === 0) {
+    throw badArguments("--against is empty; give the name of a context, or endpoints");
+  }
   const here = await session();
-  const otherFlags = new Map<string, string | readonly string[]>([
-    ["endpoints", flags.strings("against")],
-    ["discovery-srv", ""],
-  ]);
   const question = "Password of the other cluster: ";
-  const other = await openClient(here.flags.with(otherFlags), host, question);
+  const other = await openClient(otherFlags(here.flags, host.env), host, question);
   try {
     const there: Store = { client: other, call: here.call };
     const range = withPrefix(prefix);
-    await show(context, differences(pagesOf(here, range), pagesOf(there, range)));
+    return await show(context, differences(pagesOf(here, range), pagesOf(there, range)));
   } finally {
     other.close();
   }
@@ -99,7 +114,7 @@ async function clusters(context: CommandContext, prefix: string): Promise<void> 
 const HOW =
   "diff takes a prefix with --from or --against, or two snapshot files: diff /app/ --from '10 min ago'";
 
-export const diff: Command = async (context) => {
+function compareStates(context: CommandContext): Promise<boolean> {
   const { args, flags } = context;
   const [first, second] = args;
   const [isMoments, isClusters] = [flags.string("from") !== "", flags.changed("against")];
@@ -107,10 +122,15 @@ export const diff: Command = async (context) => {
   if (isMoments && isClusters) throw badArguments("--from and --against exclude each other");
   if (isMoments || isClusters) {
     if (first === undefined || args.length > 1) throw badArguments(HOW);
-    await (isMoments ? moments : clusters)(context, first);
-  } else {
-    if (first === undefined || second === undefined || args.length > 2) throw badArguments(HOW);
-    await files(context, first, second);
+    return (isMoments ? moments : clusters)(context, first);
   }
+  if (first === undefined || second === undefined || args.length > 2) throw badArguments(HOW);
+  return files(context, first, second);
+}
+
+export const diff: Command = async (context) => {
+  await (context.flags.bool("exit-code")
+    ? withExitCode(context, compareStates)
+    : compareStates(context));
   return undefined;
 };

@@ -56,12 +56,17 @@ const diff: CommandSpec = {
   long: `Shows the keys that were added, removed and changed, with their values line by line: between two times, between this
 cluster and another one, or between two snapshot files. JSON on one long line is compared member by member.
 
+With --exit-code, the exit status is 0 without differences, 1 with differences, and 2 or more after an error.
+
 ${ABOUT_TIMES}`,
   example: `  # What has changed since this morning?
   kvorumctl diff /app/ --from 08:00
 
   # Is the other cluster a true copy? It is asked with the same user and certificates.
   kvorumctl diff /app/ --against 10.0.0.9:2379
+
+  # The same for a script, with the endpoints, user and certificates of the context prod
+  kvorumctl diff /app/ --against prod --exit-code
 
   # What was written between two backups?
   kvorumctl diff monday.db tuesday.db`,
@@ -70,7 +75,14 @@ ${ABOUT_TIMES}`,
   flags: [
     { name: "from", kind: "string", usage: "the earlier time or revision" },
     { name: "to", kind: "string", usage: "the later time or revision (default: now)" },
-    { name: "against", kind: "strings", usage: "endpoints of another cluster" },
+    {
+      name: "against",
+      kind: "strings",
+      usage: "another cluster: the name of a context, or endpoints",
+      completes: "context",
+    },
+    { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
+    { name: "prefix", kind: "bool", usage: "has no effect: the argument is always a prefix" },
   ],
   load: async () => (await import("../diff.ts")).diff,
 };

@@ -1,0 +1,212 @@
+/** A read-only context protects its cluster, however a command reaches it, and no other cluster. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { after, type TestContext, test } from "node:test";
+import { Cluster } from "../harness/cluster.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { ContextRunner, READ_ONLY } from "./context-runner.ts";
+
+const create = (): Promise<Cluster> => Cluster.create({ size: 1 });
+const [prod, twin, other] = await Promise.all([create(), create(), create()]);
+// Clusters that are founded with the same flags have the same ids.
+for (const name of ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"]) {
+  twin.member(0).flags[name] = prod.member(0).flags[name] ?? "";
+}
+after(() => Promise.all([prod, twin, other].map((cluster) => cluster.dispose())));
+await Promise.all([prod, twin, other].map((cluster) => cluster.startAll()));
+
+interface Tunnel {
+  readonly endpoint: string;
+  /** "refuse" closes each connection, "hang" never answers. */
+  target: Cluster | "refuse" | "hang";
+  connections: number;
+}
+
+/** Another address for a cluster, which no comparison of texts can recognise. */
+async function tunnelTo(t: TestContext, target: Tunnel["target"]): Promise<Tunnel> {
+  const sockets: Socket[] = [];
+  const keep = (socket: Socket): Socket => {
+    sockets.push(socket);
+    return socket.on("error", () => undefined);
+  };
+  const server = createServer((socket) => {
+    keep(socket);
+    tunnel.connections++;
+    if (tunnel.target === "refuse") socket.destroy();
+    if (typeof tunnel.target === "string") return;
+    socket.pipe(keep(connect(tunnel.target.member(0).clientPort, "127.0.0.1"))).pipe(socket);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const tunnel: Tunnel = { endpoint, target, connections: 0 };
+  t.after(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return tunnel;
+}
+
+const at = ({ endpoints }: Cluster): string => `--endpoints=${endpoints}`;
+
+test("every way to write is refused at another address of the cluster", async (t) => {
+  const ctl = new ContextRunner();
+  await ctl.out(`put /app/a 1 ${at(prod)}`);
+  await ctl.out(`put /app/a 2 ${at(other)}`);
+  await ctl.useProd(at(prod));
+  const { endpoint } = await tunnelTo(t, prod);
+  const state = (): Promise<string> => ctl.out("get --prefix / -w json");
+  const before = await state();
+  for (const change of [
+    "put a 2",
+    "del --prefix /app/",
+    "undo /app/a",
+    "edit /app/a",
+    "cp /app/a /b",
+    "lease grant 1m",
+    "lock x true",
+    "elect x me",
+    "lead x -- true",
+    "queue add jobs x",
+    "barrier hold b",
+    "group join g/a",
+    "compaction 2",
+    "defrag",
+    "defrag --cluster",
+    "check perf",
+    "check datascale",
+    "config set history-retention 7d",
+    "user add ops --no-password",
+    "member add m9 --peer-urls=http://127.0.0.1:1",
+    "member invite",
+  ]) {
+    await ctl.refuses(`--endpoints=${endpoint} ${change}`, READ_ONLY);
+  }
+  for (const spelling of [
+    `http://${prod.endpoints}/`,
+    prod.endpoints.replace("127.0.0.1", "localhost"),
+    endpoint,
+  ]) {
+    await ctl.refuses("put a 2", READ_ONLY, { ETCDCTL_ENDPOINTS: spelling });
+    await ctl.refuses(`make-mirror --once --dest-prefix /copy/ ${spelling}`, READ_ONLY);
+    await ctl.refuses(`make-mirror ${at(other)} ${spelling}`, READ_ONLY);
+  }
+  const { stdout, stderr } = await ctl.run(`defrag ${at(other)},${endpoint}`);
+  assert.match(stdout, new RegExp(`^Finished defragmenting etcd member\\[${other.endpoints}`));
+  assert.match(stderr, READ_ONLY);
+  assert.equal(await state(), before);
+
+  await ctl.out(`get /app/a --endpoints=${endpoint}`);
+  await ctl.out(`put a 2 --endpoints=${endpoint} --allow-changes`);
+  await ctl.out(`put a 2 --endpoints=${endpoint} --context=`);
+  await ctl.out(`put a 2 ${at(other)}`);
+  await ctl.out(`make-mirror --once --prefix /app/ --dest-prefix /copy/ ${other.endpoints}`);
+});
+
+test("a writable context that is named permits changes of its own cluster only", async (t) => {
+  const ctl = new ContextRunner();
+  await ctl.useProd(at(prod));
+  await ctl.out(`context add admin ${at(prod)}`);
+  await ctl.out(`context add test ${at(other)}`);
+  await ctl.out("put a 3 --context=admin");
+  await ctl.out("put a 3", { KVORUMCTL_CONTEXT: "admin" });
+  const mirror = `make-mirror --once --prefix a --dest-prefix b ${(await tunnelTo(t, prod)).endpoint}`;
+  await ctl.out(`${mirror} --context=admin`);
+  await ctl.refuses(`${mirror} --context=test`, READ_ONLY);
+  await ctl.out("context use test");
+  await ctl.refuses(`${mirror} --context=prod`, READ_ONLY);
+});
+
+test("an unrelated cluster with the same id is not protected", async () => {
+  const ctl = new ContextRunner();
+  const idOf = async (cluster: Cluster): Promise<string | undefined> =>
+    /"cluster_id":\d+/.exec(await ctl.out(`get a -w json ${at(cluster)}`))?.[0];
+  assert.equal(await idOf(twin), await idOf(prod));
+  await ctl.useProd(at(prod));
+  await ctl.out(`put a 1 ${at(twin)}`);
+});
+
+test("the id is learned when the cluster answers, and counts while it does not", async (t) => {
+  const ctl = new ContextRunner();
+  const tunnel = await tunnelTo(t, "refuse");
+  await ctl.useProd(`--endpoints=${tunnel.endpoint}`);
+  await ctl.out(`put a 1 ${at(other)}`);
+  tunnel.target = prod;
+  // A command does not wait for the id, so it may end before the answer comes.
+  const hasLearned = (): Promise<boolean> =>
+    ctl.out("get a").then(() => existsSync(`${ctl.file}.ids`));
+  await waitFor(hasLearned, "the cluster id");
+  tunnel.target = "hang";
+  await ctl.refuses(`put a 1 ${at(prod)}`, READ_ONLY);
+  await ctl.out(`put a 1 ${at(other)}`);
+  // After a restore, the same endpoints have a cluster with a new id.
+  tunnel.target = other;
+  await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
+  await ctl.out(`put a 1 ${at(prod)}`);
+  // Release 0.2.0 rejects any other field.
+  assert.deepEqual(JSON.parse(readFileSync(ctl.file, "utf8")), {
+    current: "prod",
+    contexts: { prod: { endpoints: [tunnel.endpoint], "read-only": true } },
+  });
+  writeFileSync(`${ctl.file}.ids`, "damaged");
+  await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
+});
+
+test("only writes beside a read-only context cost another connection", async (t) => {
+  const ctl = new ContextRunner();
+  const [target, own] = [await tunnelTo(t, other), await tunnelTo(t, prod)];
+  await ctl.out(`put a 1 --endpoints=${target.endpoint}`);
+  assert.equal(existsSync(`${ctl.file}.ids`), false);
+  await ctl.useProd(`--endpoints=${own.endpoint}`);
+  own.connections = 0;
+  await ctl.out(`get a --endpoints=${target.endpoint}`);
+  assert.deepEqual([target.connections, own.connections], [2, 0]);
+});
+
+test("a named context sends nothing to endpoints outside its cluster", async (t) => {
+  const ctl = new ContextRunner();
+  const stranger = await tunnelTo(t, twin);
+  await ctl.out(`context add up ${at(prod)} --user=ops:secret`);
+  await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);
+  const variable = { ETCDCTL_ENDPOINTS: stranger.endpoint };
+  for (const name of ["up", "down"]) {
+    await ctl.refuses(`del a --context=${name}`, /ETCDCTL_ENDPOINTS and --context=/, variable);
+  }
+  const flag = `${at(prod)},${stranger.endpoint} --allow-changes`;
+  const why = /^Error: --endpoints and KVORUMCTL_CONTEXT=up conflict: .* no member at [^\n]*\n$/;
+  await ctl.refuses(`del a ${flag}`, why, { KVORUMCTL_CONTEXT: "up" });
+  assert.equal(stranger.connections, 0);
+  await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
+});
+
+test("a context that is added again stays read-only", async () => {
+  const ctl = new ContextRunner();
+  await ctl.useProd(at(prod));
+  assert.match(await ctl.out(`context add prod ${at(prod)}`), /stays read-only.*--read-only=false/);
+  await ctl.refuses("put a 1", READ_ONLY);
+  assert.match(await ctl.out(`context add prod ${at(prod)} --read-only=false`), /no longer/);
+  await ctl.out("put a 1");
+});
+
+test("diff compares with a context, and --exit-code tells differences from errors", async () => {
+  const ctl = new ContextRunner();
+  await ctl.useProd(at(prod));
+  await ctl.out(`context add test ${at(other)}`);
+  await ctl.out("put /d/a 1 --context=test");
+  const status = async (line: string) => (await ctl.run(`${line} --exit-code`)).code;
+  assert.match(await ctl.out("diff --prefix /d/ --against test"), /\/d\/a/);
+  assert.equal(await status("diff /d/ --against test"), 1);
+  assert.equal(await status("diff --prefix=/d/ --against prod"), 0);
+  const table = "diff /d/ --against test -o table";
+  assert.deepEqual(await ctl.run(`${table} --exit-code`), { ...(await ctl.run(table)), code: 1 });
+  for (const wrong of [
+    "diff /d/ --against 127.0.0.1:1 --command-timeout=200ms",
+    "diff /d/ --from 999999",
+    "diff /d/ --nosuch",
+    "diff /d/ --against=",
+    "diff no.db such.db",
+  ]) {
+    assert.ok(Number(await status(wrong)) > 1, wrong);
+  }
+});

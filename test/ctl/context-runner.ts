@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { runHere } from "../golden/programs.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+
+type Variables = Readonly<Record<string, string>>;
+
+export interface Result {
+  readonly code: number | string;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs kvorumctl within this process, with a file of contexts of its own. */
+export class ContextRunner {
+  readonly file: string = join(temporaryFolder("contexts"), "contexts.json");
+
+  async run(line: string, variables: Variables = {}, input = ""): Promise<Result> {
+    const env = { KVORUMCTL_CONTEXTS: this.file, ...variables };
+    const { exit, stdout, stderr } = await runHere({ args: line.split(" "), env }, input);
+    return { code: exit, stdout: stdout.toString(), stderr: stderr.toString() };
+  }
+
+  async out(line: string, variables?: Variables): Promise<string> {
+    const { code, stdout, stderr } = await this.run(line, variables);
+    assert.deepEqual([code, stderr], [0, ""], line);
+    return stdout;
+  }
+
+  async refuses(line: string, why: RegExp, variables?: Variables): Promise<void> {
+    const { code, stdout, stderr } = await this.run(line, variables);
+    assert.notEqual(code, 0, line);
+    assert.match(stderr, why, `${line}: ${stdout}${stderr}`);
+  }
+
+  /** Adds the read-only context prod and uses it. */
+  async useProd(flags: string): Promise<void> {
+    await this.out(`context add prod --read-only ${flags}`);
+    await this.out("context use prod");
+  }
+}
+
+export const READ_ONLY: RegExp = /context prod is read-only.*--allow-changes/;

@@ -1,0 +1,63 @@
+/** Contexts on three members with mutual TLS and users. */
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { after, test } from "node:test";
+import { createSecureCluster } from "../harness/secure-cluster.ts";
+import { ContextRunner, READ_ONLY } from "./context-runner.ts";
+
+const { cluster, caFile, issue } = await createSecureCluster({
+  size: 3,
+  flags: { "bcrypt-cost": "4" },
+});
+after(() => cluster.dispose());
+await cluster.startAll();
+
+function tlsOf(user: string): string {
+  const { certFile, keyFile } = issue(user);
+  return `--cacert=${caFile} --cert=${certFile} --key=${keyFile} --dial-timeout=20s`;
+}
+
+const at = (index: number): string => `--endpoints=https://${cluster.member(index).endpoint}`;
+// The certificate names no user, so only the password gives rights.
+const tls = tlsOf("nobody");
+const root = `${tls} --user=root:secret`;
+for (const line of ["user add root:secret", "user grant-role root root", "auth enable"]) {
+  await new ContextRunner().out(`${line} ${at(0)} ${tls}`);
+}
+
+test("a context that keeps no password protects all members", async () => {
+  const ctl = new ContextRunner();
+  await ctl.useProd(`${at(0)} ${tls} --user=root`);
+  rmSync(`${ctl.file}.ids`);
+  for (const index of [1, 2]) await ctl.refuses(`put a 1 ${at(index)} ${root}`, READ_ONLY);
+  const alias = at(0).replace("127.0.0.1", "localhost");
+  await ctl.refuses(`defrag --cluster ${alias} ${root}`, READ_ONLY);
+  await ctl.out(`put a 1 ${at(1)} ${root} --allow-changes`);
+});
+
+test("a named context goes with any member of its cluster", async () => {
+  const ctl = new ContextRunner();
+  await ctl.useProd(`${at(0)} ${root}`);
+  await ctl.out(`context add admin ${at(0)} ${root}`);
+  await ctl.out(`put a 2 --context=admin ${at(2)}`);
+  await ctl.refuses(`put a 3 --context=prod ${at(2)}`, READ_ONLY);
+  assert.equal(await ctl.out(`get a --print-value-only --context=prod ${at(1)}`), "2\n");
+});
+
+test("the other side of diff has the user and the certificates of its context alone", async () => {
+  const ctl = new ContextRunner();
+  await ctl.out(`context add full ${at(1)} ${root}`);
+  await ctl.out(`context add no-user ${at(1)} ${tls}`);
+  await ctl.out(`context add no-certificate ${at(1)} --cacert=${caFile}`);
+  await ctl.out(`diff a --against full --exit-code ${at(0)} ${tlsOf("root")}`);
+  await ctl.refuses(`diff a --against no-user ${at(0)} ${root}`, /permission denied/);
+  await ctl.refuses(`diff a --against no-certificate ${at(0)} ${root}`, /certificate/);
+});
+
+test("the other members are protected while the context's own is down", async () => {
+  const [early, late] = [new ContextRunner(), new ContextRunner()];
+  await early.useProd(`${at(0)} ${tls}`);
+  await cluster.member(0).stop();
+  await late.useProd(`${at(0)} ${tls}`);
+  for (const ctl of [early, late]) await ctl.refuses(`put a 4 ${at(1)} ${root}`, READ_ONLY);
+});
