@@ -3,11 +3,13 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { prefixRange } from "@kvorum/client";
 import { oneKey } from "../../packages/ctl/src/input/key-range.ts";
-import { ChangedMeanwhileError } from "../../packages/ctl/src/keyspace/guarded-writer.ts";
+import { ChangedMeanwhileError } from "../../packages/ctl/src/bulk/guarded-writer.ts";
+import { Plan } from "../../packages/ctl/src/bulk/plan.ts";
+import { planUndo } from "../../packages/ctl/src/bulk/plan-undo.ts";
+import { writePlan } from "../../packages/ctl/src/bulk/write-plan.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
 import { beforeLastChange } from "../../packages/ctl/src/past/last-change.ts";
 import { openPast } from "../../packages/ctl/src/past/past.ts";
-import { planRestore, restore } from "../../packages/ctl/src/past/restore-keys.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runCommand, type RunOptions } from "../harness/run-command.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
@@ -109,7 +111,7 @@ test("undo takes back no change that was made while it looked for the last one",
   const target = await beforeLastChange(store, past, range);
   assert.equal(target.revision, revision);
   await put("race/a", "theirs");
-  const planned = planRestore(store, past, { range, ...target, withoutLease: false });
+  const planned = planUndo(new Plan(), store, { past, range, ...target, withoutLease: false });
   await assert.rejects(planned, ChangedMeanwhileError);
 });
 
@@ -122,9 +124,11 @@ test("a large undo is written in parts", async () => {
   await put("large/new", "x");
   const range = prefixRange("large/");
   const past = await openPast(store, range);
-  const { steps } = await planRestore(store, past, { range, revision, withoutLease: false });
-  const parts: number[] = [];
-  await restore(store, steps, (written) => void parts.push(written.length));
+  const plan = new Plan();
+  await planUndo(plan, store, { past, range, revision, withoutLease: false });
+  const progress = [0];
+  await writePlan(store, plan, { onProgress: (count) => void progress.push(count) });
+  const parts = progress.slice(1).map((count, i) => count - progress[i]!);
   assert.deepEqual(await contents("large/"), then);
   assert.ok(parts.length > 1 && parts.every((length) => length <= 128), String(parts));
 });
@@ -136,12 +140,12 @@ test("a key that somebody else has changed meanwhile is named, and nothing of it
   await put("shared/b", "2");
   const range = prefixRange("shared/");
   const past = await openPast(store, range);
-  const { steps } = await planRestore(store, past, { range, revision, withoutLease: false });
+  const plan = new Plan();
+  await planUndo(plan, store, { past, range, revision, withoutLease: false });
   await put("shared/b", "theirs");
-  await assert.rejects(
-    restore(store, steps, () => assert.fail("something was written")),
-    (error) => error instanceof ChangedMeanwhileError && error.message.startsWith("shared/b has"),
-  );
+  const { count, failure } = await writePlan(store, plan);
+  assert.equal(count, 0);
+  assert.match(String(failure?.error), /^ChangedMeanwhileError: shared\/b has/);
   assert.deepEqual(await contents("shared/"), { "shared/a": "2", "shared/b": "theirs" });
 });
 

@@ -11,7 +11,7 @@ const ZONE = [[/ [+-]\d\d:\d\d(?=")/g, " <zone>"]] as const;
 
 /** Times and authors, which only Kvorum knows. */
 const ORIGINS = [
-  [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g, ""],
+  [/ {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}/g, ""],
   [/ {2}\(127\.0\.0\.1\)/g, ""],
   [/"time":"[^"]*","address":"127\.0\.0\.1",/g, ""],
 ] as const;

@@ -1,11 +1,17 @@
 /** `cp` and `mv`. */
+import { planCopy } from "../bulk/plan-copy.ts";
+import { checkPreviewFlags, runChange } from "../bulk/run-change.ts";
 import type { Command, CommandContext } from "../command.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { toBytes } from "../go/byte-string.ts";
 import { keyCount } from "../keyspace/key-count.ts";
-import { copyKeys } from "../keyspace/copy-keys.ts";
-import type { Report } from "../report.ts";
+import { shown } from "../keyspace/key-text.ts";
+import { refuseFolder } from "../past/folder-hint.ts";
 import { badArguments } from "./arguments.ts";
 
-async function copy({ args, flags, session }: CommandContext, name: "cp" | "mv"): Promise<Report> {
+async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefined> {
+  const { args, flags } = context;
   const [source, destination] = args;
   if (source === undefined || destination === undefined || args.length > 2) {
     throw badArguments(`${name} takes a source and a destination`);
@@ -14,14 +20,25 @@ async function copy({ args, flags, session }: CommandContext, name: "cp" | "mv")
   if (source === destination) throw badArguments("source and destination are the same");
   const isNameless = !isPrefix && (source === "" || destination === "");
   if (isNameless) throw badArguments("a key must not be empty");
+  checkPreviewFlags(context);
   const isMove = name === "mv";
   const order = { source, destination, isPrefix, isMove, force: flags.bool("force") };
-  const { keys, revision } = await copyKeys(await session(), order);
-  return {
-    kind: "listing",
-    lines: () => [`${keyCount(keys)} ${isMove ? "moved" : "copied"}`],
-    json: () => ({ revision, keys }),
-  };
+  let readAt = 0;
+  await runChange(context, {
+    isMove,
+    plan: async (plan, store, bar) => {
+      readAt = await planCopy(plan, store, order, bar);
+      if (isPrefix || plan.length + plan.unchanged > 0) return;
+      await refuseFolder(store, source);
+      throw new CtlError(ExitCode.error, `there is no key ${shown(toBytes(source))}`);
+    },
+    summary: ({ changes, unchanged, revision }) => ({
+      kind: "listing",
+      lines: () => [`${keyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
+      json: () => ({ revision: Math.max(revision, readAt), keys: changes + unchanged }),
+    }),
+  });
+  return undefined;
 }
 
 export const cp: Command = (context) => copy(context, "cp");

@@ -5,7 +5,6 @@ import { quote } from "../go/quote.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../input/key-range.ts";
-import type { Session } from "../session/session.ts";
 import { badArguments, ONE_ARGUMENT, ONE_OR_OTHER } from "./arguments.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
@@ -53,35 +52,27 @@ export async function deleteRequest(
 }
 
 /** Prints the keys of the range. Nothing is written, so the revision stays. */
-async function dryRun({ print }: CommandContext, store: Session, range: KeyRange): Promise<void> {
-  const { PlanPrinter } = await import("../keyspace/plan.ts");
-  const { pagesOf } = await import("../keyspace/pages.ts");
-  const plan = new PlanPrinter({ print, format: store.printer.format, isDryRun: true });
-  for await (const { kvs } of pagesOf(store, range, { keysOnly: true })) {
-    await plan.add(kvs.map(({ key }) => ({ action: "delete", key })));
-  }
-  await plan.end({ unchanged: 0, revision: 0 });
+async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
+  const { runChange } = await import("../bulk/run-change.ts");
+  const { planDeletion } = await import("../bulk/delete-range.ts");
+  await runChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
+  return undefined;
 }
 
-/** Asks a person before many keys are deleted. Scripts get etcdctl's behaviour: no question, no count. */
-async function confirm(host: Host, store: Session, range: KeyRange): Promise<void> {
-  const { confirmDeletion, hasPerson } = await import("../keyspace/confirm-deletion.ts");
-  if (!hasPerson(host)) return;
-  const { PinnedReader } = await import("../keyspace/pages.ts");
-  await confirmDeletion(host, await new PinnedReader(store).count(range));
-}
-
+/** A range is deleted in one request, as by etcdctl: atomically, and in scripts without a question or a read. */
 export const del: Command = async (context) => {
   const { args, flags, host, session } = context;
   const isDryRun = flags.bool("dry-run");
+  const isSure = isDryRun || flags.bool("yes");
   const atOnce = (): Promise<void> => Promise.resolve();
-  const request = await deleteRequest(args, flags, host, isDryRun ? atOnce : warn);
+  if (flags.bool("diff")) (await import("../bulk/run-change.ts")).checkPreviewFlags(context);
+  const request = await deleteRequest(args, flags, host, isSure ? atOnce : warn);
+  if (isDryRun) return dryRun(context, request);
   const store = await session();
-  if (isDryRun) {
-    await dryRun(context, store, request);
-    return undefined;
+  if (request.rangeEnd.length > 0 && host.stdinIsTerminal && !isSure) {
+    const { deleteIfConfirmed } = await import("../bulk/delete-range.ts");
+    return { kind: "del", response: await deleteIfConfirmed(host, store, request) };
   }
-  if (request.rangeEnd.length > 0 && host.stdinIsTerminal) await confirm(host, store, request);
   const response = await store.call((options) => store.client.kv.deleteRange(request, options));
   return { kind: "del", response };
 };

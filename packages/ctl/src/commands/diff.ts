@@ -2,6 +2,8 @@
 import type { Command, CommandContext } from "../command.ts";
 import { onlyContext } from "../contexts/choose-context.ts";
 import { contextInPlaceOf } from "../contexts/context-or-host.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { withPrefix } from "../input/key-range.ts";
 import { withSnapshotFile } from "../input/snapshot-input.ts";
@@ -10,13 +12,15 @@ import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { withOffline } from "../offline.ts";
 import { type Difference, differences } from "../past/differences.ts";
 import { openPast } from "../past/past.ts";
+import { UnknownKeys } from "../past/unknown-keys.ts";
 import { loadValueDiff, patchOf } from "../past/value-diff.ts";
+import type { When } from "../past/when.ts";
 import { StoredValue } from "../printers/plain/stored-value.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
 import { openClient } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { withExitCode } from "./exit-code-flag.ts";
-import { whenFlag } from "./when-flag.ts";
+import { optionalWhen, whenFlag } from "./when-flag.ts";
 
 /** The sign of a difference in summaries. */
 type Kind = "added" | "removed" | "changed";
@@ -70,15 +74,32 @@ async function files(context: CommandContext, before: string, after: string): Pr
 }
 
 async function moments(context: CommandContext, prefix: string): Promise<boolean> {
-  const { flags, session } = context;
-  const [from, to] = [whenFlag("from", flags.string("from")), flags.string("to")];
+  const { flags, host, session } = context;
+  const [from, to] = [whenFlag("from", flags.string("from")), optionalWhen(flags, "to")];
   const store = await session();
   const range = withPrefix(prefix);
   const past = await openPast(store, range);
-  const then = past.pages(range, await past.moment(from));
-  const later =
-    to === "" ? pagesOf(store, range) : past.pages(range, await past.moment(whenFlag("to", to)));
-  return show(context, differences(then, later));
+  const stateAt = async (when: When | undefined) => {
+    const revision = when && (await past.moment(when)).revision;
+    const unknown = new UnknownKeys(revision ?? Infinity);
+    const pages = revision === undefined ? pagesOf(store, range) : past.pages(range, { revision });
+    return { unknown, pages: unknown.noting(pages) };
+  };
+  const [then, later] = [await stateAt(from), await stateAt(to)];
+  async function* known(): AsyncGenerator<Difference> {
+    for await (const difference of differences(then.pages, later.pages)) {
+      const { key, before, after } = difference;
+      const isUnknown =
+        (!before && then.unknown.covers(key)) || (!after && later.unknown.covers(key));
+      if (!isUnknown) yield difference;
+    }
+  }
+  const differs = await show(context, known());
+  const gap = then.unknown.text ?? later.unknown.text;
+  if (gap === undefined) return differs;
+  if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are the same`);
+  host.err(`Warning: ${gap}, so differences may be missing\n`);
+  return true;
 }
 
 /** A context has its own user and certificates. Endpoints take those of the first cluster. */

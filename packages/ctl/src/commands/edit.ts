@@ -8,7 +8,7 @@ import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { toBytes } from "../go/byte-string.ts";
 import { Draft, editorOf, openEditor } from "../host/editor.ts";
-import { ChangedMeanwhileError, GuardedWriter, type Step } from "../keyspace/guarded-writer.ts";
+import { ChangedMeanwhileError, GuardedWriter, type Step } from "../bulk/guarded-writer.ts";
 import { shown, textField } from "../keyspace/key-text.ts";
 import type { Store } from "../keyspace/pages.ts";
 import type { Report } from "../report.ts";

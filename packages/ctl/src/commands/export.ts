@@ -5,15 +5,18 @@ import { ExitCode } from "../exit-codes.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { quote } from "../go/quote.ts";
 import { toBytes } from "../go/byte-string.ts";
-import { withPrefix } from "../input/key-range.ts";
+import { type KeyRange, withPrefix } from "../input/key-range.ts";
 import { keyCount } from "../keyspace/key-count.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../keyspace/files/formats.ts";
 import { prefixFields, recordFields } from "../keyspace/files/record.ts";
 import { type Destination, openOutputStream } from "../host/output-stream.ts";
 import { WholeFile } from "../host/whole-file.ts";
-import { despiteCompactions, pagesOf } from "../keyspace/pages.ts";
+import { despiteCompactions, type Page, pagesOf } from "../keyspace/pages.ts";
+import { openPast } from "../past/past.ts";
+import { UnknownKeys } from "../past/unknown-keys.ts";
 import { noForm } from "../printers/printer.ts";
 import { badArguments, optionalPrefix } from "./arguments.ts";
+import { optionalWhen } from "./when-flag.ts";
 
 function formatName(text: string): FormatName {
   const name = FORMAT_NAMES.find((known) => known === text);
@@ -21,26 +24,54 @@ function formatName(text: string): FormatName {
   throw new CtlError(ExitCode.badFeature, `unknown format ${quote(text)}, expected jsonl or yaml`);
 }
 
+const INCOMPLETE = { error: "the export is incomplete" };
+
 interface Written {
   readonly keys: number;
   readonly revision: number;
 }
 
+/** The keys as they are, or with `--at` as they were. */
+async function* pagesToExport(
+  { flags, session }: CommandContext,
+  range: KeyRange,
+): AsyncGenerator<Page, void, void> {
+  const store = await session();
+  const at = optionalWhen(flags, "at");
+  if (at === undefined) return yield* pagesOf(store, range);
+  const past = await openPast(store, range);
+  const { revision } = await past.moment(at);
+  const unknown = new UnknownKeys(revision);
+  for await (const page of unknown.noting(past.pages(range, { revision }))) {
+    // The export would claim to cover its prefix, and `apply --prune` would delete what it lacks.
+    if (unknown.text !== undefined) {
+      throw new CtlError(ExitCode.error, `${unknown.text}; get --prefix --at shows the other keys`);
+    }
+    yield page;
+  }
+}
+
 /** Writes the file piece by piece. */
 async function write(
-  { args, flags, session }: CommandContext,
+  context: CommandContext,
   take: (text: string) => Promise<void>,
 ): Promise<Written> {
-  const prefix = optionalPrefix("export", args);
-  const format = await loadFormat(formatName(flags.string("format")));
+  const prefix = optionalPrefix("export", context.args);
+  const format = await loadFormat(formatName(context.flags.string("format")));
   const written = { keys: 0, revision: 0 };
   let text = format.write(prefixFields(toBytes(prefix)));
-  for await (const { kvs, revision } of pagesOf(await session(), withPrefix(prefix))) {
-    for (const kv of kvs) text += format.write(recordFields(kv));
-    await take(text);
-    text = "";
-    written.keys += kvs.length;
-    written.revision = revision;
+  try {
+    for await (const { kvs, revision } of pagesToExport(context, withPrefix(prefix))) {
+      for (const kv of kvs) text += format.write(recordFields(kv));
+      await take(text);
+      text = "";
+      written.keys += kvs.length;
+      written.revision = revision;
+    }
+  } catch (error) {
+    // The reader of a pipe does not see the exit status, and must not take what it has for all.
+    if (written.revision !== 0) await take(format.write(INCOMPLETE)).catch(() => undefined);
+    throw error;
   }
   return written;
 }
@@ -71,6 +102,7 @@ export const exportKeys: Command = async (context) => {
   const path = fileOf(flags);
   formatName(flags.string("format"));
   optionalPrefix("export", context.args);
+  optionalWhen(flags, "at");
   const { format } = (await session()).printer;
   if (format !== "simple" && format !== "json") throw noForm(format);
   if (path === "") {

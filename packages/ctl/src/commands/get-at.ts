@@ -6,28 +6,36 @@ import {
   type RangeRequest,
   type RangeResponse,
 } from "@kvorum/proto";
-import type { Store } from "../keyspace/pages.ts";
+import type { CommandContext } from "../command.ts";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
 import { openPast } from "../past/past.ts";
 import { selectKeys } from "../past/select-keys.ts";
+import { UnknownKeys } from "../past/unknown-keys.ts";
 import { whenFlag } from "./when-flag.ts";
 
-/** Calls `read` with the revision. If that revision is compacted, answers from history. */
+/** Calls `read` with the revision. Answers from history if that revision is compacted, or versions are purged. */
 export async function readAt(
-  store: Store,
-  at: string,
+  { flags, host, session }: CommandContext,
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
+  const store = await session();
   const past = await openPast(store, request);
-  const { revision } = await past.moment(whenFlag("at", at));
+  const { revision } = await past.moment(whenFlag("at", flags.string("at")));
   try {
-    return await read({ ...request, revision });
+    if (await past.isComplete(request, revision)) return await read({ ...request, revision });
   } catch (error) {
     if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
   }
   const kvs: KeyValue[] = [];
-  for await (const page of past.pages(request, { revision })) {
+  const unknown = new UnknownKeys(revision);
+  for await (const page of unknown.noting(past.pages(request, { revision }))) {
     for (const kv of page.kvs) kvs.push(kv);
+  }
+  if (unknown.text !== undefined) {
+    if (kvs.length === 0) throw new CtlError(ExitCode.error, unknown.text);
+    if (request.rangeEnd.length > 0) host.err(`Warning: ${unknown.text}, so keys may be missing\n`);
   }
   const { key } = request;
   const { header } = await store.call((limits) =>

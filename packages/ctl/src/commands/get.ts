@@ -116,22 +116,21 @@ async function whole(chunks: AsyncIterable<RangeResponse>): Promise<RangeRespons
   return { ...last, kvs };
 }
 
-export const get: Command = async ({ args, flags, session }) => {
+export const get: Command = async (context) => {
+  const { args, flags, session } = context;
   const request = rangeRequest(args, flags);
-  const at = flags.string("at");
-  if (at !== "" && flags.changed("rev")) throw badArguments("--at and --rev exclude each other");
-  const open = await session();
-  const { client, call, printer } = open;
+  const isPast = flags.changed("at");
+  if (isPast && flags.changed("rev")) throw badArguments("--at and --rev exclude each other");
+  const { client, call, printer } = await session();
   const read = (wanted: RangeRequest): Promise<RangeResponse> =>
     call((options) =>
       flags.bool("stream")
         ? whole(client.kv.rangeStream(wanted, options))
         : client.kv.range(wanted, options),
     );
-  const response =
-    at === ""
-      ? await read(request)
-      : await (await import("./get-at.ts")).readAt(open, at, request, read);
+  const response = !isPast
+    ? await read(request)
+    : await (await import("./get-at.ts")).readAt(context, request, read);
   const isPlain = printer.isPlain === true;
   if (flags.bool("count-only") && printer.format !== "fields" && !isPlain) {
     throw badArguments("--count-only is only for `--write-out=fields`");

@@ -2,8 +2,9 @@
 import type { Command, CommandContext } from "../command.ts";
 import type { Style } from "../host/style.ts";
 import type { KeyRange } from "../input/key-range.ts";
-import { ForgottenError, momentText } from "../past/beginning.ts";
+import { ForgottenError, momentText, UntimedError } from "../past/beginning.ts";
 import { changeJson, changeLine, changePatch } from "../past/change-text.ts";
+import { refuseFolder } from "../past/folder-hint.ts";
 import { type Change, type Moment, openPast, type Past } from "../past/past.ts";
 import { loadValueDiff } from "../past/value-diff.ts";
 import type { When } from "../past/when.ts";
@@ -23,7 +24,7 @@ async function firstSince(past: Past, since: When): Promise<number> {
   try {
     return (await past.moment(since)).revision + (since.revision === undefined ? 1 : 0);
   } catch (error) {
-    if (error instanceof ForgottenError) return 0;
+    if (error instanceof ForgottenError || error instanceof UntimedError) return 0;
     throw error;
   }
 }
@@ -88,7 +89,7 @@ async function missing(past: Past, range: KeyRange): Promise<string> {
 const BATCH = 200;
 
 export const history: Command = async (context) => {
-  const { flags, host, print, session } = context;
+  const { args, flags, host, print, session } = context;
   const range = pastRange("history", context);
   const limit = flags.number("limit");
   if (limit < 0) throw badArguments("--limit must not be negative");
@@ -117,6 +118,7 @@ export const history: Command = async (context) => {
     batch = [];
   }
   if (batch.length > 0) await show(batch);
+  if (width === 0 && !flags.bool("prefix")) await refuseFolder(open, args[0] ?? "", past);
   const note = host.stderrHasAudience || wanted.isCut ? await missing(past, range) : "";
   if (note !== "") host.err(`${note}\n`);
   return undefined;

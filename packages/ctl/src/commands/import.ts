@@ -1,98 +1,94 @@
 /** `import` and `apply`: write the keys of a file. */
+import { planFile } from "../bulk/plan-file.ts";
+import { pruneScope } from "../bulk/prune-scope.ts";
+import { checkPreviewFlags, runChange, type Totals } from "../bulk/run-change.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { toBytes } from "../go/byte-string.ts";
-import { keyCount } from "../keyspace/key-count.ts";
-import { confirmDeletion } from "../keyspace/confirm-deletion.ts";
-import {
-  type ApplyOptions,
-  FileApplier,
-  isEmpty,
-  missingKeys,
-  refuseLostLeases,
-} from "../keyspace/apply-file.ts";
-import type { InputFormat } from "../keyspace/files/formats.ts";
+import { quote } from "../go/quote.ts";
+import { withProgressBar } from "../host/progress.ts";
+import { startsWith } from "../input/key-range.ts";
+import { INPUT_FORMATS } from "../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../keyspace/files/key-file.ts";
-import { PlanPrinter } from "../keyspace/plan.ts";
+import { keyCount } from "../keyspace/key-count.ts";
+import { shown } from "../keyspace/key-text.ts";
+import type { Report } from "../report.ts";
 import { badArguments } from "./arguments.ts";
 
-function fileArgument({ args }: CommandContext, name: string): string {
+const prefixFlag = ({ flags }: CommandContext): Uint8Array | undefined =>
+  flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
+
+async function withFile(
+  context: CommandContext,
+  name: string,
+  use: (file: KeyFile) => Promise<void>,
+): Promise<undefined> {
+  const { args, flags, host } = context;
   const [path] = args;
   if (path === undefined || args.length > 1) throw badArguments(`${name} takes one file, or -`);
-  return path;
+  checkPreviewFlags(context);
+  const format = INPUT_FORMATS.find((known) => known === flags.string("format"));
+  if (format === undefined && flags.changed("format")) {
+    throw badArguments(
+      `unknown format ${quote(flags.string("format"))}, expected ${INPUT_FORMATS.join(", ")}`,
+    );
+  }
+  // A bar would disturb somebody who types the input.
+  const isTyped = path === "-" && host.stdinIsTerminal;
+  const audience = { stderrHasAudience: host.stderrHasAudience && !isTyped };
+  const file = await withProgressBar(audience, { title: "Reading", unit: "bytes" }, (bar) =>
+    readKeyFile(path, host, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
+  );
+  try {
+    await use(file);
+  } finally {
+    await file.close();
+  }
+  return undefined;
 }
 
-function readFile(context: CommandContext, name: string): Promise<KeyFile> {
-  const { flags, host } = context;
-  const format = flags.changed("format") ? (flags.string("format") as InputFormat) : undefined;
-  const prefix = flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
-  return readKeyFile(fileArgument(context, name), host, { format, prefix });
+/** Whoever gives `--prefix` expects nothing to be written elsewhere. */
+async function refuseKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
+  if (prefix === undefined) return;
+  for await (const records of file.records()) {
+    const outside = records.find(({ key }) => !startsWith(key, prefix));
+    if (outside === undefined) continue;
+    const problem = `${shown(outside.key)} is not below --prefix ${shown(prefix)}`;
+    throw badArguments(
+      `${file.name}:${outside.line}: ${problem}; this file has full key names, so leave the flag out`,
+    );
+  }
+}
+
+function imported({ changes: written, unchanged, revision }: Totals): Report {
+  const text = `${keyCount(written)} imported`;
+  return {
+    kind: "listing",
+    lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
+    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged }),
+  };
 }
 
 /** Named differently because `import` is a word of the language. */
-export const importKeys: Command = async (context) => {
-  const { flags, print, session } = context;
-  const file = await readFile(context, "import");
-  const { prefix, leases } = file;
-  const store = await session();
-  const ignoresLeases = flags.bool("ignore-leases");
-  if (!ignoresLeases) await refuseLostLeases(store, leases);
-  const isDryRun = flags.bool("dry-run");
-  const plan = new PlanPrinter({ print, format: store.printer.format, isDryRun });
-  let written = 0;
-  const options: ApplyOptions = {
-    isDryRun,
-    ignoresLeases,
-    onChanges: (changes) => (isDryRun ? plan.add(changes) : void (written += changes.length)),
-  };
-  const applier = new FileApplier(store, file, options);
-  const isFresh = prefix !== undefined && (await isEmpty(store, prefix));
-  if (!isFresh && !flags.bool("force")) await applier.refuseOverwriting();
-  await applier.write(isFresh);
-  await file.close();
-  const { revision, unchanged } = applier;
-  if (isDryRun) {
-    await plan.end({ unchanged, revision });
-    return undefined;
-  }
-  return {
-    kind: "listing",
-    lines: () => {
-      const text = `${keyCount(written)} imported`;
-      return [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`];
-    },
-    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged }),
-  };
-};
-
-/** The prefix below which keys that the file lacks are deleted. */
-function prunedPrefix({ flags }: CommandContext, file: KeyFile): Uint8Array {
-  // Such a file often comes from a program that has failed.
-  const isEmptyFile = file.keys === 0 && file.prefix === undefined;
-  if (isEmptyFile) throw badArguments("the file is empty, so --prune deletes nothing");
-  const given = flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
-  const prefix = given ?? file.prefix;
-  if (prefix !== undefined) return prefix;
-  throw badArguments("the file names no prefix, so --prune needs one: --prefix /app/");
-}
-
-export const apply: Command = async (context) => {
-  const { flags, host, print, session } = context;
-  const file = await readFile(context, "apply");
-  const pruned = flags.bool("prune") ? prunedPrefix(context, file) : undefined;
-  const store = await session();
-  const [isDryRun, ignoresLeases] = [flags.bool("dry-run"), flags.bool("ignore-leases")];
-  if (!ignoresLeases) await refuseLostLeases(store, file.leases);
-  const plan = new PlanPrinter({ print, format: store.printer.format, isDryRun });
-  const applier = new FileApplier(store, file, {
-    isDryRun,
-    ignoresLeases,
-    onChanges: (changes) => plan.add(changes),
+export const importKeys: Command = (context) =>
+  withFile(context, "import", async (file) => {
+    const { flags } = context;
+    await refuseKeysOutside(file, prefixFlag(context));
+    const order = {
+      file,
+      ignoresLeases: flags.bool("ignore-leases"),
+      overwrites: flags.bool("force"),
+    };
+    await runChange(context, {
+      plan: (plan, store, bar) => planFile(plan, store, order, bar),
+      summary: imported,
+    });
   });
-  const missing = pruned === undefined ? [] : await missingKeys(store, file, pruned);
-  if (!isDryRun) await confirmDeletion(host, missing.length);
-  await applier.write();
-  await file.close();
-  await applier.delete(missing);
-  await plan.end({ unchanged: applier.unchanged, revision: applier.revision });
-  return undefined;
-};
+
+export const apply: Command = (context) =>
+  withFile(context, "apply", async (file) => {
+    const { flags } = context;
+    const prune = flags.bool("prune") ? await pruneScope(file, prefixFlag(context)) : undefined;
+    if (prune === undefined) await refuseKeysOutside(file, prefixFlag(context));
+    const order = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
+    await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, order, bar) });
+  });

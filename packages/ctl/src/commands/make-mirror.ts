@@ -20,7 +20,7 @@ import { toBytes } from "../go/byte-string.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import { withPrefix } from "../input/key-range.ts";
 import { keyCount } from "../keyspace/key-count.ts";
-import { GuardedWriter, type Step } from "../keyspace/guarded-writer.ts";
+import { GuardedWriter, type Step } from "../bulk/guarded-writer.ts";
 import { despiteCompactions, pagesOf, type Store } from "../keyspace/pages.ts";
 import type { Report } from "../report.ts";
 import { withDestination } from "../session/session.ts";

@@ -29,6 +29,8 @@ export interface Host {
    * slow reader slows the writer down. A process that is about to end awaits it, so that no output is lost.
    */
   flush(): Promise<void>;
+  /** From now on a reader that closes stdout or stderr does not end the process. Further output is dropped. */
+  ignoreClosedPipes?(): void;
   styleOf(output: "stdout" | "stderr"): Promise<Style>;
 }
 
@@ -58,13 +60,15 @@ function processArguments(): string[] {
 /** The exit status that shells report for a program ended by SIGPIPE. */
 const SIGPIPE_STATUS = 141;
 
+let endsOnClosedPipe = true;
+
 function endOnClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code === "EPIPE") process.exit(SIGPIPE_STATUS);
+  if (error.code === "EPIPE" && endsOnClosedPipe) process.exit(SIGPIPE_STATUS);
 }
 
 /** Lost output is a failure, or a script would go on with a truncated file. */
 function endOnLostOutput(error: NodeJS.ErrnoException): void {
-  endOnClosedPipe(error);
+  if (error.code === "EPIPE") return endOnClosedPipe(error);
   process.stderr.write(
     `Error: ${osErrorText("write", error, "stdout")}; the output is incomplete\n`,
   );
@@ -115,6 +119,7 @@ export function processHost(): Host {
       await taken(process.stdout);
       await taken(process.stderr);
     },
+    ignoreClosedPipes: () => void (endsOnClosedPipe = false),
     styleOf: (output) => {
       return styleOf(output, hasAudience(process[output]), process.env);
     },

@@ -33,7 +33,10 @@ function logProgress(host: Host): Progress {
 }
 
 /** Loads ora only when a person can see the spinner. */
-export async function openSpinner(host: Host, title: string): Promise<Spinner> {
+export async function openSpinner(
+  host: Pick<Host, "stderrHasAudience">,
+  title: string,
+): Promise<Spinner> {
   if (!host.stderrHasAudience) return { show: () => undefined, end: () => undefined };
   const { default: ora } = await import("ora");
   const spinner = ora({
@@ -66,4 +69,42 @@ export async function openProgress(host: Host, title: string): Promise<Progress>
     },
     end: () => void spinner.stop(),
   };
+}
+
+export interface ProgressBar {
+  /** `total` is undefined while it is unknown. */
+  readonly advance: (done: number, total?: number) => void;
+}
+
+const BAR_CELLS = 20;
+/** Quick work shows no bar. */
+const BAR_DELAY_MS = 300;
+
+function barText(done: number, total: number | undefined, format: (n: number) => string): string {
+  if (total === undefined || total === 0) return format(done);
+  const cells = Math.min(BAR_CELLS, Math.floor((BAR_CELLS * done) / total));
+  return `[${"#".repeat(cells).padEnd(BAR_CELLS, "-")}] ${format(done)} of ${format(total)}`;
+}
+
+/** Shows a bar on a terminal while `work` runs. `work` must print nothing. */
+export async function withProgressBar<T>(
+  host: Pick<Host, "stderrHasAudience">,
+  { title, unit }: { readonly title: string; readonly unit: "keys" | "bytes" },
+  work: (bar: ProgressBar) => Promise<T>,
+): Promise<T> {
+  if (!host.stderrHasAudience) return work({ advance: () => undefined });
+  const format = unit === "bytes" ? humanizeBytes : String;
+  const start = performance.now();
+  let spinner: Promise<Spinner> | undefined;
+  const advance = (done: number, total?: number): void => {
+    if (performance.now() - start < BAR_DELAY_MS) return;
+    const text = `${barText(done, total, format)}${unit === "keys" ? " keys" : ""}`;
+    spinner ??= openSpinner(host, title);
+    void spinner.then((opened) => opened.show(text));
+  };
+  try {
+    return await work({ advance });
+  } finally {
+    (await spinner)?.end();
+  }
 }

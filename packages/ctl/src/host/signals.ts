@@ -2,7 +2,7 @@
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 export interface Interruption {
-  /** Aborts at the first SIGINT or SIGTERM. Neither ends the process before `release` is called. */
+  /** Aborts at the first SIGINT or SIGTERM, whose name is the reason. Neither ends the process before `release` is called. */
   readonly signal: AbortSignal;
   /** Resolves when `signal` aborts. */
   readonly happened: Promise<void>;
@@ -16,7 +16,7 @@ export function onInterruption(): Interruption {
   const happened = new Promise<void>((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });
-  const abort = (): void => controller.abort();
+  const abort = (name: NodeJS.Signals): void => controller.abort(name);
   for (const name of SIGNALS) process.on(name, abort);
   return {
     signal,

@@ -5,7 +5,7 @@ import type { Host } from "../host/host.ts";
 import { StdinLines } from "../host/stdin-lines.ts";
 
 /** More keys than this are worth a question. */
-const UNASKED_MAX = 100;
+export const UNASKED_MAX = 100;
 
 /** True when a person reads and types. */
 export function hasPerson(host: Host): boolean {

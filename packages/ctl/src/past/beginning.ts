@@ -19,3 +19,12 @@ export class ForgottenError extends CtlError {
     super(ExitCode.error, `${wanted} is too old: history begins with ${momentText(beginning)}`);
   }
 }
+
+/** The cluster was restored from a backup after that time, or upgraded from release 0.1.0. */
+export class UntimedError extends CtlError {
+  override readonly name = "UntimedError";
+
+  constructor(time: string) {
+    super(ExitCode.error, `nobody recorded the times of changes at ${time}: give a revision`);
+  }
+}

@@ -5,7 +5,7 @@ import type { Change } from "./past.ts";
 import { StoredValue } from "../printers/plain/stored-value.ts";
 import { patchOf, type ValueDiff } from "./value-diff.ts";
 import { summary } from "./value-text.ts";
-import { timeText } from "./wall-time.ts";
+import { timestampText } from "./wall-time.ts";
 
 export type Kind = "created" | "changed" | "deleted" | "expired";
 
@@ -24,7 +24,7 @@ export function authorOf({ origin }: Change): string {
 
 function whenText({ revision, origin }: Change, width: number): string {
   const time = origin?.time ?? 0;
-  return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${timeText(time)}`}`;
+  return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${timestampText(time)}`}`;
 }
 
 function values({ before, after }: Change): string {
@@ -51,7 +51,9 @@ export function changeLine(change: Change, width: number, style: Style): string 
 export function changePatch(change: Change, compare: ValueDiff, style: Style): readonly string[] {
   const author = authorOf(change);
   const about = author === "" ? kindOf(change) : `${kindOf(change)}  (${author})`;
-  return [`revision ${whenText(change, 0)}  ${about}`, ...patchOf(change, compare, style), ""];
+  const isBeforeUnknown = change.before === undefined && kindOf(change) !== "created";
+  const patch = patchOf(change, compare, style, isBeforeUnknown);
+  return [`revision ${whenText(change, 0)}  ${about}`, ...patch, ""];
 }
 
 /** A change as programs read it, one on each line. */

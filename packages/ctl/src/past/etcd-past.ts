@@ -73,6 +73,10 @@ export class EtcdPast implements Past {
     }
   }
 
+  isComplete(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
   async #newestRevision({ key }: KeyRange): Promise<number> {
     const { client, call } = this.#store;
     const { header } = await call((limits) => client.kv.range({ key, keysOnly: true }, limits));

@@ -1,9 +1,11 @@
 /** Finds the point to which an undo returns. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
+import { fromBytes } from "../go/byte-string.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { shown } from "../keyspace/key-text.ts";
 import type { Store } from "../keyspace/pages.ts";
+import { refuseFolder } from "./folder-hint.ts";
 import type { Past } from "./past.ts";
 
 export interface Target {
@@ -25,6 +27,7 @@ export async function beforeLastChange(store: Store, past: Past, range: KeyRange
   for await (const deletion of past.changes(range, { limit: 1 })) {
     return { revision: deletion.revision - 1, modRevision: 0 };
   }
+  await refuseFolder(store, fromBytes(key), past);
   throw new CtlError(
     ExitCode.error,
     `there is no key ${shown(key)}, and no deletion of it is known`,

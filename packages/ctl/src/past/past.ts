@@ -13,6 +13,7 @@ import {
 } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Page, PageOptions, Store } from "../keyspace/pages.ts";
+import { longestHistory } from "./longest-history.ts";
 import type { When } from "./when.ts";
 
 /** A revision, and when it was made. */
@@ -39,6 +40,11 @@ export function changeOf({ type, kv, prevKv }: Event): Change {
     before: prevKv,
     after: type === Event_EventType.PUT ? kv : undefined,
   };
+}
+
+export interface PastPage extends Page {
+  /** Where a key that the pages lack may have existed. */
+  readonly unknown?: readonly KeyRange[];
 }
 
 export interface ChangeQuery {
@@ -68,18 +74,17 @@ export interface Past {
   pages(
     range: KeyRange,
     options: PageOptions & { readonly revision: number },
-  ): AsyncGenerator<Page, void, void>;
+  ): AsyncGenerator<PastPage, void, void>;
+  /** False if versions of that revision were purged or damaged. */
+  isComplete(range: KeyRange, revision: number): Promise<boolean>;
 }
 
 /** Finds out what kind of history the cluster has, by asking for a key of the range. */
 export async function openPast(store: Store, { key }: Pick<KeyRange, "key">): Promise<Past> {
-  const { client, call } = store;
   try {
-    const { reach } = await call((options) =>
-      client.history.rangeAt({ key, keysOnly: true }, options),
-    );
+    const source = await longestHistory(store, key);
     const { KvorumPast } = await import("./kvorum-past.ts");
-    return new KvorumPast(store, reach ?? { revision: 0, time: 0 });
+    return new KvorumPast(store, source);
   } catch (error) {
     if (!(error instanceof EtcdError) || error.code !== GrpcCode.Unimplemented) throw error;
     const { EtcdPast } = await import("./etcd-past.ts");

@@ -6,7 +6,7 @@ import type { Style } from "../host/style.ts";
 import { shown } from "../keyspace/key-text.ts";
 import type { Difference } from "./differences.ts";
 import { jsonLines } from "./json-lines.ts";
-import { linesOf } from "./value-text.ts";
+import { colouredDiffLine, linesOf } from "./value-text.ts";
 
 /** One of the two values: undefined where the key does not exist. */
 type Value = Uint8Array | undefined;
@@ -65,23 +65,18 @@ export async function loadValueDiff(): Promise<ValueDiff> {
   return (before, after) => hunks(structuredPatch, ...linesOfBoth(before, after));
 }
 
-function coloured(line: string, { good, bad, dim }: Style): string {
-  if (line.startsWith("+")) return good(line);
-  if (line.startsWith("-")) return bad(line);
-  return line.startsWith("@@") ? dim(line) : line;
-}
-
 /** The lines of a patch for one key. */
 export function patchOf(
   { key, before, after }: Difference,
   compare: ValueDiff,
   style: Style,
+  isBeforeUnknown = false,
 ): readonly string[] {
   const name = (kv: KeyValue | undefined): string =>
     kv === undefined ? "/dev/null" : `${shown(key)}  revision ${kv.modRevision}`;
   return [
-    style.strong(`--- ${name(before)}`),
+    style.strong(`--- ${isBeforeUnknown ? `${shown(key)}  unknown` : name(before)}`),
     style.strong(`+++ ${name(after)}`),
-    ...compare(before?.value, after?.value).map((line) => coloured(line, style)),
+    ...compare(before?.value, after?.value).map((line) => colouredDiffLine(line, style)),
   ];
 }

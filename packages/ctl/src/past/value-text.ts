@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import { quote } from "../go/quote.ts";
+import type { Style } from "../host/style.ts";
 import { shown } from "../keyspace/key-text.ts";
 
 const ESCAPED_BYTES_MAX = 32;
@@ -34,4 +35,10 @@ export function summary(value: Uint8Array): string {
   if (value.length === 0) return '""';
   if (value.length > SUMMARY_MAX) return `${value.length} bytes`;
   return shown(value);
+}
+
+export function colouredDiffLine(line: string, { good, bad, dim }: Style): string {
+  if (line.startsWith("+")) return good(line);
+  if (line.startsWith("-")) return bad(line);
+  return line.startsWith("@@") ? dim(line) : line;
 }

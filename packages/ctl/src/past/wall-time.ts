@@ -72,10 +72,25 @@ export function timeText(moment: number, zone: Zone = localZone): string {
   return `${date} ${padded(hour)}:${padded(minute)}:${padded(second)}`;
 }
 
-/** `2026-12-21 14:00:03 +01:00`. */
-export function zonedTimeText(moment: number, zone: Zone = localZone): string {
+function offsetText(moment: number, zone: Zone): string {
   const offset = zone(moment);
   const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
-  const sign = offset < 0 ? "-" : "+";
-  return `${timeText(moment, zone)} ${sign}${padded(hours)}:${padded(minutes)}`;
+  return `${offset < 0 ? "-" : "+"}${padded(hours)}:${padded(minutes)}`;
+}
+
+/**
+ * `2026-12-21 14:00:03.250`, which reads back as exactly this moment. The hour that comes twice when clocks are put back
+ * also has its offset.
+ */
+export function timestampText(moment: number, zone: Zone = localZone): string {
+  const wall = wallTimeAt(moment, zone);
+  const offset = momentsOf(wall, zone).length > 1 ? offsetText(moment, zone) : "";
+  return `${timeText(moment, zone)}.${padded(wall.millisecond, 3)}${offset}`;
+}
+
+/** `2026-12-21 14:00:03 +01:00`, with milliseconds if there are any. */
+export function zonedTimeText(moment: number, zone: Zone = localZone): string {
+  const { millisecond } = wallTimeAt(moment, zone);
+  const fraction = millisecond === 0 ? "" : `.${padded(millisecond, 3)}`;
+  return `${timeText(moment, zone)}${fraction} ${offsetText(moment, zone)}`;
 }

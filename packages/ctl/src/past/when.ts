@@ -117,8 +117,9 @@ export function parseWhen(
 ): Parsed<When> {
   const text = given.trim().replaceAll(/\s+/g, " ");
   const fail = (why: string): Parsed<When> => ({ error: `${quote(given)} ${why}` });
-  if (/^\d+$/.test(text)) {
-    const revision = Number(text);
+  const [, digits] = /^(?:revision )?(\d+)$/.exec(text) ?? [];
+  if (digits !== undefined) {
+    const revision = Number(digits);
     const isRevision = revision > 0 && Number.isSafeInteger(revision);
     return isRevision ? { value: { revision } } : fail("is no revision");
   }
@@ -136,7 +137,9 @@ export function parseWhen(
     const all = moments.map((moment) => quote(zonedTimeText(moment, clock.zone)));
     return fail(`can mean ${all.join(" or ")}; write the one that you mean`);
   }
-  if (time > clock.now) {
+  // A timestamp that was just printed comes from a member's clock, which may be ahead of this one.
+  const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
+  if (time > clock.now + skewMs) {
     return fail(`is in the future: it is ${zonedTimeText(clock.now, clock.zone)} now`);
   }
   return { value: { time } };

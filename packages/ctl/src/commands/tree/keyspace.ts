@@ -1,6 +1,7 @@
 /** Definitions of the commands of our own for everyday work on keys. */
-import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
+import { ALWAYS_PREFIX, changeFlags } from "./shared-flags.ts";
 
 const group = "Key-value commands";
 const ABOUT_FOLDERS = `A folder is a name that ends with the separator, and holds the keys that begin with it. The prefix is
@@ -33,6 +34,7 @@ ${ABOUT_FOLDERS}`,
   group,
   own: true,
   flags: [
+    ALWAYS_PREFIX,
     SEPARATOR,
     {
       name: "long",
@@ -60,6 +62,7 @@ ${ABOUT_FOLDERS}`,
   group,
   own: true,
   flags: [
+    ALWAYS_PREFIX,
     SEPARATOR,
     { name: "depth", kind: "int", usage: "open no more levels of folders than this (0: all)" },
   ],
@@ -75,6 +78,7 @@ const count: CommandSpec = {
   example: `  kvorumctl count /registry/pods/`,
   group,
   own: true,
+  flags: [ALWAYS_PREFIX],
   load: async () => (await import("../count.ts")).count,
 };
 
@@ -96,6 +100,7 @@ ${ABOUT_FOLDERS}`,
   group,
   own: true,
   flags: [
+    ALWAYS_PREFIX,
     SEPARATOR,
     { name: "depth", kind: "int", default: 1, usage: "levels of folders that are told apart" },
     { name: "top", kind: "int", usage: "show only so many folders and keys, the largest first" },
@@ -123,6 +128,7 @@ A newline that the editor adds at the end is taken away: to end a value with one
 const COPY_FLAGS: readonly FlagSpec[] = [
   { name: "prefix", kind: "bool", usage: "all keys that begin with the source" },
   { name: "force", kind: "bool", usage: "overwrite keys that exist and have another value" },
+  ...changeFlags("print the changes and make none"),
 ];
 
 const cp: CommandSpec = {
@@ -155,6 +161,7 @@ overwritten without --force. A move that was cut off can be run again: it moves 
   example: `  kvorumctl mv /app/config /app/settings
 
   # /app/db/host becomes /shop/db/host
+  kvorumctl mv --prefix /app/ /shop/ --dry-run
   kvorumctl mv --prefix /app/ /shop/`,
   group,
   own: true,
@@ -175,11 +182,16 @@ noted by its id. The first entry says which prefix was exported.`,
   example: `  # Keep a configuration in git
   kvorumctl export /app/ --format yaml --output app.yaml
 
+  # The keys as they were an hour ago
+  kvorumctl export /app/ --at 1h
+
   # A single value
   kvorumctl export /app/ | jq -r 'select(.key == "/app/name").value'`,
   group,
   own: true,
   flags: [
+    ALWAYS_PREFIX,
+    { name: "at", kind: "string", usage: "the keys as they were at this time or revision" },
     {
       name: "format",
       kind: "string",
@@ -203,31 +215,47 @@ const IGNORE_LEASES: FlagSpec = {
   usage: "write values only: keys keep their leases, and new keys have none",
 };
 
+const INPUT_FORMAT: FlagSpec = {
+  name: "format",
+  kind: "string",
+  usage: `only if it is not detected: ${INPUT_FORMATS.join(", ")}`,
+  choices: INPUT_FORMATS,
+};
+
+const ABOUT_FILES = `The file is an export, the output of "get -o json", "get -o yaml", "etcdctl get -w json" or "consul kv export",
+or, with --prefix, a nested JSON or YAML map or a .env file. It may be a pipe, or "-" for stdin. All of it is
+checked first: a mistake in any line changes nothing.`;
+
 const importKeys: CommandSpec = {
   name: "import",
   use: "import [options] <file>",
   short: "Writes the keys of an exported file",
-  long: `Writes the keys of a file, or of stdin for "-". The whole file is checked first: a mistake in any line
-changes nothing.
+  long: `Writes the keys of a file.
+
+${ABOUT_FILES}
 
 Nothing is overwritten without --force, except by the same value. An import that was cut off can be run again.`,
   example: `  # See what would be written, then write it
   kvorumctl import app.yaml --dry-run
   kvorumctl import app.yaml
 
+  # DB_HOST=db1 becomes the key /app/DB_HOST
+  kvorumctl import .env --prefix /app/
+
   # Copy a part of one cluster to another
   kvorumctl export /app/ | kvorumctl import - --endpoints=10.0.0.9:2379`,
   group,
   own: true,
   flags: [
+    ...changeFlags("print the keys that would be written, and write none"),
+    INPUT_FORMAT,
     {
-      name: "dry-run",
-      kind: "bool",
-      usage: "print the keys that would be written, and write none",
+      name: "prefix",
+      kind: "string",
+      usage: "where the keys of a nested map or a .env file go",
+      completes: "key",
     },
     { name: "force", kind: "bool", usage: "overwrite keys that exist and have another value" },
-    { name: "format", kind: "string", usage: `one of ${INPUT_FORMATS.join(", ")}` },
-    { name: "prefix", kind: "string", usage: "where the keys of a nested map or .env file go" },
     IGNORE_LEASES,
   ],
   load: async () => (await import("../import.ts")).importKeys,
@@ -237,17 +265,20 @@ const apply: CommandSpec = {
   name: "apply",
   use: "apply [options] <file>",
   short: "Makes keys as a file has them",
-  long: `Changes what differs between the store and an exported file ("-": stdin), and prints it: + for new keys,
-~ for changed ones, - for deleted ones. The whole file is checked first: a mistake in any line changes nothing.
+  long: `Changes what differs between the store and a file, and prints it: + for new keys, ~ for changed ones,
+- for deleted ones.
+
+${ABOUT_FILES}
 
 With --prune, keys are deleted that the file does not have, but only below the prefix that it names.`,
   example: `  # See what would happen, then do it
-  kvorumctl apply app.yaml --prune --dry-run
+  kvorumctl apply app.yaml --prune --dry-run --diff
   kvorumctl apply app.yaml --prune`,
   group,
   own: true,
   flags: [
-    { name: "dry-run", kind: "bool", usage: "print the changes and make none" },
+    ...changeFlags("print the changes and make none"),
+    INPUT_FORMAT,
     {
       name: "prune",
       kind: "bool",
@@ -256,9 +287,10 @@ With --prune, keys are deleted that the file does not have, but only below the p
     {
       name: "prefix",
       kind: "string",
-      usage: "with --prune: the prefix, instead of the one that the file names",
+      usage:
+        "where the keys of a nested map or a .env file go; with --prune, where keys are deleted",
+      completes: "key",
     },
-    { name: "format", kind: "string", usage: `one of ${INPUT_FORMATS.join(", ")}` },
     IGNORE_LEASES,
   ],
   load: async () => (await import("../import.ts")).apply,

@@ -1,5 +1,6 @@
 /** Definitions of the key-value commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { changeFlags } from "./shared-flags.ts";
 
 const group = "Key-value commands";
 const CONSISTENCY: FlagSpec = {
@@ -123,12 +124,10 @@ export const DEL: CommandSpec = {
   group,
   flags: [
     ...DELETION_FLAGS,
-    {
-      name: "dry-run",
-      kind: "bool",
-      usage: "print the keys that would be deleted, and delete none",
+    ...changeFlags("print the keys that would be deleted, and delete none").map((flag) => ({
+      ...flag,
       own: true,
-    },
+    })),
   ],
   load: async () => (await import("../del.ts")).del,
 };

@@ -1,6 +1,7 @@
 /** Definitions of the commands of our own for the past of keys. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { HISTORY_PURGE } from "./history-purge.ts";
+import { ALWAYS_PREFIX, changeFlags } from "./shared-flags.ts";
 
 const group = "Key-value commands";
 const ABOUT_TIMES = `A time is '10 min ago', 2h, 'yesterday 14:00', or ISO 8601 such as 2026-12-31T14:00; a plain number is a
@@ -82,7 +83,7 @@ ${ABOUT_TIMES}`,
       completes: "context",
     },
     { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
-    { name: "prefix", kind: "bool", usage: "has no effect: the argument is always a prefix" },
+    ALWAYS_PREFIX,
   ],
   load: async () => (await import("../diff.ts")).diff,
 };
@@ -110,7 +111,7 @@ ${ABOUT_TIMES}`,
   flags: [
     PREFIX,
     { name: "to", kind: "string", usage: "the time or the revision to go back to" },
-    { name: "dry-run", kind: "bool", usage: "only show what would change" },
+    ...changeFlags("only show what would change"),
     {
       name: "without-lease",
       kind: "bool",

@@ -1,5 +1,6 @@
 /** Definition of `ui`. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { ALWAYS_PREFIX } from "./shared-flags.ts";
 
 export const UI: CommandSpec = {
   name: "ui",
@@ -17,7 +18,7 @@ Users whose roles cover a part of the keys give a prefix within that part.`,
   own: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "change nothing, whatever key is pressed" },
-    { name: "prefix", kind: "bool", usage: "has no effect: the argument is always a prefix" },
+    ALWAYS_PREFIX,
     {
       name: "separator",
       kind: "string",

@@ -58,7 +58,7 @@ async function* envEntries(
   for await (const { name, value, line } of variablesOf(chunks)) {
     if (prefix === undefined) {
       prefix = requirePrefix(options.prefix, "a .env file");
-      yield { line, prefix, startsDocument: false };
+      yield { line, prefix, startsDocument: false, isGiven: true };
     }
     yield relativeRecord(prefix, name, value, line);
   }

@@ -10,10 +10,12 @@ export class FileSummary {
   readonly leases: Set<bigint> = new Set();
   prefix: Uint8Array | undefined;
   isPartial = false;
+  isRelative = false;
   /** The prefix of the document that is being read. */
   #current: Uint8Array | undefined;
 
-  addPrefix({ line, prefix, startsDocument }: PrefixEntry): void {
+  addPrefix({ line, prefix, startsDocument, isGiven }: PrefixEntry): void {
+    this.isRelative = isGiven === true;
     const isFirst = this.index.size === 0 && this.#current === undefined;
     if (!isFirst && !startsDocument) throw new InputError(line, "prefix must come first");
     this.#current = prefix;

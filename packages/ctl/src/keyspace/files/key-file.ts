@@ -20,6 +20,8 @@ export interface KeyFile {
   readonly prefix: Uint8Array | undefined;
   /** True if the file may lack keys of its range: a listing that a limit cut short, or exports of several prefixes. */
   readonly isPartial: boolean;
+  /** True if the keys are named relative to the given prefix. */
+  readonly isRelative: boolean;
   readonly leases: ReadonlySet<bigint>;
   has(key: Uint8Array): boolean;
   /** Batches in file order. A record keeps its whole batch in memory: copy what is kept for long. */
@@ -92,12 +94,13 @@ export async function readKeyFile(
   const spool = new Spool();
   const text = textOf(bytesOf(path, host, options.onProgress));
   try {
-    const { index, prefix, isPartial, leases } = await fill(spool, text, options);
+    const { index, prefix, isPartial, isRelative, leases } = await fill(spool, text, options);
     return {
       name,
       keys: index.size,
       prefix,
       isPartial,
+      isRelative,
       leases,
       has: (key) => index.has(key),
       async *records() {

@@ -20,6 +20,8 @@ export interface PrefixEntry {
   readonly prefix: Uint8Array;
   /** True at the start of a YAML document, where another export may begin. */
   readonly startsDocument: boolean;
+  /** True if it comes from `--prefix`, not from the file. */
+  readonly isGiven?: true;
 }
 
 /** What the readers of all formats produce. `isPartial` says that the file omits keys of the range it lists. */

@@ -1,6 +1,6 @@
 /** Shows all that is known about a key, as lines for the right half of the keys page. */
 import { authorOf, kindOf } from "../../past/change-text.ts";
-import { timeText } from "../../past/wall-time.ts";
+import { timestampText } from "../../past/wall-time.ts";
 import { leaseId } from "../../printers/rows.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { EMPTY_LINE, facts, type Line, type Look, type Size, textLine } from "../picture.ts";
@@ -43,7 +43,7 @@ function changeLine({ change }: ListedChange, isChosen: boolean): Line {
   const time = origin?.time ?? 0;
   const cells = [
     { text: isChosen ? ">" : " ", width: 1 },
-    { text: time === 0 ? `revision ${revision}` : timeText(time), width: 19 },
+    { text: time === 0 ? `revision ${revision}` : timestampText(time), width: 23 },
     { text: [kindOf(change), authorOf(change)].filter(Boolean).join(" ") },
   ];
   return { cells, isChosen };

@@ -9,12 +9,14 @@ import {
   type Guard,
   GuardedWriter,
   type Step,
-} from "../../keyspace/guarded-writer.ts";
+} from "../../bulk/guarded-writer.ts";
+import { Plan } from "../../bulk/plan.ts";
+import { planUndo, type UndoOrder } from "../../bulk/plan-undo.ts";
+import { writePlan } from "../../bulk/write-plan.ts";
 import { shown } from "../../keyspace/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../past/last-change.ts";
 import { openPast } from "../../past/past.ts";
-import { planRestore, restore } from "../../past/restore-keys.ts";
 import { summary } from "../../past/value-text.ts";
 import type { Lend } from "../desk.ts";
 import type { ChosenKey } from "./key-list.ts";
@@ -39,6 +41,8 @@ export type EditKey = (key: string) => Promise<string>;
 export class KeyWriter {
   readonly #store: Store;
   readonly #editKey: EditKey;
+  /** The plan of the last question, which the user may never answer. */
+  #plan: Plan | undefined;
 
   constructor(store: Store, editKey: EditKey) {
     this.#store = store;
@@ -56,12 +60,14 @@ export class KeyWriter {
     const range = oneKey(fromBytes(name));
     const past = await openPast(this.#store, range);
     const target = await beforeLastChange(this.#store, past, range);
-    const order = { range, ...target, withoutLease: false };
-    const { steps, forgotten } = await planRestore(this.#store, past, order);
-    if (forgotten.length > 0) throw new Error("the version before is not known any more");
-    const [step] = steps;
-    if (step === undefined) throw new Error("the lease of the version before has ended");
-    const value = step.operations[0]?.requestPut?.value;
+    const { plan, skipped } = await this.#planUndo({ past, range, ...target });
+    const [edit] = plan.largest?.change ?? [];
+    if (skipped.leaseEnded.count > 0) throw new Error("the lease of the version before has ended");
+    if (edit === undefined) {
+      const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
+      throw new Error(`the version before ${isUnknown ? "is not known any more" : "was the same"}`);
+    }
+    const value = edit.action === "delete" ? undefined : edit.value;
     const effect =
       value === undefined
         ? `delete ${shown(name)} again`
@@ -69,7 +75,7 @@ export class KeyWriter {
     return {
       question: `${effect}?`,
       run: async () => {
-        await restore(this.#store, steps, () => undefined);
+        await this.#write(plan);
         return `${shown(name)} is what it was`;
       },
     };
@@ -83,18 +89,18 @@ export class KeyWriter {
     const { name, isFolder } = target;
     const range = (isFolder ? withPrefix : oneKey)(fromBytes(name));
     const past = await openPast(this.#store, range);
-    const order = { range, revision: revision - 1, withoutLease: false };
-    const plan = await planRestore(this.#store, past, order);
-    const steps = plan.steps.filter(({ action }) => action === "create");
-    const why = plan.leftOut.length > 0 ? "lease ended or written since" : "written since";
-    if (steps.length === 0) throw new Error(`nothing to bring back (${why}): ${shown(name)}`);
-    const what = isFolder ? `${keyCount(steps.length)} in ${shown(name)}` : shown(name);
-    const others = steps.length < count ? `, but not ${count - steps.length} (${why})` : "";
+    const order = { past, range, revision: revision - 1, onlyDeleted: true };
+    const { plan, skipped } = await this.#planUndo(order);
+    const { length } = plan;
+    const why = skipped.leaseEnded.count > 0 ? "lease ended or written since" : "written since";
+    if (length === 0) throw new Error(`nothing to bring back (${why}): ${shown(name)}`);
+    const what = isFolder ? `${keyCount(length)} in ${shown(name)}` : shown(name);
+    const others = length < count ? `, but not ${count - length} (${why})` : "";
     return {
       question: `undo the deletion: bring back ${what}${others}?`,
       run: async () => {
         try {
-          await restore(this.#store, steps, () => undefined);
+          await this.#write(plan);
         } catch (error) {
           if (!(error instanceof ChangedMeanwhileError)) throw error;
           throw new Error("somebody wrote there meanwhile; u offers what is still missing", {
@@ -146,6 +152,19 @@ export class KeyWriter {
         return { target, revision: await this.#writeIfUnchanged(guard, deleteOp(name)), count: 1 };
       },
     };
+  }
+
+  async #planUndo(order: Omit<UndoOrder, "withoutLease">) {
+    await this.#plan?.close();
+    const plan = new Plan();
+    this.#plan = plan;
+    return { plan, skipped: await planUndo(plan, this.#store, { ...order, withoutLease: false }) };
+  }
+
+  async #write(plan: Plan): Promise<void> {
+    const { failure } = await writePlan(this.#store, plan);
+    await plan.close();
+    if (failure !== undefined) throw failure.error;
   }
 
   /** Resolves to the revision of the change. */

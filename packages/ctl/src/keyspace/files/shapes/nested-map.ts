@@ -48,7 +48,7 @@ export function nestedMapShape(prefix: Buffer): Shape {
       }
       // An empty map covers nothing, like an empty file: it often comes from a program that has failed.
       if (node.members.length === 0) return;
-      if (isFirst) yield { line: node.line, prefix, startsDocument: false };
+      if (isFirst) yield { line: node.line, prefix, startsDocument: false, isGiven: true };
       isFirst = false;
       yield* flatten(prefix, "", node);
     },

@@ -2,12 +2,13 @@
  * Writes many changes in few transactions, each only if its keys are still as they were when they were read.
  * A change is made as a whole or not at all, so a run that was cut off leaves no half of one.
  */
-import { compare, getOp } from "@kvorum/client";
-import type { RequestOp } from "@kvorum/proto";
+import { compare } from "@kvorum/client";
+import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { shown } from "./key-text.ts";
-import type { Store } from "./pages.ts";
+import { shown } from "../keyspace/key-text.ts";
+import type { Store } from "../keyspace/pages.ts";
+import { readKeys } from "./read-keys.ts";
 import { BYTES_MAX, inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** A key, and the revision of its last change when it was read: 0 if it did not exist. */
@@ -25,20 +26,41 @@ export interface Step {
 /** Somebody else has changed keys since they were read. None of their steps has been written. */
 export class ChangedMeanwhileError extends CtlError {
   override readonly name = "ChangedMeanwhileError";
-  readonly keys: readonly Uint8Array[];
+  /** The message without its remedy. */
+  readonly reason: string;
 
   constructor(keys: readonly Uint8Array[]) {
     const [first = new Uint8Array()] = keys;
     const others = keys.length > 1 ? ` and ${keys.length - 1} more have` : " has";
-    const text = `${shown(first)}${others} been changed by somebody else meanwhile; run the command again`;
-    super(ExitCode.error, text);
-    this.keys = keys;
+    const reason = `${shown(first)}${others} been changed by somebody else meanwhile`;
+    super(ExitCode.error, `${reason}; run the command again`);
+    this.reason = reason;
   }
 }
 
 function bytesOf({ requestPut, requestDeleteRange }: RequestOp): number {
   const { key = requestDeleteRange?.key, value } = requestPut ?? {};
-  return (key?.length ?? 0) + (value?.length ?? 0);
+  // The guard repeats the key.
+  return 2 * (key?.length ?? 0) + (value?.length ?? 0);
+}
+
+export function requestOf(steps: readonly Step[]): TxnRequest {
+  const guards = steps.flatMap((step) => step.guards);
+  return TxnRequest.create({
+    compare: guards.map(({ key, modRevision }) => compare(key, "modRevision", "=", modRevision)),
+    success: steps.flatMap((step) => step.operations),
+  });
+}
+
+/** True if the keys are as the operations leave them. */
+function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]): boolean {
+  const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
+  const byName = new Map(kvs.map((kv) => [nameOf(kv.key), kv]));
+  return operations.every(({ requestPut: put, requestDeleteRange: deletion }) => {
+    if (put === undefined) return deletion !== undefined && !byName.has(nameOf(deletion.key));
+    const kv = byName.get(nameOf(put.key));
+    return kv?.lease === put.lease && Buffer.compare(kv.value, put.value) === 0;
+  });
 }
 
 /** Transactions that are under way at the same time. */
@@ -80,6 +102,11 @@ export class GuardedWriter<S extends Step> {
     await this.#settle();
   }
 
+  /** Waits for the transactions that are under way, and drops the steps that were not sent. Never rejects. */
+  async abandon(): Promise<void> {
+    await Promise.all(this.#underWay);
+  }
+
   async #settle(): Promise<void> {
     await Promise.all(this.#underWay);
     if (this.#failure !== undefined) throw this.#failure.error;
@@ -100,19 +127,24 @@ export class GuardedWriter<S extends Step> {
 
   async #write(steps: readonly S[]): Promise<void> {
     const { client, call } = this.#store;
-    const guards = steps.flatMap((step) => step.guards);
-    const request = {
-      compare: guards.map(({ key, modRevision }) => compare(key, "modRevision", "=", modRevision)),
-      success: steps.flatMap((step) => step.operations),
-      failure: guards.map(({ key }) => getOp(key, { keysOnly: true })),
-    };
-    const response = await call((limits) => client.kv.txn(request, limits));
+    const request = requestOf(steps);
+    let attempts = 0;
+    const response = await call((limits) => {
+      attempts++;
+      return client.kv.txn(request, limits);
+    });
     if (!response.succeeded) {
-      const changed = guards.filter(({ modRevision }, i) => {
-        const now = response.responses[i]?.responseRange?.kvs[0]?.modRevision ?? 0;
-        return now !== modRevision;
-      });
-      throw new ChangedMeanwhileError(changed.map(({ key }) => key));
+      const guards = steps.flatMap((step) => step.guards);
+      const keys = guards.map(({ key }) => key);
+      const now = await readKeys(this.#store, keys);
+      // An attempt whose response was lost makes the guards of the next one fail.
+      const present = now.filter((kv) => kv !== undefined);
+      if (attempts === 1 || !areApplied(request.success, present)) {
+        const changed = keys.filter(
+          (_, i) => (now[i]?.modRevision ?? 0) !== guards[i]!.modRevision,
+        );
+        throw new ChangedMeanwhileError(changed.length > 0 ? changed : keys.slice(0, 1));
+      }
     }
     this.revision = Math.max(this.revision, response.header?.revision ?? 0);
     this.#onWritten(steps);

@@ -1,7 +1,7 @@
 /** Reads keys that are known by name, many in one request. No other key is touched. */
 import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
-import type { Store } from "./pages.ts";
+import type { Store } from "../keyspace/pages.ts";
 import { inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** The newest version of each key, in the order of `keys`; undefined for a key that does not exist. */

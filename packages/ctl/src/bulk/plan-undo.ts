@@ -1,0 +1,86 @@
+/** Plans to make the keys of a range what they were at a revision. */
+import type { KeyValue } from "@kvorum/proto";
+import type { ProgressBar } from "../host/progress.ts";
+import type { KeyRange } from "../input/key-range.ts";
+import { KeySample } from "../keyspace/key-sample.ts";
+import { pagesOf, type Store } from "../keyspace/pages.ts";
+import { differences, hasSameValue } from "../past/differences.ts";
+import type { Past } from "../past/past.ts";
+import { UnknownKeys } from "../past/unknown-keys.ts";
+import { ChangedMeanwhileError } from "./guarded-writer.ts";
+import { type Plan, putEdit } from "./plan.ts";
+
+export interface UndoOrder {
+  readonly past: Past;
+  readonly range: KeyRange;
+  readonly revision: number;
+  /** Refuses a key whose last change is another one: 0 if it must not exist. */
+  readonly modRevision?: number | undefined;
+  /** Restores keys whose lease has ended, without one. */
+  readonly withoutLease: boolean;
+  /** Leaves all keys alone that exist now. */
+  readonly onlyDeleted?: boolean;
+}
+
+/** The keys that stay as they are although they differ, or may. */
+export interface Skipped {
+  /** Their version of that time had a lease that has ended. */
+  readonly leaseEnded: KeySample;
+  /** Present keys whose state of that time is unknown. */
+  readonly forgotten: KeySample;
+  /** Where keys may be missing that cannot be restored. */
+  readonly unknown: UnknownKeys;
+}
+
+/** Knows which leases still live, and asks once for each. */
+class Leases {
+  readonly #store: Store;
+  readonly #known = new Map<bigint, boolean>([[0n, true]]);
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  async isAlive(ID: bigint): Promise<boolean> {
+    const { client, call } = this.#store;
+    if (!this.#known.has(ID)) {
+      const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
+      this.#known.set(ID, TTL > 0);
+    }
+    return this.#known.get(ID) === true;
+  }
+}
+
+const isSame = (a: KeyValue, b: KeyValue): boolean => hasSameValue(a, b) && a.lease === b.lease;
+
+export async function planUndo(
+  plan: Plan,
+  store: Store,
+  { past, range, revision, modRevision, withoutLease, onlyDeleted }: UndoOrder,
+  bar?: ProgressBar,
+): Promise<Skipped> {
+  const leases = new Leases(store);
+  const unknown = new UnknownKeys(revision);
+  const skipped = { leaseEnded: new KeySample(), forgotten: new KeySample(), unknown };
+  const [now, then] = [pagesOf(store, range), unknown.noting(past.pages(range, { revision }))];
+  for await (const difference of differences(now, then, isSame)) {
+    const { key, before: present, after: wanted } = difference;
+    if (modRevision !== undefined && modRevision !== (present?.modRevision ?? 0)) {
+      throw new ChangedMeanwhileError([key]);
+    }
+    if (onlyDeleted === true && present !== undefined) continue;
+    if (wanted === undefined) {
+      const { modRevision: guard, value: previous } = present!;
+      if (unknown.mayHaveExisted(present!)) skipped.forgotten.add(key);
+      else await plan.add({ action: "delete", key, modRevision: guard, previous });
+    } else if (await leases.isAlive(wanted.lease)) {
+      await plan.add(putEdit(wanted, present));
+    } else if (!withoutLease) {
+      skipped.leaseEnded.add(key);
+    } else if (present === undefined || !hasSameValue(present, wanted)) {
+      await plan.add(putEdit({ ...wanted, lease: 0n }, present));
+    }
+    if (plan.length % 256 === 0) bar?.advance(plan.length);
+  }
+  return skipped;
+}

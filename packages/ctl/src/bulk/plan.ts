@@ -1,0 +1,143 @@
+/** Everything that a command will change, complete before the first write. It spills to disk, so any size fits. */
+import { deleteOp, putOp } from "@kvorum/client";
+import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { Spool } from "../input/spool.ts";
+import { shown } from "../keyspace/key-text.ts";
+import type { Step } from "./guarded-writer.ts";
+
+/** "keep" writes nothing, but the key must not have changed. */
+const ACTIONS = ["create", "change", "delete", "keep"] as const;
+export type Action = (typeof ACTIONS)[number];
+
+export interface Edit {
+  readonly action: Action;
+  readonly key: Uint8Array;
+  /** The revision of the key's last change when it was read; 0 if it did not exist. */
+  readonly modRevision: number;
+  readonly value?: Uint8Array | undefined;
+  readonly lease?: bigint | undefined;
+  /** The value that is replaced or deleted. Only previews with value diffs need it. */
+  readonly previous?: Uint8Array | undefined;
+}
+
+/** Edits that are made in one transaction or not at all, such as both halves of a move. */
+export type Change = readonly Edit[];
+
+/** `there` is what the store has under the key. */
+export function putEdit(
+  { key, value, lease }: Pick<KeyValue, "key" | "value" | "lease">,
+  there: KeyValue | undefined,
+): Edit {
+  const action = there === undefined ? "create" : "change";
+  return {
+    action,
+    key,
+    value,
+    lease,
+    modRevision: there?.modRevision ?? 0,
+    previous: there?.value,
+  };
+}
+
+export function overwriteError(key: Uint8Array): CtlError {
+  const text = `${shown(key)} exists and has another value; overwrite it with --force`;
+  return new CtlError(ExitCode.error, text);
+}
+
+/** A spooled edit is this header, the key, the value and the previous value. */
+const FIELD = { action: 0, modRevision: 1, lease: 9, key: 17, value: 21, previous: 25 } as const;
+const HEADER_BYTES = 29;
+
+function encode(edit: Edit, keepsPrevious: boolean): Uint8Array[] {
+  const { key, value = EMPTY_BYTES } = edit;
+  const previous = (keepsPrevious ? edit.previous : undefined) ?? EMPTY_BYTES;
+  const header = Buffer.allocUnsafe(HEADER_BYTES);
+  header[FIELD.action] = ACTIONS.indexOf(edit.action);
+  header.writeDoubleBE(edit.modRevision, FIELD.modRevision);
+  header.writeBigInt64BE(edit.lease ?? 0n, FIELD.lease);
+  header.writeUInt32BE(key.length, FIELD.key);
+  header.writeUInt32BE(value.length, FIELD.value);
+  header.writeUInt32BE(previous.length, FIELD.previous);
+  return [header, key, value, previous];
+}
+
+function decode(record: Buffer): Change {
+  const edits: Edit[] = [];
+  for (let at = 0; at < record.length; ) {
+    const start = at;
+    at += HEADER_BYTES;
+    const next = (field: number): Buffer =>
+      record.subarray(at, (at += record.readUInt32BE(start + field)));
+    edits.push({
+      action: ACTIONS[record[start + FIELD.action]!]!,
+      modRevision: record.readDoubleBE(start + FIELD.modRevision),
+      lease: record.readBigInt64BE(start + FIELD.lease),
+      key: next(FIELD.key),
+      value: next(FIELD.value),
+      previous: next(FIELD.previous),
+    });
+  }
+  return edits;
+}
+
+function operationsOf({ action, key, value = EMPTY_BYTES, lease = 0n }: Edit): RequestOp[] {
+  if (action === "keep") return [];
+  return [action === "delete" ? deleteOp(key) : putOp(key, value, { lease })];
+}
+
+export function stepOf(change: Change): Step {
+  return { guards: change, operations: change.flatMap(operationsOf) };
+}
+
+export class Plan {
+  /** True if planners must supply the previous values. */
+  readonly keepsPrevious: boolean;
+  /** The number of changes. */
+  length = 0;
+  /** Keys that are as they should be. */
+  unchanged = 0;
+  readonly counts: Record<Action, number> = { create: 0, change: 0, delete: 0, keep: 0 };
+  /** The change that makes the largest request. */
+  largest: { readonly change: Change; readonly bytes: number } | undefined;
+  /** The lowest and the highest key that is written. */
+  bounds: { first: Buffer; last: Buffer } | undefined;
+  readonly #spool = new Spool();
+
+  constructor(keepsPrevious = false) {
+    this.keepsPrevious = keepsPrevious;
+  }
+
+  /** Copies the edits. Calls must not overlap. */
+  add(...change: Edit[]): Promise<void> {
+    let bytes = 0;
+    for (const { action, key, value } of change) {
+      this.counts[action]++;
+      // A request has each key in its guard and in its operation.
+      bytes += 2 * key.length + (value?.length ?? 0);
+      if (action !== "keep") this.#cover(key);
+    }
+    this.length++;
+    const parts = change.flatMap((edit) => encode(edit, this.keepsPrevious));
+    if (bytes > (this.largest?.bytes ?? -1)) {
+      this.largest = { change: decode(Buffer.concat(parts)), bytes };
+    }
+    return this.#spool.add(...parts);
+  }
+
+  /** The changes in order, in batches. */
+  async *changes(): AsyncGenerator<Change[], void, void> {
+    for await (const records of this.#spool.read()) yield records.map(decode);
+  }
+
+  close(): Promise<void> {
+    return this.#spool.close();
+  }
+
+  #cover(key: Uint8Array): void {
+    const bounds = (this.bounds ??= { first: Buffer.from(key), last: Buffer.from(key) });
+    if (bounds.last.compare(key) < 0) bounds.last = Buffer.from(key);
+    else if (bounds.first.compare(key) > 0) bounds.first = Buffer.from(key);
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Finds out before the first write whether the server would refuse a later one. etcd's API tells neither its request
+ * limit nor a user's own permissions, so the checks send transactions whose condition never holds: the server checks
+ * their size and the permissions of both branches, and changes nothing.
+ */
+import { compare, deleteOp } from "@kvorum/client";
+import { type Compare, EtcdError, EtcdErrors, type RequestOp, TxnRequest } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { shown } from "../keyspace/key-text.ts";
+import { after, type Store } from "../keyspace/pages.ts";
+import { requestOf } from "./guarded-writer.ts";
+import { type Plan, stepOf } from "./plan.ts";
+import { inParts, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
+
+/** No usable server refuses a smaller request. */
+const UNCHECKED_BYTES = 512;
+
+const never = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
+
+export const isDenied = (error: unknown): boolean =>
+  error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
+
+/** A deletion sends the probe through the log, where the limit applies. A put would count against the quota. */
+function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
+  const padded = (padding: number): TxnRequest =>
+    TxnRequest.create({
+      compare: [never(key), compare(key, "value", "=", Buffer.alloc(Math.max(0, padding)))],
+      success: [deleteOp(key)],
+    });
+  return padded(2 * bytes - TxnRequest.encode(padded(bytes)).length);
+}
+
+/** Throws an error that names the key of a change that does not fit into a request. */
+export async function checkSize({ client, call }: Store, { largest }: Plan): Promise<void> {
+  if (largest === undefined || largest.bytes < UNCHECKED_BYTES) return;
+  const { key, value } = largest.change[0]!;
+  const bytes = TxnRequest.encode(requestOf([stepOf(largest.change)])).length;
+  try {
+    await call((limits) => client.kv.txn(probeOfSize(key, bytes), limits));
+  } catch (error) {
+    // Any other refusal comes after the size check, or will show again.
+    if (!(error instanceof EtcdError)) throw error;
+    if (!isTooLarge(error)) return;
+    const whose = error.message.includes("trying to send")
+      ? "kvorumctl and the members"
+      : "the members";
+    const name = shown(key.subarray(0, 200));
+    const text =
+      `${name} is too large: its value has ${value?.length ?? 0} bytes, and its request ${bytes}; ` +
+      `nothing was changed; shrink it, or raise --max-request-bytes of ${whose}`;
+    throw new CtlError(ExitCode.invalidInput, text);
+  }
+}
+
+async function mayDelete(
+  { client, call }: Store,
+  key: Uint8Array,
+  success: readonly RequestOp[],
+): Promise<boolean> {
+  try {
+    await call((limits) => client.kv.txn({ compare: [never(key)], success: [...success] }, limits));
+    return true;
+  } catch (error) {
+    if (isDenied(error)) return false;
+    throw error;
+  }
+}
+
+async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<void> {
+  const mayWrite = (some: readonly Uint8Array[]): Promise<boolean> =>
+    mayDelete(
+      store,
+      some[0]!,
+      some.map((key) => deleteOp(key)),
+    );
+  await inParts(keys, async (part) => {
+    if (await mayWrite(part)) return;
+    for (const key of part) {
+      if (await mayWrite([key])) continue;
+      const text = `etcdserver: permission denied: you may not write ${shown(key)}; nothing was changed`;
+      throw new CtlError(ExitCode.error, text);
+    }
+  });
+}
+
+/** Throws an error that names a key that the user may not write. */
+export async function checkPermissions(store: Store, plan: Plan): Promise<void> {
+  if (plan.bounds === undefined || plan.length === 1) return;
+  const { first, last } = plan.bounds;
+  if (await mayDelete(store, first, [deleteOp({ key: first, rangeEnd: after(last) })])) return;
+  // The user's roles may cover every key without covering all between them.
+  for await (const changes of plan.changes()) {
+    const keys = changes.flat().flatMap(({ action, key }) => (action === "keep" ? [] : [key]));
+    for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
+      await checkKeys(store, keys.slice(start, start + OPERATIONS_MAX));
+    }
+  }
+}

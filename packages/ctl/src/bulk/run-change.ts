@@ -1,0 +1,154 @@
+/**
+ * The one path of commands that change many keys: plan, validate, preview or confirm, write with guards, report. A dry
+ * run takes the same path up to the first write. Nothing is printed while keys are written, so that a slow or closed
+ * stdout cannot stop a change halfway.
+ */
+import type { CommandContext } from "../command.ts";
+import { CtlError } from "../ctl-error.ts";
+import { errorText } from "../error-text.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { type ProgressBar, withProgressBar } from "../host/progress.ts";
+import { onInterruption } from "../host/signals.ts";
+import { confirmDeletion } from "../keyspace/confirm-deletion.ts";
+import { keyCount } from "../keyspace/key-count.ts";
+import { despiteCompactions, type Store } from "../keyspace/pages.ts";
+import { loadValueDiff } from "../past/value-diff.ts";
+import { Output } from "../printers/output.ts";
+import type { Report } from "../report.ts";
+import { choosePrinter } from "../session/choose-printer.ts";
+import { ChangedMeanwhileError } from "./guarded-writer.ts";
+import { Plan } from "./plan.ts";
+import { PlanPrinter } from "./plan-printer.ts";
+import { checkPermissions, checkSize } from "./preflight.ts";
+import { isTransient, retrying } from "./retry.ts";
+import { type WriteOutcome, writePlan } from "./write-plan.ts";
+
+export interface BulkChange {
+  /** Reads and never writes. It is called again, with a new plan, if a compaction overtakes it. */
+  readonly plan: (plan: Plan, store: Store, bar: ProgressBar) => Promise<void>;
+  /** True if the deleted values live on under other keys, so that no confirmation is needed. */
+  readonly isMove?: boolean;
+  /** How to finish after an interruption. Default: run the command again. */
+  readonly remedy?: () => string;
+  /** Printed in place of the list of changes after a real run. */
+  readonly summary?: (totals: Totals) => Report;
+}
+
+export interface Totals {
+  readonly changes: number;
+  readonly unchanged: number;
+  /** The revision of the last change; 0 if there was none. */
+  readonly revision: number;
+}
+
+/** Refuses `--diff` on a real run, which somebody could take for a preview. */
+export function checkPreviewFlags({ flags }: CommandContext): void {
+  if (flags.bool("diff") && !flags.bool("dry-run")) {
+    throw new CtlError(ExitCode.badArgs, "--diff belongs to a preview: add --dry-run");
+  }
+}
+
+export async function runChange(context: CommandContext, change: BulkChange): Promise<void> {
+  const { flags, host } = context;
+  const session = await context.session();
+  const store = retrying(session);
+  const isDryRun = flags.bool("dry-run");
+  if (!isDryRun) await checkOutputFormat(context, change);
+  let plan = new Plan();
+  try {
+    await withProgressBar(host, { title: "Comparing", unit: "keys" }, (bar) =>
+      despiteCompactions(async () => {
+        await plan.close();
+        plan = new Plan(flags.bool("diff"));
+        await change.plan(plan, store, bar);
+      }),
+    );
+    if (isDryRun) {
+      // The probe cannot write, so a read-only context need not refuse it.
+      await checkSize({ ...session, client: session.another({ guard: undefined }) }, plan);
+      return await printPlan(context, plan);
+    }
+    if (plan.length > 0) await session.checkWritable();
+    await checkSize(store, plan);
+    await checkPermissions(store, plan);
+    if (!flags.bool("yes") && change.isMove !== true)
+      await confirmDeletion(host, plan.counts.delete);
+    await write(context, change, { plan, store });
+  } finally {
+    await plan.close();
+  }
+}
+
+/** A format that cannot show the result must fail before the change, not after it. */
+async function checkOutputFormat(context: CommandContext, { summary }: BulkChange): Promise<void> {
+  const { path, flags, session } = context;
+  const printer = await choosePrinter(path, flags, (await session()).flags);
+  const print = (report: Report): Promise<void> =>
+    Promise.resolve(printer.print(report, new Output()));
+  const totals = { changes: 1, unchanged: 0, revision: 1 };
+  if (summary !== undefined) return print(summary(totals));
+  return new PlanPrinter({ print, format: printer.format, isDryRun: false }).end(totals);
+}
+
+/** Prints the whole plan, or after a write the part of it that was made. */
+async function printPlan(
+  context: CommandContext,
+  plan: Plan,
+  outcome?: WriteOutcome,
+): Promise<void> {
+  const { format } = (await context.session()).printer;
+  const compare = plan.keepsPrevious ? await loadValueDiff() : undefined;
+  const isDryRun = outcome === undefined;
+  const printer = new PlanPrinter({ print: context.print, format, isDryRun, compare });
+  let index = 0;
+  for await (const changes of plan.changes()) {
+    await printer.add(changes.filter(() => outcome?.made[index++] !== 0).flat());
+  }
+  if (outcome?.failure !== undefined) return;
+  await printer.end({ unchanged: plan.unchanged, revision: outcome?.revision ?? 0 });
+}
+
+async function write(
+  context: CommandContext,
+  { summary, remedy = () => "run the command again" }: BulkChange,
+  { plan, store }: { readonly plan: Plan; readonly store: Store },
+): Promise<void> {
+  const { host, print } = context;
+  host.ignoreClosedPipes?.();
+  const interruption = onInterruption();
+  const { signal } = interruption;
+  // A second signal ends the process at once.
+  void interruption.happened.then(() => interruption.release());
+  const outcome = await withProgressBar(host, { title: "Writing", unit: "keys" }, (bar) =>
+    writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
+  );
+  interruption.release();
+  const { count, revision, failure } = outcome;
+  if (summary === undefined) await printPlan(context, plan, outcome);
+  else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
+  const error = failure && partialError(failure.error, { count, total: plan.length, remedy });
+  if (signal.aborted) {
+    if (error !== undefined) host.err(`Error: ${errorText(error)}\n`);
+    await host.flush();
+    // A shell stops its script only if the signal itself has ended the command.
+    process.kill(process.pid, signal.reason as NodeJS.Signals);
+  }
+  if (error !== undefined) throw error;
+}
+
+function partialError(
+  error: unknown,
+  { count, total, remedy }: { count: number; total: number; remedy: () => string },
+): CtlError {
+  const isConflict = error instanceof ChangedMeanwhileError;
+  const isSignal = typeof error === "string";
+  const reason = isSignal ? "interrupted" : isConflict ? error.reason : errorText(error);
+  const done = `${count} of ${keyCount(total)} changed`;
+  const state = isTransient(error)
+    ? `at least ${done}`
+    : count === 0
+      ? "nothing was changed"
+      : done;
+  const code = isSignal ? ExitCode.interrupted : ExitCode.error;
+  return new CtlError(code, `${reason}; ${state}; ${remedy()}`, { cause: error });
+}

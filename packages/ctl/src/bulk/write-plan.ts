@@ -1,0 +1,49 @@
+/** Writes a plan in guarded transactions, and keeps track of the changes that were made. */
+import type { Store } from "../keyspace/pages.ts";
+import { GuardedWriter, type Step } from "./guarded-writer.ts";
+import { type Plan, stepOf } from "./plan.ts";
+
+export interface WriteOutcome {
+  /** 1 for each change of the plan that was made. Transactions overlap, so a failure may leave holes. */
+  readonly made: Uint8Array;
+  readonly count: number;
+  /** The revision of the last transaction; 0 if there was none. */
+  readonly revision: number;
+  readonly failure: { readonly error: unknown } | undefined;
+}
+
+export interface WriteOptions {
+  /** Stops after the transactions that are under way. */
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (count: number) => void;
+}
+
+/** Never rejects. */
+export async function writePlan(
+  store: Store,
+  plan: Plan,
+  { signal, onProgress }: WriteOptions = {},
+): Promise<WriteOutcome> {
+  const made = new Uint8Array(plan.length);
+  let count = 0;
+  const writer = new GuardedWriter<Step & { readonly index: number }>(store, (steps) => {
+    for (const { index } of steps) made[index] = 1;
+    count += steps.length;
+    onProgress?.(count);
+  });
+  let failure: WriteOutcome["failure"];
+  try {
+    let index = 0;
+    for await (const changes of plan.changes()) {
+      for (const change of changes) {
+        signal?.throwIfAborted();
+        await writer.add({ ...stepOf(change), index: index++ });
+      }
+    }
+    await writer.end();
+  } catch (error) {
+    failure = { error };
+    await writer.abandon();
+  }
+  return { made, count, revision: writer.revision, failure };
+}
