@@ -10,8 +10,9 @@ type Row = readonly string[];
 export function widthsOf(rows: readonly Row[]): readonly number[] {
   const widths: number[] = [];
   for (const row of rows) {
-    for (const [i, cell] of row.entries())
+    for (const [i, cell] of row.entries()) {
       widths[i] = Math.max(widths[i] ?? 0, displayWidth(escapeCell(cell)));
+    }
   }
   return widths;
 }

@@ -74,8 +74,9 @@ export function displayWidth(styled: string): number {
 
 /** Shortens text without styles to at most `width` columns. Ends with "…" if something is missing. */
 export function cut(text: string, width: number): string {
-  if (isAscii(text))
+  if (isAscii(text)) {
     return text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`;
+  }
   let [short, taken] = ["", 0];
   for (const grapheme of graphemesOf(text)) {
     taken += grapheme.width;

@@ -15,11 +15,7 @@ export class Output {
   readonly #errorLines: string[] = [];
   #pending = "";
 
-  constructor(
-    style: Style = unstyled,
-    columns?: number,
-    isEscaped: boolean = columns !== undefined,
-  ) {
+  constructor(style: Style = unstyled, columns?: number, isEscaped = true) {
     this.style = style;
     this.columns = columns;
     this.isEscaped = isEscaped;

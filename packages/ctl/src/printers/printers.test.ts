@@ -27,7 +27,7 @@ const pair = KeyValue.create({
 });
 
 async function print(format: Format, report: Report, hex = false): Promise<Buffer> {
-  const output = new Output();
+  const output = new Output(undefined, undefined, false);
   (await loadPrinter(format, hex)).print(report, output);
   return output.stdout;
 }

@@ -88,8 +88,9 @@ export class Dialog {
     if (this.#question !== undefined) {
       return textLine(cut(this.#question.text, columns - CHOICES.length) + CHOICES, "strong");
     }
-    if (this.#prompt !== undefined)
+    if (this.#prompt !== undefined) {
       return textLine(endOf(`${this.#prompt.sign}${this.#prompt.text}_`, columns));
+    }
     if (this.#message !== "") return textLine(this.#message, "strong");
     return textLine(hints.map(([key, effect]) => `${key} ${effect}`).join("  "), "dim");
   }
