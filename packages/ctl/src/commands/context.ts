@@ -105,7 +105,7 @@ export const contextAdd: Command = async (command) => {
   keepIdsOf(command.host.env, all.values());
   await learnId(command, context);
   const text = addedText(name, earlier, flags);
-  return done(text, { context: name, file: path, readOnly: isReadOnly });
+  return done(text, { context: name, file: path, ...(isKept && { staysReadOnly: true }) });
 };
 
 export const contextUse: Command = async (command) => {
