@@ -30,8 +30,9 @@ function binaryProblem(start: Buffer): string | undefined {
   if (ARCHIVES.includes(start.toString("hex", 0, 4))) {
     return "this is an archive; unpack it first, only gzip is read directly";
   }
-  if (utf16Of(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0))
+  if (utf16Of(start) !== undefined || !start.subarray(0, SNIFFED_BYTES).includes(0)) {
     return undefined;
+  }
   return "this is binary data, not JSON, YAML or .env in UTF-8 or UTF-16; to store it as one value, use kvorumctl put KEY < FILE";
 }
 

@@ -1,5 +1,4 @@
 /** Chooses the parser for a text, and reads its entries. */
-import type { InputFormat } from "./formats.ts";
 import { MIB } from "./limits.ts";
 import { peek } from "./peek.ts";
 import type { FileEntry } from "./record.ts";
@@ -8,6 +7,11 @@ import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
 import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
 import { jsonPieces } from "./syntax/json-pieces.ts";
+
+export interface EntryOptions extends ReadOptions {
+  /** The file's name ends with ".env", so a malformed first line is not taken for YAML. */
+  readonly isEnvByName: boolean;
+}
 
 type Syntax = "json" | "yaml" | "env";
 
@@ -18,11 +22,11 @@ const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
 const loadYaml = () => import("./syntax/yaml-pieces.ts");
 
-function syntaxOf(start: string, format: InputFormat | undefined): Syntax {
+function syntaxOf(start: string, { format, isEnvByName }: EntryOptions): Syntax {
   if (format === "env" || format === "yaml") return format;
   if (format === "json" || format === "jsonl" || /^\s*(?:[{[]|$)/.test(start)) return "json";
   const first = start.split(/[\r\n]/).find((line) => !/^\s*(?:#|$)/.test(line)) ?? "";
-  return format === undefined && ASSIGNMENT.test(first) ? "env" : "yaml";
+  return format === undefined && (isEnvByName || ASSIGNMENT.test(first)) ? "env" : "yaml";
 }
 
 function isJson(text: string): boolean {
@@ -36,11 +40,12 @@ function isJson(text: string): boolean {
 
 async function sniff(
   text: AsyncGenerator<string>,
-  format: InputFormat | undefined,
+  options: EntryOptions,
 ): Promise<{ syntax: Syntax; chunks: AsyncGenerator<string> }> {
   const { head, all } = await peek(text, SNIFFED_LENGTH);
   const start = head.join("");
-  const syntax = syntaxOf(start, format);
+  const syntax = syntaxOf(start, options);
+  const { format } = options;
   const mayBeFlow =
     format !== "json" && format !== "jsonl" && /^\s*(?:\[|\{\s*[a-z'])/i.test(start);
   if (syntax !== "json" || !mayBeFlow) return { syntax, chunks: all };
@@ -66,9 +71,9 @@ async function* envEntries(
 
 export async function* entriesOf(
   text: AsyncGenerator<string>,
-  options: ReadOptions,
+  options: EntryOptions,
 ): AsyncGenerator<FileEntry> {
-  const { syntax, chunks } = await sniff(text, options.format);
+  const { syntax, chunks } = await sniff(text, options);
   if (syntax === "env") return yield* envEntries(chunks, options);
   const piecesOf = syntax === "json" ? jsonPieces : (await loadYaml()).yamlPieces;
   let shape: Shape | undefined;

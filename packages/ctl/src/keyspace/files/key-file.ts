@@ -3,11 +3,11 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Host } from "../../host/host.ts";
 import { Spool } from "../../input/spool.ts";
-import { countLines, textOf } from "./decode.ts";
-import { entriesOf } from "./entries.ts";
+import { textOf } from "./decode.ts";
+import { entriesOf, type EntryOptions } from "./entries.ts";
+import { EntrySizeGuard } from "./entry-size-guard.ts";
 import { FileSummary } from "./file-summary.ts";
 import { InputError } from "./input-error.ts";
-import { ENTRY_BYTES_MAX, sizeText } from "./limits.ts";
 import type { PlacedRecord } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
 import { bytesOf, inputName, type OnProgress } from "./source.ts";
@@ -49,29 +49,16 @@ function decodeRecord(bytes: Buffer): PlacedRecord {
 async function fill(
   spool: Spool,
   text: AsyncGenerator<string>,
-  options: ReadOptions,
+  options: EntryOptions,
 ): Promise<FileSummary> {
-  // One check bounds what any parser holds, and ends endless input that has no keys.
-  let sinceEntry = 0;
-  async function* bounded(): AsyncGenerator<string> {
-    let line = 1;
-    for await (const chunk of text) {
-      if (sinceEntry > ENTRY_BYTES_MAX) {
-        const problem = `no entry ends within ${sizeText(ENTRY_BYTES_MAX)}, the limit for one entry or nested map; is this a file of keys?`;
-        throw new InputError(line, problem);
-      }
-      sinceEntry += chunk.length;
-      line += countLines(chunk);
-      yield chunk;
-    }
-  }
+  const guard = new EntrySizeGuard();
   const summary = new FileSummary();
   const header = Buffer.alloc(HEADER.bytes);
-  for await (const entry of entriesOf(bounded(), options)) {
+  for await (const entry of entriesOf(guard.watch(text), options)) {
     if ("isPartial" in entry) summary.isPartial = true;
     else if ("prefix" in entry) summary.addPrefix(entry);
     else {
-      sinceEntry = 0;
+      guard.entryEnded(entry.line);
       summary.addRecord(entry);
       header.writeBigInt64BE(entry.lease, HEADER.lease);
       header.writeUIntBE(entry.line, HEADER.line, LINE_BYTES);
@@ -91,8 +78,12 @@ export async function readKeyFile(
   const name = inputName(path);
   const spool = new Spool();
   const text = textOf(bytesOf(path, host, options.onProgress));
+  const isEnvByName = path.endsWith(".env");
   try {
-    const { index, prefix, isPartial, leases } = await fill(spool, text, options);
+    const { index, prefix, isPartial, leases } = await fill(spool, text, {
+      ...options,
+      isEnvByName,
+    });
     return {
       name,
       keys: index.size,

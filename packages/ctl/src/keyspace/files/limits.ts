@@ -10,6 +10,7 @@ export const LEASES_MAX = 1_000_000;
 
 /** What is parsed as a whole: one entry, or one nested map. */
 export const ENTRY_BYTES_MAX: number = 32 * MIB;
+export const ENTRY_LINES_MAX = 1_000_000;
 export const JSON_VALUES_MAX = 250_000;
 /** Lower than for JSON, because the YAML library needs about a kilobyte for each. Names count too. */
 export const YAML_SCALARS_MAX = 50_000;

@@ -33,8 +33,9 @@ const STYLE = {
 const BLANK_LINE = /^[ \t]+$/m;
 /** Characters that YAML forbids unless they are escaped. */
 const NONCHARACTERS = /[\ufffe\uffff]/;
-/** Without quotes, YAML 1.1 parsers reject a tab, and take the others for operators, times or numbers. */
-const NEEDS_QUOTES = /\t|^(?:=|<<)$|^\d{4}-\d\d?-\d\d?[Tt ]/;
+/** Without quotes, PyYAML rejects a tab, and takes the others for operators or times. The library misses some. */
+const NEEDS_QUOTES =
+  /\t|^(?:=|<<|\d{4}-\d\d?-\d\d?(?:[Tt]| +)\d\d?:\d\d:\d\d(?:\.\d*)?(?: *(?:Z|[-+]\d\d?(?::\d\d)?))?)$/;
 
 function preferredScalar(text: string): Scalar {
   const scalar = new Scalar(text);
@@ -51,7 +52,7 @@ function survives(text: string): boolean {
   const written = yamlDocument({ text: preferredScalar(text) });
   const isPlain = written === `text: ${text}\n`;
   // libyaml takes a tab at the start of a block for indentation.
-  if (isPlain || /^text: \|[+-]?\n+ +\t/.test(written)) return false;
+  if (isPlain || /^text: \|[+-]?[\n ]+\t/.test(written)) return false;
   try {
     return (parse(written, { schema: "failsafe" }) as Fields)["text"] === text;
   } catch {

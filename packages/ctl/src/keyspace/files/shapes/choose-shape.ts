@@ -6,7 +6,7 @@ import type { InputFormat } from "../formats.ts";
 import { InputError } from "../input-error.ts";
 import { memberOf, PAIRS, type Piece } from "../syntax/tree.ts";
 import { consulShape } from "./consul.ts";
-import { EXPORTED_FIELDS, exportedShape } from "./exported.ts";
+import { exportedShape } from "./exported.ts";
 import { dialectOf, LISTING_FIELDS, ListingShape } from "./listing.ts";
 import { nestedMapShape } from "./nested-map.ts";
 import { requirePrefix } from "./relative-keys.ts";
@@ -19,6 +19,7 @@ export interface ReadOptions {
   readonly prefix?: Uint8Array | undefined;
 }
 
+const ENTRY_FIELDS = /^(?:(?:key|value|prefix)(?:Base64)?|lease)$/i;
 /** Top-level names in error messages, and in the answers of other commands and of etcd's v2 API. */
 const ANSWER_FIELDS = /^(?:error|errorCode|header|action)$/i;
 
@@ -32,9 +33,8 @@ function detect({ kind, node }: Piece): "exported" | "listing" | "consul" | "map
   }
   const names = node.members.map(({ name }) => name);
   if (names.includes("flags") && names.includes("key")) return "consul";
-  if (kind === "item" || names.length === 0 || names.some((name) => EXPORTED_FIELDS.has(name))) {
-    return "exported";
-  }
+  const isEntry = names.some((name) => ENTRY_FIELDS.test(name));
+  if (kind === "item" || names.length === 0 || isEntry) return "exported";
   const isAnswer = names.includes("header") || names.includes("revision");
   if (isAnswer && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
   if (memberOf(node.members, PAIRS)?.kind === "list") return "listing";

@@ -42,8 +42,9 @@ export class EntryFields {
       if (!known.has(name)) {
         throw this.mistake(`unknown field ${plainJson(name.slice(0, SHOWN_NAME_LENGTH))}${advice}`);
       }
-      if (this.get(name) !== value)
+      if (this.get(name) !== value) {
         throw this.mistake(`field "${name}" is there twice; remove one`);
+      }
     }
   }
 

@@ -6,8 +6,6 @@ const KEY_FIELDS = ["key", "keyBase64", "value", "valueBase64", "lease"];
 const PREFIX_FIELDS = ["prefix", "prefixBase64"];
 const KNOWN = { key: new Set(KEY_FIELDS), prefix: new Set(PREFIX_FIELDS) };
 
-export const EXPORTED_FIELDS: ReadonlySet<string> = new Set([...KEY_FIELDS, ...PREFIX_FIELDS]);
-
 export function exportedShape(): Shape {
   let isFirst = true;
   return {

@@ -59,8 +59,9 @@ function valueOf(fields: EntryFields): Buffer {
   if (value !== undefined && !isScalar(value) && !forms.includes("valueBase64")) {
     return embeddedValue(fields, value);
   }
-  if (forms.includes("valueText"))
+  if (forms.includes("valueText")) {
     throw fields.mistake(`${forms[0]} and valueText exclude each other`);
+  }
   return fields.bytes("value");
 }
 

@@ -28,11 +28,12 @@ function* flatten(prefix: Buffer, path: string, { members }: MapNode): Generator
       new InputError(line, `${shown(Buffer.concat([prefix, Buffer.from(path + name)]))} ${text}`);
     if (names.has(name)) throw mistake("is there twice");
     names.add(name);
-    if (isNull(value))
+    if (isNull(value)) {
       throw mistake('is null, which no key can hold; write "" or "null", or remove it');
-    if (value.kind === "map" && value.members.length > 0)
+    }
+    if (value.kind === "map" && value.members.length > 0) {
       yield* flatten(prefix, `${path}${name}/`, value);
-    else yield relativeRecord(prefix, path + name, valueText(value, line), line);
+    } else yield relativeRecord(prefix, path + name, valueText(value, line), line);
   }
 }
 

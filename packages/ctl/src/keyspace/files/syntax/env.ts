@@ -29,12 +29,12 @@ function substitution(line: number): InputError {
 }
 
 function unquoted(rest: string, line: number): string {
-  const comment = rest.search(/[ \t]#/);
+  const comment = rest.search(/(?<![ \t])[ \t]+#/);
   const value = (comment < 0 ? rest : rest.slice(0, comment)).replace(
     /^[ \t]+|(?<![ \t])[ \t]+$/g,
     "",
   );
-  if (comment >= 0) checkTrailingComment(value, rest.slice(comment + 1), line);
+  if (comment >= 0) checkTrailingComment(value, rest.slice(comment), line);
   if (/\$[{(]|^`/.test(value)) throw substitution(line);
   return value;
 }
@@ -77,8 +77,9 @@ class EnvParser {
     }
     const rest = text.slice(start.length);
     const [opening, quote] = /^[ \t]*(["'])/.exec(rest) ?? [];
-    if (opening === undefined || quote === undefined)
+    if (opening === undefined || quote === undefined) {
       return { name, line, value: unquoted(rest, line) };
+    }
     this.open = { name, line, quote, lines: [] };
     return this.#continue(this.open, rest.slice(opening.length));
   }
@@ -107,6 +108,7 @@ export async function* variablesOf(chunks: AsyncIterable<string>): AsyncGenerato
       if (variable !== undefined) yield variable;
     }
   }
-  if (parser.open !== undefined)
+  if (parser.open !== undefined) {
     throw new InputError(parser.open.line, "the closing quote is missing");
+  }
 }

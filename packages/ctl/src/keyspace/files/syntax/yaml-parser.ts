@@ -43,6 +43,13 @@ function* tokensOf(
     if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
       throw tooManyElements(lineAt(parser.offset), YAML_SCALARS_MAX);
     }
+    // The library takes a lone CR for text, so a comment would swallow the lines after it.
+    if (lexeme[0] === "#" && /\r[^\r\n]/.test(lexeme)) {
+      throw new InputError(
+        lineAt(parser.offset),
+        "a line ends with CR alone; save the file with LF or CRLF",
+      );
+    }
     // The stack also holds the document and the current scalar.
     if (parser.stack.length > DEPTH_MAX + 2) throw tooDeep(lineAt(parser.offset));
     yield* parser.next(lexeme);
@@ -64,8 +71,9 @@ export function parseYaml(text: string, firstLine: number): ParsedYaml {
   for (const { errors, contents } of new Composer(OPTIONS).compose(tokens, true, text.length)) {
     const [error] = errors;
     // An error at the very end belongs to this section's last line, not to the next section.
-    if (error)
+    if (error) {
       throw new InputError(lineAt(Math.min(error.pos[0], text.length - 1)), problemText(error));
+    }
     if (contents === null || isEmpty(contents, text)) continue;
     if (root !== undefined) {
       throw new InputError(

@@ -8,8 +8,8 @@ import type { ParsedYaml } from "./yaml-parser.ts";
 
 /** Tags that leave the text as it is. */
 const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;
-const COMMENT = /[ \t]*(#.?)/y;
-const COMMENT_AFTER_NAME = /[ \t]*:[ \t]+(#.?)/y;
+const COMMENT = /([ \t]*#.?)/y;
+const COMMENT_AFTER_NAME = /[ \t]*:([ \t]+#.?)/y;
 
 type YamlPair = YAMLMap.Parsed["items"][number];
 
@@ -37,13 +37,16 @@ export class TreeBuilder {
         'YAML would drop the word that starts with "!" as a tag; put the value in quotes, or give bytes as valueBase64';
       throw new InputError(line, text);
     }
+    // A document that is only text is refused later, with a message that fits files in other formats.
+    if (depth === 0 && isScalar(source)) return { kind: "string", line, text: source.source };
     let node: Node;
     if (isMap(source)) node = { kind: "map", line, members: this.#members(source, depth + 1) };
     else if (isScalar(source)) node = this.#scalar(source, line);
     else
       node = { kind: "list", line, items: source.items.map((item) => this.build(item, depth + 1)) };
-    if (source.anchor !== undefined)
+    if (source.anchor !== undefined) {
       this.#anchors.define(source.anchor, node, this.#yaml.text, isValue);
+    }
     return node;
   }
 
@@ -57,7 +60,10 @@ export class TreeBuilder {
         'YAML would join the lines of a value without quotes; start it with "|" to keep them, or ">" to join them';
       throw new InputError(line, problem);
     }
-    this.#checkComment(COMMENT, end, text);
+    // An empty scalar is placed after the blanks that precede its comment.
+    let blanks = end;
+    while (/[ \t]/.test(this.#yaml.text[blanks - 1] ?? "")) blanks--;
+    this.#checkComment(COMMENT, blanks, text);
     return { kind: tag?.endsWith(":str") === true ? "string" : "plain", line, text };
   }
 
@@ -82,7 +88,7 @@ export class TreeBuilder {
   }
 
   #merged(sources: readonly ParsedNode[], key: ParsedNode, depth: number): Member[] {
-    const maps = sources.map((source) => this.build(source, depth - 1));
+    const maps = sources.map((source) => this.build(source, depth));
     if (maps.length > 0 && maps.every((map) => map.kind === "map")) {
       return maps.flatMap(({ members }) => members);
     }
@@ -91,13 +97,11 @@ export class TreeBuilder {
   }
 
   #member({ key, value }: YamlPair, depth: number): Member {
-    const name = this.build(key, depth, false);
-    const { line } = name;
-    if (!("text" in name)) {
-      throw new InputError(
-        line,
-        'a name must be text; put a value that starts with "{" or "[" in quotes',
-      );
+    const name = isMap(key) || isSeq(key) ? undefined : this.build(key, depth, false);
+    const line = this.#yaml.lineAt(key.range[0]);
+    if (name === undefined || !("text" in name)) {
+      const text = 'a name must be text; put a value that starts with "{" or "[" in quotes';
+      throw new InputError(line, text);
     }
     if (value === null) {
       throw new InputError(

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { assertRefused, readInput } from "./testing/read-input.ts";
+
+function* endless(start: string, repeated: string): Generator<Buffer> {
+  yield Buffer.from(start);
+  const chunk = Buffer.from(repeated.repeat(Math.ceil(65_536 / repeated.length)));
+  for (;;) yield chunk;
+}
+
+test("endless input is refused", async () => {
+  const tooLong = /no entry ends within 32 MiB/;
+  const line = `${"y".repeat(99)}\n`;
+  await assertRefused(endless("", line), tooLong);
+  await assertRefused(endless('{"key":"a","value":"', "y"), tooLong);
+  await assertRefused(endless("A='", "y\n"), tooLong);
+  await assertRefused(endless("", "---\n"), /10,000 empty documents/);
+  await assertRefused(endless("", "["), /100 levels deep/);
+  await assertRefused(endless('{"a":[', "1,"), /250,000 elements/);
+  await assertRefused(endless("", "\0"), /binary data/);
+});
+
+test("YAML that is parsed as a whole is bounded", async () => {
+  await assertRefused(`a: ${"[".repeat(10_000)}`, /100 levels deep/);
+  await assertRefused(`a: [${"1,".repeat(60_000)}]`, /50,000 elements/);
+});
+
+test("lists may be larger than what is parsed as a whole", async () => {
+  const count = 1200;
+  const value = "v".repeat(30_000);
+  const layouts: readonly (readonly [string, (key: string) => string, string, string])[] = [
+    ["[", (key) => JSON.stringify({ key, flags: 0, value }), ",", "]"],
+    ['{"revision":2,"kvs":[', (key) => JSON.stringify({ key, value }), ",", "]}"],
+    ["", (key) => `- key: ${key}\n  value: ${value}\n`, "", ""],
+    ["revision: 2\nkvs:\n", (key) => `  - key: ${key}\n    value: ${value}\n`, "", ""],
+  ];
+  for (const [start, entry, separator, end] of layouts) {
+    const entries = Array.from({ length: count }, (_, i) => entry(`k${i}`));
+    const file = await readInput(start + entries.join(separator) + end);
+    let last = "";
+    for await (const batch of file.records()) last = batch.at(-1)!.key.toString();
+    await file.close();
+    assert.deepEqual([file.keys, last], [count, `k${count - 1}`]);
+  }
+});

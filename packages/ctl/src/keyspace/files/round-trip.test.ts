@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
+import fc from "fast-check";
+import { createJsonPrinter } from "../../printers/json.ts";
+import { Output } from "../../printers/output.ts";
+import { loadPlainPrinter } from "../../printers/plain/plain-printer.ts";
+import type { Printer } from "../../printers/printer.ts";
+import { FORMAT_NAMES, type FormatName, loadFormat } from "./formats.ts";
+import { type KeyRecord, prefixFields, recordFields } from "./record.ts";
+import { awkwardBytes, awkwardText } from "./testing/arbitraries.ts";
+import { assertKeys, readInput, recordsOf } from "./testing/read-input.ts";
+import { exactScalar, yamlDocument } from "./yaml-writer.ts";
+
+const RUNS = { seed: 7, numRuns: 50 };
+const NONE = Buffer.alloc(0);
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+const record = (key: string, value: string): KeyRecord => ({
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  lease: 0n,
+});
+
+const chunkSizes = fc.constantFrom(61, 65_536);
+const someRecords = fc.uniqueArray(
+  fc.record({
+    key: awkwardBytes.filter((key) => key.length > 0),
+    value: awkwardBytes,
+    lease: fc.constantFrom(0n, 7587862094563246631n, -5n),
+  }),
+  { selector: ({ key }) => hex(key), maxLength: 6 },
+);
+
+async function assertSame(
+  text: string | Buffer,
+  records: readonly KeyRecord[],
+  chunkBytes: number,
+) {
+  const file = await readInput(text, { chunkBytes });
+  const plain = ({ key, value, lease }: KeyRecord) => [hex(key), hex(value), lease];
+  assert.deepEqual((await recordsOf(file)).map(plain), records.map(plain));
+  assert.ok(records.every(({ key }) => file.has(key)));
+  assert.equal(file.isPartial, false);
+  return file;
+}
+
+async function exported(format: FormatName, records: readonly KeyRecord[], prefix: Buffer = NONE) {
+  const { write } = await loadFormat(format);
+  return [prefixFields(prefix), ...records.map(recordFields)].map(write).join("");
+}
+
+for (const format of FORMAT_NAMES) {
+  test(`every prefix, key and value comes back from ${format}`, async () => {
+    const property = fc.asyncProperty(
+      awkwardBytes,
+      someRecords,
+      chunkSizes,
+      async (prefix, some, size) => {
+        const records = some.map((one) => ({ ...one, key: Buffer.concat([prefix, one.key]) }));
+        const file = await assertSame(await exported(format, records, prefix), records, size);
+        assert.equal(hex(file.prefix!), hex(prefix));
+      },
+    );
+    await fc.assert(property, RUNS);
+  });
+
+  test(`${format} has no raw control characters`, async () => {
+    const records = [record("a\u001b[31m", "\u0085\u202etxt"), record("b", "\u007f\n \n")];
+    assert.doesNotMatch(await exported(format, records), /[^\P{C}\n]/u);
+  });
+}
+
+test("YAML shows the lines of a value as lines, unless only escapes are exact", async () => {
+  const values = ["x: 1\n \ny: yes\n", "8080", " \n", "a\tb"];
+  const text = await exported(
+    "yaml",
+    values.map((value, i) => record(`/${i}`, value)),
+  );
+  const entries = ["|\n    x: 1\n     \n    y: yes", '"8080"', '" \\n"', '"a\\tb"'];
+  assert.equal(
+    text,
+    `- prefix: ""\n${entries.map((value, i) => `- key: /${i}\n  value: ${value}\n`).join("")}`,
+  );
+});
+
+const PRINTERS: Record<string, () => Promise<Printer> | Printer> = {
+  "get -w json": () => createJsonPrinter(false),
+  "get -w json --hex": () => createJsonPrinter(true),
+  "get -o json": () => loadPlainPrinter("json"),
+};
+
+for (const [name, load] of Object.entries(PRINTERS)) {
+  test(`every key and value comes back from ${name}`, async () => {
+    const property = fc.asyncProperty(
+      someRecords,
+      chunkSizes,
+      fc.boolean(),
+      async (records, size, isTerminal) => {
+        fc.pre(records.length === 0 || records.some(({ value }) => value.length > 0));
+        const kvs = records.map((one) =>
+          KeyValue.create({ ...one, createRevision: 2, modRevision: 2, version: 1 }),
+        );
+        const header = ResponseHeader.create({ revision: 2 });
+        const response = RangeResponse.create({ header, kvs, count: kvs.length });
+        const output = new Output(undefined, isTerminal ? 80 : undefined);
+        (await load()).print({ kind: "get", response, valueOnly: false }, output);
+        await assertSame(output.stdout, records, size);
+      },
+    );
+    await fc.assert(property, RUNS);
+  });
+}
+
+test("every value comes back from a Consul export", async () => {
+  const values = fc.array(awkwardBytes, { maxLength: 6 });
+  const property = fc.asyncProperty(values, chunkSizes, async (all, size) => {
+    const records = all.map((value, i) => ({ key: Buffer.from(`app/${i}`), value, lease: 0n }));
+    const items = records.map(({ key, value }) => ({
+      key: key.toString(),
+      flags: 0,
+      value: base64(value),
+    }));
+    await assertSame(JSON.stringify(items, undefined, "\t"), records, size);
+  });
+  await fc.assert(property, RUNS);
+});
+
+test("every text comes back from a nested map and from .env", async () => {
+  const property = fc.asyncProperty(awkwardText, chunkSizes, async (text, chunkBytes) => {
+    const flags = { prefix: "/p/", chunkBytes };
+    await assertKeys(JSON.stringify({ a: { b: text } }), { "/p/a/b": text }, flags);
+    await assertKeys(yamlDocument({ a: { b: exactScalar(text) } }), { "/p/a/b": text }, flags);
+    const quoted = text.replaceAll(/["\\$]/g, "\\$&").replaceAll("\r", "\\r");
+    if (!text.includes("\0")) await assertKeys(`A="${quoted}"\r\n`, { "/p/A": text }, flags);
+  });
+  await fc.assert(property, RUNS);
+});

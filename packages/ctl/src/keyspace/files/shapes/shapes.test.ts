@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { assertKeys, assertRefused, readInput } from "../testing/read-input.ts";
+
+const HEADER = '"header":{"cluster_id":14841639068965178418,"revision":4}';
+const FULL = '{"key":"YQ==","mod_revision":2,"value":"eA==","lease":7587899820116905989}';
+const EMPTY = '{"key":"Yg==","mod_revision":3}';
+const listed = (fields: string): string =>
+  `{"revision":2,"count":1,"more":false,"kvs":[{"key":"a",${fields}"modRevision":2}]}`;
+
+test("etcdctl's JSON is read with all digits of its leases", async () => {
+  const text = `{${HEADER},"kvs":[${FULL},${EMPTY}],"count":2}`;
+  await assertKeys(text, { a: "x", b: "" });
+  await assertKeys(`[${FULL},${EMPTY}]`, { a: "x", b: "" });
+  await assertKeys(`${FULL}\n${EMPTY}`, { a: "x", b: "" });
+  await assertKeys(`{${HEADER}}`, {});
+  const { leases, isPartial, prefix } = await readInput(text, { prefix: "/p/" });
+  assert.deepEqual([[...leases], isPartial, prefix], [[7587899820116905989n], false, undefined]);
+});
+
+test("a listing that omits keys is partial", async () => {
+  for (const tail of ['"more":true,"count":2', '"count":2']) {
+    assert.equal((await readInput(`{${HEADER},"kvs":[${FULL}],${tail}}`)).isPartial, true);
+  }
+});
+
+test("a listing without values blanks none", async () => {
+  const keysOnly = `{${HEADER},"kvs":[${EMPTY}],"count":1}`;
+  await assertRefused(keysOnly, /--keys-only.*--format etcdctl-keys$/);
+  await assertRefused(keysOnly, /--keys-only/, { format: "etcdctl" });
+  await assertRefused(`[${EMPTY}]`, /--keys-only/);
+  await assertKeys(keysOnly, { b: "" }, { format: "etcdctl-keys" });
+  await assertRefused(listed(""), /--keys-only/);
+  for (const countOnly of [
+    `{${HEADER},"count":2}`,
+    '{"revision":6,"count":5}',
+    "revision: 6\ncount: 0\n",
+  ]) {
+    await assertRefused(countOnly, /--count-only/, { prefix: "/p/" });
+  }
+});
+
+test("a truncated listing in YAML is refused", async () => {
+  await assertRefused(
+    "revision: 2\ncount: 1\nmore: false\nkvs:\n  - key: a\n    value: sec",
+    /:5: .*truncated/,
+  );
+});
+
+test("an embedded JSON value gives its exact bytes, or is refused", async () => {
+  await assertKeys(listed('"value":{"b": 1},"valueIsCompact":true,'), { a: '{"b":1}' });
+  await assertKeys(listed('"value":[1],"valueText":"[ 1.0 ]",'), { a: "[ 1.0 ]" });
+  await assertRefused(listed('"value":[2],"valueText":"[ 1 ]",'), /value and valueText differ/);
+  await assertRefused(listed('"value":["secret"],'), /exact bytes .* unknown/);
+  const yaml =
+    'revision: 2\nkvs:\n  - key: a\n    value:\n      b: [1, "1", x, null]\n    valueIsCompact: true\n';
+  await assertKeys(yaml, { a: '{"b":[1,"1","x",null]}' });
+});
+
+test("pairs that may be text or base64 need --format", async () => {
+  const text = '{"kvs":[{"key":"YQ==","value":"eA=="}]}';
+  await assertRefused(text, /--format etcdctl .* --format get/);
+  await assertKeys(text, { a: "x" }, { format: "etcdctl" });
+  await assertKeys(text, { "YQ==": "eA==" }, { format: "get" });
+});
+
+test("a Consul export is told from our entries by its flags", async () => {
+  const text = '[{"key":"app/","flags":0,"value":null},{"key":"app/a","flags":0,"value":"eA=="}]';
+  await assertKeys(text, { "app/": "", "app/a": "x" });
+  await assertKeys('[{"key":"a","value":"eA=="}]', { a: "eA==" });
+  const flagged = '[{"key":"a","flags":42,"value":"eA=="}]';
+  await assertRefused(flagged, /--format consul/);
+  await assertKeys(flagged, { a: "x" }, { format: "consul" });
+});
+
+test("a nested map is flattened below the prefix", async () => {
+  const expected = {
+    "/p/a/b": "1.10",
+    "/p/a/c": "12345678901234567890",
+    "/p/d": '[1.0,"x"]',
+    "/p/e": "{}",
+    "/p/f": "",
+  };
+  for (const text of [
+    '{"a":{"b":1.10,"c":12345678901234567890},"d":[1.0, "x"],"e":{},"f":""}',
+    "a: # comment\n  b: 1.10\n  c: 12345678901234567890\n---\nd:\n- 1.0\n- x\ne: {}\nf:\n",
+  ]) {
+    await assertKeys(text, expected, { prefix: "/p/" });
+    assert.equal((await readInput(text, { prefix: "/p/" })).prefix?.toString(), "/p/");
+  }
+});
+
+test("a nested map loses nothing silently", async () => {
+  const cases: readonly (readonly [string, RegExp])[] = [
+    ['{"a/b":"secret",\n"a":{"b":2}}', /:2: \/p\/a\/b is there twice$/],
+    ["a:\n  b: 1\na:\n  c: 2\n", /:3: \/p\/a is there twice$/],
+    ["a: ~\n", /:1: \/p\/a is null/],
+    ["/a: 1\n", /--prefix ""$/],
+    ["a: 1\n---\n- b\n", /:3: expected a map/],
+  ];
+  for (const [text, message] of cases) await assertRefused(text, message, { prefix: "/p/" });
+  await assertRefused("a: b\n", /a nested map needs --prefix/);
+  await assertRefused("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
+});
+
+test("what resembles another format is a nested map only with --format", async () => {
+  for (const text of [
+    '{"kye":"a","value":"b"}',
+    "Error: context deadline exceeded\n",
+    "kvs:\n- a\n",
+    '{"revision":8,"deleted":1}',
+  ]) {
+    await assertRefused(text, /--format map/, { prefix: "/p/" });
+    assert.ok((await readInput(text, { prefix: "/p/", format: "map" })).keys > 0);
+  }
+});

@@ -1,0 +1,64 @@
+/** Runs `readKeyFile` on input in memory. */
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { MemoryHost } from "../../../testing/memory-host.ts";
+import type { InputFormat } from "../formats.ts";
+import { type KeyFile, readKeyFile } from "../key-file.ts";
+import type { PlacedRecord } from "../record.ts";
+
+export type Input = string | Buffer | Generator<Buffer>;
+
+export interface Flags {
+  readonly format?: InputFormat;
+  readonly prefix?: string;
+  /** The input arrives in chunks of this many bytes. */
+  readonly chunkBytes?: number;
+}
+
+function* chunksOf(input: Input, size: number): Generator<Buffer> {
+  if (typeof input !== "string" && !Buffer.isBuffer(input)) return yield* input;
+  const bytes = Buffer.from(input);
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}
+
+export function readInput(
+  input: Input,
+  { format, prefix, chunkBytes = 65_536 }: Flags = {},
+): Promise<KeyFile> {
+  const host = Object.assign(new MemoryHost([]), {
+    stdin: Readable.from(chunksOf(input, chunkBytes)),
+  });
+  return readKeyFile("-", host, {
+    format,
+    prefix: prefix === undefined ? undefined : Buffer.from(prefix),
+  });
+}
+
+export async function recordsOf(file: KeyFile): Promise<PlacedRecord[]> {
+  const records: PlacedRecord[] = [];
+  for await (const batch of file.records()) records.push(...batch);
+  return records;
+}
+
+export async function assertKeys(
+  input: Input,
+  expected: Record<string, string>,
+  flags?: Flags,
+): Promise<void> {
+  const records = await recordsOf(await readInput(input, flags));
+  const pairs = records.map(({ key, value }) => [key.toString(), value.toString()]);
+  assert.deepEqual(Object.fromEntries(pairs), expected);
+}
+
+/** Also checks that the message is one line, and lacks the word "secret", which tests use for values. */
+export async function assertRefused(input: Input, message: RegExp, flags?: Flags): Promise<void> {
+  const isExpected = (error: unknown): boolean => {
+    assert.ok(error instanceof CtlError, String(error));
+    assert.match(error.message, message);
+    assert.doesNotMatch(error.message, /secret|\n/);
+    return error.exitCode === ExitCode.invalidInput;
+  };
+  await assert.rejects(readInput(input, flags), isExpected, `expected ${message}`);
+}
