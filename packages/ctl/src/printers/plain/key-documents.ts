@@ -24,15 +24,31 @@ function keyFields(kv: KeyValue, isKeyOnly = false): Fields {
 
 const previous = (kv: KeyValue | undefined): Fields => ({ previous: kv && keyFields(kv) });
 
-function range(response: RangeResponse, isKeysOnly = false): Fields {
-  const { count, kvs, more } = response;
-  return { count, more, kvs: kvs.map((kv) => keyFields(kv, isKeysOnly)) };
+function range({ count, kvs, more }: RangeResponse): Fields {
+  return { count, more, kvs: kvs.map((kv) => keyFields(kv)) };
+}
+
+/** The revisions stay last, so that `import` notices a truncated file. */
+function withExactValue(row: Fields): Fields {
+  const { key, value } = row;
+  return value instanceof StoredValue ? { key, value, ...value.exactFields, ...row } : row;
 }
 
 export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Document {
   const revision = response.header?.revision;
   if (holds === "count") return { fields: { revision, count: response.count } };
-  return { fields: { revision, ...range(response, holds === "keys") }, each: "kvs" };
+  const { count, more } = response;
+  const rows = response.kvs.map((kv) => keyFields(kv, holds === "keys"));
+  const fields = {
+    revision,
+    count,
+    more,
+    get kvs() {
+      return rows.map(withExactValue);
+    },
+  };
+  // Tables and templates get the entries without those fields. JSON and YAML skip what is not enumerable.
+  return { fields: Object.defineProperty(fields, "rows", { value: rows }), each: "rows" };
 }
 
 export function putDocument(response: PutResponse): Document {

@@ -37,11 +37,11 @@ function message(fields: Readonly<Record<number, string | Uint8Array>>): Buffer 
 test("a value is JSON if it holds an object or an array, and text otherwise", async () => {
   assert.equal(
     await valueIn(' {"b": 1.10, "a": [ ], "b": 12345678901234567890}'),
-    '"value":{"b":1.10,"a":[],"b":12345678901234567890}',
+    '"value":{"b":1.10,"a":[],"b":12345678901234567890},"valueText":" {\\"b\\": 1.10, \\"a\\": [ ], \\"b\\": 12345678901234567890}"',
   );
   assert.equal(await valueIn("10"), '"value":"10"');
   assert.equal(await valueIn("{10"), '"value":"{10"');
-  assert.equal(await valueIn('{"a":"\u202e"}'), '"value":{"a":"\\u202e"}');
+  assert.equal(await valueIn('{"a":"\u202e"}'), '"value":{"a":"\\u202e"},"valueIsCompact":true');
   assert.equal(await valueIn(Buffer.of(0xff)), '"valueBase64":"/w=="');
 });
 

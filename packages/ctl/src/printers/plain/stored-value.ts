@@ -6,6 +6,14 @@ import { JsonText } from "./json-text.ts";
 const [BRACE, BRACKET] = [0x7b, 0x5b];
 const SPACES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d]);
 
+function isCompact(json: string): boolean {
+  try {
+    return JSON.stringify(JSON.parse(json)) === json;
+  } catch {
+    return false; // Nested too deeply for the stack.
+  }
+}
+
 /** Its bytes belong to the response: print them before the next one comes. */
 export class StoredValue {
   readonly bytes: Buffer;
@@ -27,6 +35,16 @@ export class StoredValue {
     const first = this.bytes.find((byte) => !SPACES.has(byte));
     const text = first === BRACE || first === BRACKET ? this.text : undefined;
     return text === undefined ? undefined : JsonText.parse(text);
+  }
+
+  /**
+   * Embedded JSON loses its spacing, its escapes, and in YAML the spelling of numbers. These fields tell `import`
+   * the exact bytes. Other values need none.
+   */
+  get exactFields(): Readonly<Record<string, unknown>> {
+    const text = this.json?.text;
+    if (text === undefined) return {};
+    return isCompact(text) ? { valueIsCompact: true } : { valueText: text };
   }
 }
 
