@@ -2,6 +2,8 @@ import {
   type Bytes,
   ChangesRequest,
   type ChangesResponse,
+  type EraseRequest,
+  type EraseResponse,
   History,
   type PurgeResponse,
   RangeAtRequest,
@@ -94,5 +96,16 @@ export class HistoryClient {
       "repeatable",
       options,
     );
+  }
+
+  /**
+   * Removes purged values that a compaction has dropped from the files of all members, whatever the namespace. Yields
+   * one result for each member. Needs the role root.
+   */
+  erase(
+    request: Partial<EraseRequest> = {},
+    options?: CallOptions,
+  ): AsyncGenerator<EraseResponse, void, void> {
+    return this.#caller.serverStream(History.erase, request, options);
   }
 }

@@ -1317,6 +1317,164 @@ function readPurgeResponse(r: BinaryReader, end: number, target?: PurgeResponse)
   return m;
 }
 
+export interface EraseRequest {
+  /** The store is first compacted to this revision, unless it is already. 0 for no compaction. */
+  compactRevision: number;
+  /** By default a member skips its log and its store if it has erased them since the last compaction. */
+  force: boolean;
+}
+
+export const EraseRequest: MessageType<EraseRequest> = {
+  typeName: "kvorumpb.EraseRequest",
+  create: createEraseRequest,
+  write: writeEraseRequest,
+  read: readEraseRequest,
+  encode: (message) => encodeWith(message, writeEraseRequest),
+  decode: (bytes) => decodeWith(bytes, readEraseRequest),
+  fields: () => [
+    { name: "compact_revision", localName: "compactRevision", number: 1, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "force", localName: "force", number: 2, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyEraseRequest(): EraseRequest {
+  return {
+    compactRevision: 0,
+    force: false,
+  };
+}
+
+function createEraseRequest(init?: Partial<EraseRequest>): EraseRequest {
+  if (init === undefined) {
+    return emptyEraseRequest();
+  }
+  return {
+    compactRevision: init.compactRevision ?? 0,
+    force: init.force ?? false,
+  };
+}
+
+function writeEraseRequest(m: EraseRequest, w: BinaryWriter): void {
+  if (m.compactRevision !== 0) {
+    w.byte(8);
+    w.int64Number(m.compactRevision);
+  }
+  if (m.force) {
+    w.byte(16);
+    w.bool(m.force);
+  }
+}
+
+function readEraseRequest(r: BinaryReader, end: number, target?: EraseRequest): EraseRequest {
+  const m = target ?? emptyEraseRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.compactRevision = r.int64Number();
+        break;
+      case 16:
+        m.force = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface EraseResponse {
+  header: ResponseHeader | undefined;
+  memberId: bigint;
+  name: string;
+  /** Why the member's files may still hold purged values; empty if they do not. */
+  error: string;
+}
+
+export const EraseResponse: MessageType<EraseResponse> = {
+  typeName: "kvorumpb.EraseResponse",
+  create: createEraseResponse,
+  write: writeEraseResponse,
+  read: readEraseResponse,
+  encode: (message) => encodeWith(message, writeEraseResponse),
+  decode: (bytes) => decodeWith(bytes, readEraseResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "member_id", localName: "memberId", number: 2, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "name", localName: "name", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "error", localName: "error", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyEraseResponse(): EraseResponse {
+  return {
+    header: undefined,
+    memberId: 0n,
+    name: "",
+    error: "",
+  };
+}
+
+function createEraseResponse(init?: Partial<EraseResponse>): EraseResponse {
+  if (init === undefined) {
+    return emptyEraseResponse();
+  }
+  return {
+    header: init.header,
+    memberId: init.memberId ?? 0n,
+    name: init.name ?? "",
+    error: init.error ?? "",
+  };
+}
+
+function writeEraseResponse(m: EraseResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  if (m.memberId !== 0n) {
+    w.byte(16);
+    w.bigint(m.memberId);
+  }
+  if (m.name.length !== 0) {
+    w.byte(26);
+    w.string(m.name);
+  }
+  if (m.error.length !== 0) {
+    w.byte(34);
+    w.string(m.error);
+  }
+}
+
+function readEraseResponse(r: BinaryReader, end: number, target?: EraseResponse): EraseResponse {
+  const m = target ?? emptyEraseResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 16:
+        m.memberId = r.uint64();
+        break;
+      case 26:
+        m.name = r.string();
+        break;
+      case 34:
+        m.error = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 /** Reading needs the permission to read all keys of the range, as a Range does now. */
 export const History: {
   /**
@@ -1337,6 +1495,12 @@ export const History: {
    * range. JSON: /v3/kvorum/history/purge.
    */
   readonly purge: MethodDefinition<PurgeRequest, PurgeResponse>;
+  /**
+   * Makes every member rewrite its files, so that they hold no purged value that a compaction has dropped. Sends one
+   * response for each member, when it is done or has failed. Needs the role root, and can be repeated.
+   * JSON: /v3/kvorum/history/erase.
+   */
+  readonly erase: MethodDefinition<EraseRequest, EraseResponse>;
 } = {
   changes: {
     path: "/kvorumpb.History/Changes",
@@ -1373,5 +1537,14 @@ export const History: {
     responseType: PurgeResponse,
     requestStream: false,
     responseStream: false,
+  },
+  erase: {
+    path: "/kvorumpb.History/Erase",
+    service: "kvorumpb.History",
+    name: "Erase",
+    requestType: EraseRequest,
+    responseType: EraseResponse,
+    requestStream: false,
+    responseStream: true,
   },
 };

@@ -34,6 +34,14 @@ export function historyMethods(member: MemberPort): MethodRegistration[] {
       },
       complete,
     ),
+    serverStreamFor(member, History.erase, async (own, request, { call, sink }) => {
+      // One short response for each member needs no flow control.
+      for await (const response of own.history.erase(request)) {
+        if (call.isCanceled) return;
+        sink.write(complete(response));
+      }
+      sink.end();
+    }),
   ];
 }
 

@@ -71,6 +71,7 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/history/range": History.rangeAt,
   "/v3/kvorum/history/revision": History.revisionAt,
   "/v3/kvorum/history/purge": History.purge,
+  "/v3/kvorum/history/erase": History.erase,
   "/v3/kvorum/invitation/create": Invitations.create,
   "/v3/kvorum/invitation/greet": Invitations.greet,
   "/v3/kvorum/invitation/join": Invitations.join,

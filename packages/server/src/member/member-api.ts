@@ -120,6 +120,10 @@ export class MemberApi implements MemberPort {
       rangeAt: (request) => service.rangeAt(request, this.#who),
       revisionAt: (request) => service.revisionAt(request, this.#who),
       purge: (request) => service.purge(request, this.#who),
+      erase: (request) => {
+        this.checkRoot();
+        return this.#member.erasure.eraseAll(request, this.#who);
+      },
       isExpiry: (revision) => service.isExpiry(revision),
     };
   }

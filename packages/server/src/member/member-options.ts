@@ -76,6 +76,8 @@ export interface MemberStore {
   readonly directory: string;
   /** An empty store beside the live one. */
   stageStore(): Promise<StagedStore>;
+  /** See `StoreDir`. */
+  removeEarlier(isInUse: () => boolean): Promise<string[]>;
   /** Call it when everything that the member needs has been read and is undamaged. Write nothing before. */
   accept(): Promise<void>;
   /**

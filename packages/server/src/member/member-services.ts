@@ -5,6 +5,7 @@ import type { MemberCore } from "./member-core.ts";
 import { type MemberSettings, type MemberWorld, requestTimeoutMs } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
 import { AuthService } from "./services/auth-service.ts";
+import { ErasureService } from "./services/erasure-service.ts";
 import { HistoryService } from "./services/history-service.ts";
 import { InvitationService } from "./services/invitation-service.ts";
 import { KvService } from "./services/kv-service.ts";
@@ -15,6 +16,7 @@ import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import { flagsOf } from "./settings/flags-of.ts";
+import { Eraser } from "./space/eraser.ts";
 import type { ShortDisk } from "./space/short-disk.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
@@ -73,6 +75,17 @@ export function createAuth({ settings, world, opened, core }: MemberParts): Auth
 export function createHistory({ opened, core }: MemberParts): HistoryService {
   const { proposals, reads } = core;
   return new HistoryService({ state: opened.state, proposals, reads });
+}
+
+export function createErasure(
+  { world, opened, core }: MemberParts,
+  maintenance: MaintenanceService,
+): ErasureService {
+  const { proposals, reads, transport } = core;
+  const { state, identity } = opened;
+  const eraser = new Eraser({ opened, core, maintenance });
+  const parts = { state, proposals, reads, transport, eraser };
+  return new ErasureService({ ...parts, memberId: identity.memberId, log: world.env.log });
 }
 
 export function createMembership({

@@ -23,6 +23,7 @@ import {
 } from "./member-options.ts";
 import {
   createAuth,
+  createErasure,
   createHistory,
   createInvitations,
   createKv,
@@ -36,6 +37,7 @@ import type { HeaderFields } from "./ports.ts";
 import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { defragmentForGain } from "./routines/defragment-for-gain.ts";
+import { HistoryBackfill } from "./routines/history-backfill.ts";
 import { LeaderLoss } from "./routines/leader-loss.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
@@ -43,6 +45,7 @@ import { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { Releases } from "./routines/releases.ts";
 import type { AuthService } from "./services/auth-service.ts";
+import type { ErasureService } from "./services/erasure-service.ts";
 import type { HistoryService } from "./services/history-service.ts";
 import type { InvitationService } from "./services/invitation-service.ts";
 import type { KvService } from "./services/kv-service.ts";
@@ -63,6 +66,8 @@ export class Member {
   readonly leases: LeaseService;
   readonly auth: AuthService;
   readonly history: HistoryService;
+  readonly erasure: ErasureService;
+  readonly backfill: HistoryBackfill;
   readonly membership: MembershipService;
   readonly invitations: InvitationService;
   readonly settings: SettingsService;
@@ -150,6 +155,9 @@ export class Member {
     this.invitations = createInvitations(parts, this.membership);
     this.settings = createSettings(parts);
     this.maintenance = createMaintenance(parts);
+    this.erasure = createErasure(parts, this.maintenance);
+    const { transport } = this.#core;
+    this.backfill = new HistoryBackfill({ state, transport, log: world.env.log });
     this.#reclaimer = new SpaceReclaimer({
       state,
       space: this.#space,
@@ -279,6 +287,7 @@ export class Member {
     const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.#core;
     this.disk.giveUp();
     this.#publisher.stop();
+    this.backfill.stop();
     driver.stop();
     applyQueue.stop();
     proposals.stop();
@@ -314,6 +323,7 @@ export class Member {
     for (const routine of this.#routines) routine.tick(nowMs);
     this.watches.tick();
     void this.#opened.state.archive?.tick(this.#opened.state.foreground);
+    this.backfill.tick(nowMs);
     this.#opened.state.tokens.tick(nowMs);
   }
 

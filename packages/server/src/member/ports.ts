@@ -25,6 +25,8 @@ import type {
   CompactionResponse,
   DeleteRangeRequest,
   DeleteRangeResponse,
+  EraseRequest,
+  EraseResponse,
   HashKVRequest,
   HashKVResponse,
   HashResponse,
@@ -58,6 +60,7 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import type { OfferedSegment } from "../history/archive/backfill.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
@@ -68,6 +71,7 @@ import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { AuthChangeKind, AuthChanges, Done } from "./raft-request.ts";
 
+export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 export { KNOWN_SINCE, type NewRequestKind } from "./known-since.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
@@ -180,6 +184,7 @@ export interface HistoryPort {
   rangeAt(request: RangeAtRequest): AsyncIterable<RangeAtResponse>;
   revisionAt(request: RevisionAtRequest): Promise<RevisionAtResponse>;
   purge(request: PurgeRequest): Promise<PurgeResponse>;
+  erase(request: EraseRequest): AsyncIterable<EraseResponse>;
   /** True if the end of a lease has made the revision. Known until the revision is compacted. */
   isExpiry(revision: number): boolean;
 }
@@ -271,6 +276,24 @@ export interface MemberPort
   onLeaderLost(listener: () => void): () => void;
 }
 
+/** One member's part in erasing purged values from the files of all. */
+export interface EraseStep {
+  /** `settle`: apply the log and finish compactions. `erase`: rewrite the files. */
+  readonly phase: "settle" | "erase";
+  /** The log up to here has the purge and the compaction. */
+  readonly index: number;
+  /** The store's compacted revision at that index; 0 if there is none. */
+  readonly compactRevision: number;
+  readonly force: boolean;
+}
+
+export interface SegmentChunkRequest {
+  /** See `historySegments`. */
+  readonly index: number;
+  readonly segment: OfferedSegment;
+  readonly offset: number;
+}
+
 /** Requests between members, apart from Raft messages. They go over the peer port. */
 export interface PeerRequests {
   promoteMember(id: bigint): Promise<void>;
@@ -279,6 +302,15 @@ export interface PeerRequests {
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** False if the member's disk is nearly full. Members before 0.2.0 reject. */
   hasRoom(): Promise<boolean>;
+  /**
+   * Starts the step unless it is running. Resolves to false if it takes longer than a request may: ask again then.
+   * Members before 0.3.0 reject this request and the next two with Unimplemented.
+   */
+  erase(step: EraseStep): Promise<boolean>;
+  /** The member's history segments, without anything that the log up to `index` purges; none if it lags behind. */
+  historySegments(index: number): Promise<OfferedSegment[]>;
+  /** The next bytes of a segment's file. Rejects if the segment is gone or has changed. */
+  historyChunk(request: SegmentChunkRequest): Promise<Uint8Array>;
 }
 
 /** The member as the peer port uses it. */

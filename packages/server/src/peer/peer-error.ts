@@ -3,6 +3,8 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
 
 const STATUS_OK = 200;
+/** The peer is of a release that does not know the path. */
+const STATUS_NOT_FOUND = 404;
 
 export function encodePeerError(error: unknown): string {
   const code = error instanceof EtcdError ? error.code : GrpcCode.Unknown;
@@ -13,10 +15,8 @@ export function encodePeerError(error: unknown): string {
 export function bodyOrThrow(reply: PeerReply): Buffer {
   if (reply.status === STATUS_OK) return reply.body;
   const text = reply.body.toString();
-  throw (
-    decodePeerError(text) ??
-    new EtcdError(GrpcCode.Unknown, `peer answered ${reply.status}: ${text}`)
-  );
+  const code = reply.status === STATUS_NOT_FOUND ? GrpcCode.Unimplemented : GrpcCode.Unknown;
+  throw decodePeerError(text) ?? new EtcdError(code, `peer answered ${reply.status}: ${text}`);
 }
 
 function decodePeerError(text: string): EtcdError | undefined {

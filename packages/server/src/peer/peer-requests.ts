@@ -7,7 +7,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { PeerRequests } from "../member/ports.ts";
+import type { OfferedSegment, PeerRequests } from "../member/ports.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
@@ -51,6 +51,8 @@ async function post(
 
 export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
   const kept: Send = (url, call) => options.connections.call(url, call);
+  const postJson = (path: string, request: object): Promise<Buffer> =>
+    post(options, path, kept, Buffer.from(JSON.stringify(request)));
   return {
     promoteMember: async (id) => {
       await post(options, PATHS.promote + id.toString(), callPeer);
@@ -68,5 +70,9 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
       return HashKVResponse.decode(await post(options, PATHS.hashKV, kept, body));
     },
     hasRoom: async () => (await post(options, PATHS.room, kept)).toString() === "true",
+    erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
+    historySegments: async (index) =>
+      JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],
+    historyChunk: (request) => postJson(PATHS.historyChunk, request),
   };
 }

@@ -8,10 +8,11 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { PeerHost } from "../member/ports.ts";
+import type { EraseStep, PeerHost, SegmentChunkRequest } from "../member/ports.ts";
 import { encodeMember } from "../membership/member-codec.ts";
+import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";
-import { PATHS, REQUEST_BYTES_MAX } from "./protocol.ts";
+import { HEADERS, PATHS, REQUEST_BYTES_MAX } from "./protocol.ts";
 import { readSnapshotUpload } from "./snapshot-upload.ts";
 import { versionDocument } from "../lib/version.ts";
 
@@ -26,6 +27,18 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
+}
+
+/** Reads the JSON body of a request that only current members may make, because it gets values or is expensive. */
+async function readFromMember(host: PeerHost, request: IncomingMessage): Promise<unknown> {
+  const body = await readBody(request);
+  const from = parseHex(request.headers[HEADERS.from]);
+  // The server has compared the cluster id if there is one.
+  const isOfCluster = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
+  if (!isOfCluster || !host.members().some(({ id }) => id === from)) {
+    throw new Error("the sender is not known as a member of this cluster");
+  }
+  return JSON.parse(body.toString());
 }
 
 const handlers: Record<string, Handler> = {
@@ -46,6 +59,14 @@ const handlers: Record<string, Handler> = {
     return HashKVResponse.encode(await host.hashKV(message));
   },
   [`POST ${PATHS.room}`]: async (host) => String(await host.hasRoom()),
+  [`POST ${PATHS.erase}`]: async (host, request) =>
+    String(await host.erase((await readFromMember(host, request)) as EraseStep)),
+  [`POST ${PATHS.historySegments}`]: async (host, request) => {
+    const { index } = (await readFromMember(host, request)) as { index: number };
+    return JSON.stringify(await host.historySegments(index));
+  },
+  [`POST ${PATHS.historyChunk}`]: async (host, request) =>
+    host.historyChunk((await readFromMember(host, request)) as SegmentChunkRequest),
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
     const { message, chunks } = await readSnapshotUpload(request);
     await host.receiveSnapshot(message, chunks);

@@ -136,7 +136,10 @@ export interface Backend {
   sizeBytes(): Promise<number>;
   /** Approximate bytes of a span on disk as of the last `flush`, garbage included. */
   spanBytes(span: BucketSpan): Promise<number>;
-  /** See `Engine` for these three. */
+  /** See `Engine` for these six. */
+  snapshotsClosed(): Promise<void>;
+  expunge(): Promise<void>;
+  obsoleteFiles(): Promise<string[]>;
   flush(): Promise<void>;
   readonly needsReopen: boolean;
   reopen(): Promise<void>;

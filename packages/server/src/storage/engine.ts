@@ -147,6 +147,15 @@ export interface Engine {
   flush(): Promise<void>;
   /** Drops deleted and overwritten data of a range from disk, unless a snapshot pins it. Default: all keys. */
   compact(range?: KeyRange): Promise<void>;
+  /** Resolves when the snapshots that are open now have been closed. */
+  snapshotsClosed?(): Promise<void>;
+  /**
+   * Like `compact` for all keys, but verifies that no live file was left out, and rejects otherwise. Older snapshots
+   * must be closed. Replaced files stay while iterators use them: see `obsoleteFiles`.
+   */
+  expunge?(): Promise<void>;
+  /** Removes the files that nothing needs, and names those that remain although they are not live, or not yet. */
+  obsoleteFiles?(): Promise<string[]>;
   /** Bytes that the entries take on disk, garbage included. */
   sizeBytes(): Promise<number>;
   /** Approximate bytes that the flushed entries of a range take on disk, garbage included. */

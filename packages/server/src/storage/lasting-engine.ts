@@ -170,9 +170,25 @@ export class LastingEngine implements Engine {
   }
 
   compact(range?: KeyRange): Promise<void> {
+    return this.#compact((engine) => engine.compact(range));
+  }
+
+  async snapshotsClosed(): Promise<void> {
+    await Promise.all([this.#reign.engine.snapshotsClosed?.(), ...this.#former.values()]);
+  }
+
+  expunge(): Promise<void> {
+    return this.#compact((engine) => engine.expunge?.() ?? engine.compact());
+  }
+
+  obsoleteFiles(): Promise<string[]> {
+    return this.#compactions.run(async () => (await this.#reign.engine.obsoleteFiles?.()) ?? []);
+  }
+
+  #compact(compact: (engine: Engine) => Promise<void>): Promise<void> {
     return this.#compactions.run(async () => {
       const hasSpace = (this.#options.room.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
-      const compaction = this.#reign.engine.compact(range);
+      const compaction = compact(this.#reign.engine);
       // LevelDB crashes if a write or a flush fails during a manual compaction.
       if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);
       await compaction;

@@ -190,6 +190,21 @@ export class StoreDir {
     };
   }
 
+  /**
+   * Removes the directories of earlier stores, which a failed removal has left, unless `isInUse` says that one may be
+   * staged. Returns the names of those that remain beside the live one.
+   */
+  async removeEarlier(isInUse: () => boolean): Promise<string[]> {
+    const { fs } = this.#options.env;
+    const names = await fs.readdir(this.#memberDir);
+    const { number: live } = this.#store.place;
+    const others = names.filter((name) => (parseStoreName(name) ?? live) !== live);
+    const earlier = isInUse() ? [] : others.filter((name) => parseStoreName(name)! < live);
+    for (const name of earlier) await fs.remove(`${this.#memberDir}/${name}`);
+    await fs.syncDirectory(this.#memberDir);
+    return others.filter((name) => !earlier.includes(name));
+  }
+
   /** Closes the live store, which unlocks the data directory. */
   async close(): Promise<void> {
     await this.#store.backend.close();

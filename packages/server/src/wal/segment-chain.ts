@@ -4,6 +4,7 @@ import type { File } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
 import type { LogHead } from "./group.ts";
 import { SegmentAllocator } from "./segment-allocator.ts";
+import { BROKEN_SUFFIX } from "./segment-files.ts";
 import { encodeHeader, HEADER_BYTES, segmentName } from "./segment-header.ts";
 import type { WalMetadata } from "./segment-header.ts";
 
@@ -69,9 +70,7 @@ export class SegmentChain {
 
   /** Writes a group durably. `head` is the log before it. */
   async write(bytes: Uint8Array, head: LogHead): Promise<void> {
-    if (this.#position + bytes.length > this.#capacity && this.#position > HEADER_BYTES) {
-      await this.#cut(head);
-    }
+    if (this.#position + bytes.length > this.#capacity) await this.cut(head);
     if (this.#position + bytes.length > this.#capacity) {
       await this.#extend(this.#position + bytes.length);
     }
@@ -95,8 +94,23 @@ export class SegmentChain {
     await this.#file.close();
   }
 
-  /** Ends the current segment at its last group and goes on in the prepared one. */
-  async #cut(head: LogHead): Promise<void> {
+  /** Removes the copies of segments that ended in a torn write. */
+  async removeBroken(): Promise<void> {
+    const { env, directory } = this.#options;
+    for (const name of await env.fs.readdir(directory)) {
+      if (name.endsWith(BROKEN_SUFFIX)) await env.fs.remove(`${directory}/${name}`);
+    }
+    await env.fs.syncDirectory(directory);
+  }
+
+  /** Finishes the file of the next segment, so that a cut does not hold up writes while it is filled. */
+  async prepareCut(): Promise<void> {
+    if (this.#position > HEADER_BYTES) await this.#next.take();
+  }
+
+  /** Ends the current segment at its last group, if it has any, and goes on in the prepared one. */
+  async cut(head: LogHead): Promise<void> {
+    if (this.#position <= HEADER_BYTES) return;
     const sequence = this.#segments.at(-1)!.sequence + 1;
     await this.#next.take();
     await this.#file.truncate(this.#position);

@@ -7,6 +7,9 @@ import { parseSegmentName } from "./segment-header.ts";
 /** No segment is larger. The limit keeps a wrong file size from becoming a huge allocation. */
 const SEGMENT_BYTES_MAX = 2 ** 32;
 
+/** Ends the name of the copy that is kept of a segment with a torn tail. */
+export const BROKEN_SUFFIX = ".broken";
+
 export interface SegmentFile {
   readonly name: string;
   readonly path: string;

@@ -75,6 +75,8 @@ export class Wal {
   #underWay: WalWrite | undefined;
   #releasing: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
+  /** True if the next group is to begin a new segment. */
+  #isCutDue = false;
   #closed = false;
 
   constructor(parts: WalParts) {
@@ -134,6 +136,25 @@ export class Wal {
     });
     this.#releasing = release.catch(() => undefined);
     return release;
+  }
+
+  /**
+   * Begins a new segment. Resolves to the index that `release` needs in order to remove every record that was durable
+   * at the call. Entries up to that index may still be uncommitted.
+   */
+  async cut(): Promise<number> {
+    const { chain } = this.#parts;
+    const refusal = this.#refusal();
+    if (refusal !== undefined) throw refusal;
+    await chain.prepareCut();
+    this.#isCutDue = true;
+    await this.append({}, { sync: true });
+    return Math.max(...chain.segments.map(({ previousIndex }) => previousIndex));
+  }
+
+  /** Removes the copies that starts have kept of segments with a torn tail. The log never reads them. */
+  removeBroken(): Promise<void> {
+    return this.#parts.chain.removeBroken();
   }
 
   /** Writes what is waiting and closes the files. Idempotent. Later calls reject. */
@@ -213,8 +234,12 @@ export class Wal {
 
   async #writeGroup(group: Group): Promise<void> {
     const bytes = group.toBytes();
-    if (bytes.length === 0) return;
     const { clock, chain, observe } = this.#parts;
+    if (this.#isCutDue) {
+      this.#isCutDue = false;
+      await chain.cut(this.#durable);
+    }
+    if (bytes.length === 0) return;
     const start = clock.monotonicMs();
     this.#underWay = { lastIndex: group.head.last.index };
     await chain.write(bytes, this.#durable);

@@ -10,6 +10,7 @@
 import type { File, FileSystem } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
 import { preparedName } from "./segment-allocator.ts";
+import { BROKEN_SUFFIX } from "./segment-files.ts";
 import type { ReadSegmentInfo } from "./wal-reader.ts";
 
 /**
@@ -39,7 +40,7 @@ export async function cutTornTail(
   segment: ReadSegmentInfo,
   bytes: Uint8Array,
 ): Promise<void> {
-  await writeNewFile(fs, `${segment.path}.broken`, bytes);
+  await writeNewFile(fs, `${segment.path}${BROKEN_SUFFIX}`, bytes);
   bytes.fill(0, segment.content.goodEnd);
   const prepared = `${directory}/${preparedName}`;
   await writeNewFile(fs, prepared, bytes);

@@ -97,6 +97,7 @@ export function scriptMember(script: Partial<ScriptedMember> = {}): ScriptedMemb
       rangeAt: notScripted,
       revisionAt: notScripted,
       purge: notScripted,
+      erase: notScripted,
       isExpiry: () => false,
     },
     invitations: { create: notScripted, join: notScripted },

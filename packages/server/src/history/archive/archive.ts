@@ -26,6 +26,14 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { Origins } from "../origins/origins.ts";
+import {
+  CHUNK_BYTES,
+  fetchSegment,
+  type OfferedSegment,
+  type SegmentSource,
+  type Transfer,
+  unlessAborted,
+} from "./backfill.ts";
 import { joinable } from "./chain.ts";
 import { KeptCompaction } from "./kept-compaction.ts";
 import type { Purge, Purges } from "./purges.ts";
@@ -69,8 +77,10 @@ export class Archive implements VersionKeeper {
   /** The newest compaction that has changed the index. */
   #compactedTo = 0;
   #tickedMs = -Infinity;
-  /** Settles when small segments have become one. No purge runs meanwhile, or else what it removes could come back. */
-  #joining: Promise<void> | undefined = undefined;
+  #isReadable = false;
+  /** Settles when a join or a backfill has ended. No purge runs meanwhile, or else what it removes could come back. */
+  #rewriting: Promise<unknown> | undefined = undefined;
+  #backfill: AbortController | undefined = undefined;
   /** Settles when the segments have lost what all purges so far remove; undefined if they have. */
   #purging: Promise<unknown> | undefined = undefined;
   #purgeCount = 0;
@@ -152,6 +162,7 @@ export class Archive implements VersionKeeper {
     }
     this.#started.resolve();
     await settled;
+    this.#isReadable = true;
     this.#readable.resolve();
   }
 
@@ -162,6 +173,7 @@ export class Archive implements VersionKeeper {
   forget(backend: Backend, { scheduled }: CompactionMarks): void {
     this.#compactedTo = scheduled;
     this.#purgeCount++;
+    this.abortBackfill();
     noteRemoval(backend, scheduled);
     this.#segments.disown();
     void this.#turns.change(() => this.#segments.removeAll());
@@ -174,12 +186,101 @@ export class Archive implements VersionKeeper {
     this.#tickedMs = nowMs;
     await this.#started.promise;
     await this.#turns.change(() => this.#trim());
-    if (this.#joining !== undefined || this.#purging !== undefined) return;
+    if (this.#rewriting !== undefined || this.#purging !== undefined) return;
     const small = joinable(this.#segments.all, this.#options.limits().retentionMs);
     if (small.length === 0) return;
-    this.#joining = this.#join(small, new TurnSlicer(this.#options.clock, foreground));
-    await this.#joining;
-    this.#joining = undefined;
+    await this.#rewrite(this.#join(small, new TurnSlicer(this.#options.clock, foreground)));
+  }
+
+  /** Whether older history would be kept, and `backfill` can begin now. */
+  get canBackfill(): boolean {
+    const isIdle = this.#isReadable && this.#rewriting === undefined && this.#purging === undefined;
+    return isIdle && this.reach > 0 && this.#options.limits().retentionMs > 0;
+  }
+
+  /**
+   * Extends the history by one older segment of another member; resolves to false if it has none that fits. No
+   * compaction may be unfinished at the call, because the index could still have versions of that segment. A purge or
+   * a snapshot aborts the transfer, since the other member may not have applied it.
+   */
+  async backfill(source: SegmentSource, foreground: Foreground): Promise<boolean> {
+    if (!this.canBackfill) return false;
+    const { clock } = this.#options;
+    this.#backfill = new AbortController();
+    const { signal } = this.#backfill;
+    const slicer = new TurnSlicer(clock, foreground);
+    try {
+      return await this.#rewrite(
+        this.#fetch({ files: this.#files, source, clock, slicer, signal }),
+      );
+    } catch (error) {
+      if (signal.aborted) return false;
+      throw error;
+    }
+  }
+
+  abortBackfill(): void {
+    this.#backfill?.abort();
+  }
+
+  async #fetch(transfer: Transfer): Promise<boolean> {
+    const { source, signal } = transfer;
+    const { reach } = this;
+    const offered = (await unlessAborted(source.list(), signal)).find(
+      ({ previous, revision }) =>
+        previous < reach && reach <= revision && revision <= this.#compactedTo,
+    );
+    if (offered === undefined || !(await this.#segments.admits(offered))) return false;
+    const overlapped = this.#segments.all.filter(({ previous }) => previous < offered.revision);
+    const segment = await fetchSegment(offered, overlapped, transfer);
+    return this.#turns.change(async () => {
+      if (!signal.aborted && this.reach === reach)
+        return this.#segments.replace(overlapped, segment);
+      await this.#files.remove([segment]);
+      return false;
+    });
+  }
+
+  /** The segments that another member may fetch. */
+  offer(): Promise<OfferedSegment[]> {
+    return this.read(async () =>
+      this.#segments.all.map(({ previous, revision, timeMs, bytes }) => ({
+        previous,
+        revision,
+        timeMs,
+        bytes,
+      })),
+    );
+  }
+
+  /** The next bytes of an offered segment. */
+  chunk({ previous, revision, bytes }: OfferedSegment, offset: number): Promise<Uint8Array> {
+    return this.read(async () => {
+      const segment = this.#segments.all.find((one) => one.revision === revision);
+      if (segment?.previous !== previous || segment.bytes !== bytes) {
+        throw new Error("the segment has been rewritten or removed");
+      }
+      return new SegmentReader(this.#options.fs, segment).chunk(offset, CHUNK_BYTES);
+    });
+  }
+
+  /** Resolves when no file has a version that a purge so far has removed. Rejects if a file cannot be removed. */
+  async sweep(): Promise<void> {
+    await this.#started.promise;
+    while (this.#purging !== undefined || this.#rewriting !== undefined) {
+      this.abortBackfill();
+      await Promise.all([this.#purging, this.#rewriting]);
+    }
+    await this.#rewrite(this.#turns.change(() => this.#segments.sweep()));
+  }
+
+  /** Keeps purges and other rewrites waiting until `work` ends. */
+  #rewrite<T>(work: Promise<T>): Promise<T> {
+    const ended = work.finally(() => {
+      this.#rewriting = undefined;
+    });
+    this.#rewriting = ended.catch(() => undefined);
+    return ended;
   }
 
   /**
@@ -188,6 +289,7 @@ export class Archive implements VersionKeeper {
    */
   purge(purge: Purge, { index }: Pick<StoreState, "index">): Promise<number> {
     this.#purgeCount++;
+    this.abortBackfill();
     this.#segments.version++;
     const purging = this.#purge(purge, laterChangeIn(index)).finally(() => {
       if (this.#purging === purging) this.#purging = undefined;
@@ -197,7 +299,7 @@ export class Archive implements VersionKeeper {
   }
 
   async #purge(purge: Purge, laterChange: LaterChange): Promise<number> {
-    await Promise.all([this.#started.promise, this.#joining, this.#purging]);
+    await Promise.all([this.#started.promise, this.#rewriting, this.#purging]);
     return this.#turns.change(async () => {
       try {
         return await this.#segments.purge(purge, laterChange);

@@ -3,7 +3,7 @@ import { OriginPage } from "../origins/origin-page.ts";
 import { type Gap, widened } from "./gaps.ts";
 import { hasKey } from "./key-ranges.ts";
 import { mergeVersions } from "./merge-versions.ts";
-import type { PastVersion } from "./past-version.ts";
+import { compareVersions, type PastVersion } from "./past-version.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import { type Keys, type Segment, SegmentReader } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
@@ -49,7 +49,7 @@ export async function purgeSegment(
   return { segment: purged!, removed };
 }
 
-/** Writes neighbouring segments as one. Theirs are still there afterwards. */
+/** Writes neighbouring or overlapping segments as one. Theirs are still there afterwards. */
 export async function joinSegments(
   files: SegmentFiles,
   segments: readonly Segment[],
@@ -74,10 +74,13 @@ async function copyVersions(
 ): Promise<void> {
   for (const reader of readers) for (const gap of await reader.gaps()) writer.addGap(gap);
   const sources = readers.map((reader) => reader.versions(ALL_KEYS, Infinity));
+  let last: PastVersion | undefined;
   for await (const versions of mergeVersions(sources)) {
     for (const version of versions) {
       const { key, main, sub, segment } = version;
-      if (isOmitted(key)) continue;
+      const isRepeated = last?.key === key && compareVersions(last, version) === 0;
+      last = version;
+      if (isRepeated || isOmitted(key)) continue;
       if (version.version === 0) writer.addTombstone(key, main, sub);
       else writer.addPut(key, main, sub, await segment!.record(version));
       await slicer.pause();

@@ -41,7 +41,7 @@ export class SegmentFiles {
     bytesMax: number,
     write: (writer: SegmentWriter) => Promise<boolean>,
   ): Promise<Segment | undefined> {
-    await createPrivateDirectory(this.fs, this.directory);
+    await this.createDirectory();
     const path = `${this.directory}/${segmentName(span)}`;
     const temporary = `${path}${UNFINISHED}`;
     try {
@@ -57,6 +57,23 @@ export class SegmentFiles {
     }
     await this.fs.remove(temporary);
     return undefined;
+  }
+
+  /** Where another member's segment is stored until it is verified. */
+  get downloadPath(): string {
+    return `${this.directory}/backfill${UNFINISHED}`;
+  }
+
+  async createDirectory(): Promise<void> {
+    await createPrivateDirectory(this.fs, this.directory);
+  }
+
+  /** Gives a complete and durable file the name of its segment. */
+  async adopt(segment: Segment): Promise<Segment> {
+    const path = `${this.directory}/${segmentName(segment)}`;
+    await this.fs.rename(segment.path, path);
+    await this.fs.syncDirectory(this.directory);
+    return { ...segment, path };
   }
 
   async remove(segments: readonly Segment[]): Promise<void> {

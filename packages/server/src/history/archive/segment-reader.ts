@@ -86,6 +86,20 @@ export class SegmentReader {
     return copyBytes(record);
   }
 
+  /** Checks the checksum of every part. */
+  async verify(pause: () => Promise<void>): Promise<void> {
+    const { pages, records, origins } = await this.#open();
+    for (const { place } of [...pages, ...records, ...origins]) {
+      await this.#part(place);
+      await pause();
+    }
+  }
+
+  /** Bytes of the file as it is stored, for another member. */
+  chunk(offset: number, lengthMax: number): Promise<Uint8Array> {
+    return this.#read(offset, Math.max(0, Math.min(lengthMax, this.segment.bytes - offset)));
+  }
+
   async gaps(): Promise<readonly Gap[]> {
     return (await this.#open()).gaps ?? [];
   }

@@ -6,6 +6,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction.ts";
 import { TurnSlicer } from "../../mvcc/turn.ts";
+import type { OfferedSegment } from "./backfill.ts";
 import { chainTo, outdated } from "./chain.ts";
 import { missingBytes } from "./disk-space.ts";
 import type { Purge } from "./purges.ts";
@@ -106,15 +107,40 @@ export class Segments {
     await this.#options.files.remove([segment]).catch(() => undefined);
   }
 
-  /** Puts one segment in the place of several neighbours; removes it if they are not all there any more. */
-  async replace(former: readonly Segment[], joined: Segment): Promise<void> {
-    const first = this.#all.indexOf(former[0]!);
+  /**
+   * Puts one segment in the place of several neighbours, or before all others if there are none. Removes it, and
+   * resolves to false, if they are not all there any more.
+   */
+  async replace(former: readonly Segment[], joined: Segment): Promise<boolean> {
+    const first = former.length === 0 ? 0 : this.#all.indexOf(former[0]!);
     if (former.some((segment, at) => this.#all[first + at] !== segment)) {
-      return this.#options.files.remove([joined]);
+      await this.#options.files.remove([joined]);
+      return false;
     }
     this.#all.splice(first, former.length, joined);
     this.version++;
-    return this.#options.files.remove(former);
+    await this.#options.files.remove(former);
+    return true;
+  }
+
+  /** Whether the limits allow another member's older segment. Otherwise it would be fetched and dropped in turns. */
+  async admits({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
+    const { files, clock, limits } = this.#options;
+    const { retentionMs, bytesMax } = limits();
+    const total = this.#all.reduce((sum, segment) => sum + segment.bytes, bytes);
+    if (this.#ahead.length > 0 || timeMs < clock.wallMs() - retentionMs || total > bytesMax) {
+      return false;
+    }
+    // The disk is measured at the directory. A merge holds the fetched bytes twice.
+    await files.createDirectory();
+    return (await missingBytes(files, 2 * bytes)) === 0;
+  }
+
+  /** Removes files that are not segments in use: an earlier removal has failed. Nothing may be writing one. */
+  async sweep(): Promise<void> {
+    const { files } = this.#options;
+    const used = new Set([...this.#all, ...this.#ahead].map(({ path }) => path));
+    await files.remove((await files.list()).filter(({ path }) => !used.has(path)));
   }
 
   /** Removes the versions of the purged keys from all segments up to the purge's revision; resolves to their number. */

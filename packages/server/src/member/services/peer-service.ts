@@ -21,8 +21,10 @@ import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
-import type { PeerHost } from "../ports.ts";
+import type { EraseStep, OfferedSegment, PeerHost, SegmentChunkRequest } from "../ports.ts";
+import type { HistoryBackfill } from "../routines/history-backfill.ts";
 import type { ShortDisk } from "../space/short-disk.ts";
+import type { ErasureService } from "./erasure-service.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
@@ -37,6 +39,8 @@ interface ReachedMember {
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
   readonly disk: Pick<ShortDisk, "isShort">;
+  readonly erasure: Pick<ErasureService, "poll">;
+  readonly backfill: Pick<HistoryBackfill, "offer" | "chunk">;
 }
 
 export interface PeerServiceOptions {
@@ -215,6 +219,18 @@ export class PeerService implements PeerHost {
 
   hasRoom(): Promise<boolean> {
     return Promise.resolve(!this.#options.member().disk.isShort);
+  }
+
+  erase(step: EraseStep): Promise<boolean> {
+    return this.#options.member().erasure.poll(step);
+  }
+
+  historySegments(index: number): Promise<OfferedSegment[]> {
+    return this.#options.member().backfill.offer(index);
+  }
+
+  historyChunk(request: SegmentChunkRequest): Promise<Uint8Array> {
+    return this.#options.member().backfill.chunk(request);
   }
 }
 

@@ -5,6 +5,7 @@
  * pauses while more changes wait than memory should hold.
  */
 import type { Clock, Timer } from "../../env/env.ts";
+import { assert } from "../../lib/assert.ts";
 import type { SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { Wal } from "../../wal/wal.ts";
@@ -80,6 +81,29 @@ export class Checkpointer {
     if (checkpoint.index <= stableLog.snapshot().metadata.index) return;
     stableLog.setCheckpoint(checkpoint);
     this.#compactLog(checkpoint);
+  }
+
+  /** Index of the last durable checkpoint. */
+  get durableIndex(): number {
+    return this.#options.stableLog.snapshot().metadata.index;
+  }
+
+  /**
+   * Releases the log ahead of schedule: in memory up to `inMemory`, on disk up to `onDisk`. A follower that lacks these
+   * entries will need a snapshot.
+   */
+  async releaseLog(inMemory: number, onDisk: number): Promise<void> {
+    const { stableLog, wal, onFatal } = this.#options;
+    const { index, term } = stableLog.snapshot().metadata;
+    assert(onDisk <= index, `release of entry ${onDisk} beyond the checkpoint ${index}`);
+    stableLog.compact(inMemory);
+    try {
+      await wal.append({ checkpoint: { index, term } }, { sync: true });
+      await wal.release(onDisk);
+    } catch (error) {
+      if (!this.#stopped) onFatal(error);
+      throw error;
+    }
   }
 
   /** Call it before a snapshot replaces state and log. No checkpoint starts until `reset`. */

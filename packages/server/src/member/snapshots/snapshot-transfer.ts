@@ -102,6 +102,15 @@ export class SnapshotTransfer {
     return received.staged;
   }
 
+  get isReceiving(): boolean {
+    return this.#receiving;
+  }
+
+  /** Removes a received snapshot that Raft has refused. None may be in the course of being received or installed. */
+  discardRefused(): Promise<void> {
+    return this.#discardReceived();
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     await this.#discardReceived();

@@ -105,6 +105,18 @@ export class RecordingHost implements PeerHost {
     return Promise.resolve(this.isRoomy);
   }
 
+  erase(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
+  historySegments(): Promise<never[]> {
+    return Promise.resolve([]);
+  }
+
+  historyChunk(): Promise<never> {
+    return Promise.reject(new Error("not asked for here"));
+  }
+
   hashKV(): Promise<never> {
     return Promise.reject(new Error("not asked for here"));
   }

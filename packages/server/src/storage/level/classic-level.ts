@@ -16,6 +16,7 @@ import { isLackOfRoom } from "../../env/lack-of-room.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/open-files.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
+import { createDeferred } from "../../lib/deferred.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
@@ -34,6 +35,7 @@ import type {
 } from "../engine.ts";
 import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
+import { expunge, obsoleteAmong } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, type LiveFile, REFUSED_WRITE } from "./level-check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
@@ -187,13 +189,21 @@ function translate(thrown: unknown, directory: string): EngineError {
 
 class ClassicLevelSnapshot implements EngineSnapshot {
   readonly inner: LevelSnapshot;
+  readonly #onClosed: () => void;
 
-  constructor(inner: LevelSnapshot) {
+  /** `open` has a promise for as long as the snapshot is open. */
+  constructor(inner: LevelSnapshot, open: Set<Promise<void>>) {
+    const { promise, resolve } = createDeferred<void>();
     this.inner = inner;
+    open.add(promise);
+    this.#onClosed = () => {
+      open.delete(promise);
+      resolve();
+    };
   }
 
   close(): Promise<void> {
-    return this.inner.close();
+    return this.inner.close().finally(this.#onClosed);
   }
 }
 
@@ -235,6 +245,7 @@ class ClassicLevelEngine implements Engine {
   readonly #tableReads: TableReads;
   readonly #manifest: ManifestFollower;
   readonly #splitKeys = new SplitKeys(this);
+  readonly #openSnapshots = new Set<Promise<void>>();
   #lookedMs = -Infinity;
   readonly #sharing: EngineSharing | undefined;
   readonly #writes = new Mutex();
@@ -288,7 +299,7 @@ class ClassicLevelEngine implements Engine {
 
   snapshot(): EngineSnapshot {
     try {
-      return new ClassicLevelSnapshot(this.#db.snapshot());
+      return new ClassicLevelSnapshot(this.#db.snapshot(), this.#openSnapshots);
     } catch (error) {
       throw translate(error, this.#directory);
     }
@@ -331,6 +342,27 @@ class ClassicLevelEngine implements Engine {
     });
     await this.#compactRange(gte, lt);
     await this.#followManifest();
+  }
+
+  async snapshotsClosed(): Promise<void> {
+    await Promise.all(this.#openSnapshots);
+  }
+
+  expunge(): Promise<void> {
+    return expunge({
+      tables: this.#manifest.tables,
+      tablesAt: (level) => Number(this.#db.getProperty(`leveldb.num-files-at-level${level}`)),
+      flush: () => this.flush(),
+      compact: () => this.compact(),
+    });
+  }
+
+  async obsoleteFiles(): Promise<string[]> {
+    await this.flush();
+    const names = await this.#look();
+    // LevelDB does not sync its deletions, so a power failure could bring the files back.
+    await this.#fs.syncDirectory(this.#directory);
+    return obsoleteAmong(names, this.#manifest.tables);
   }
 
   async #compactRange(first: Uint8Array, last: Uint8Array): Promise<void> {

@@ -14,17 +14,31 @@ export async function compactionMarkers(
   { gte, lt }: { readonly gte: Uint8Array; readonly lt: Uint8Array },
 ): Promise<EngineBatch> {
   const keys: Uint8Array[] = [];
-  for (const { firstKey, lastKey } of tables) {
+  const repeated: Uint8Array[] = [];
+  for (const table of tables) {
+    const { firstKey, lastKey } = table;
     const [first, last] = [userKey(firstKey), userKey(lastKey)];
     if (last.compare(gte) < 0 || first.compare(lt) >= 0) continue;
     if (!first.equals(last)) {
       keys.push(Buffer.concat([first.compare(gte) < 0 ? gte : first, Uint8Array.of(0)]));
     } else if (isTombstone(firstKey)) {
       keys.push(first);
+    } else if (!isSingleValue(table)) {
+      repeated.push(first);
     }
   }
   const values = await engine.getMany(keys);
   const markers = new ListBatch();
   for (const [at, key] of keys.entries()) if (values[at] === undefined) markers.delete(key);
+  // No other key fits into a table with the versions of one key, so its current state is written again.
+  for (const [at, value] of (await engine.getMany(repeated)).entries()) {
+    if (value === undefined) markers.delete(repeated[at]!);
+    else markers.put(repeated[at]!, value);
+  }
   return markers;
+}
+
+/** Such a table needs no marker: its value is either live, or overlapped by what replaced it. */
+export function isSingleValue({ firstKey, lastKey }: TableFile): boolean {
+  return Buffer.compare(firstKey, lastKey) === 0 && !isTombstone(firstKey);
 }

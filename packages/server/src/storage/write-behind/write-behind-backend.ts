@@ -195,6 +195,18 @@ export class WriteBehindBackend implements Backend {
     await this.#engine.compact(span && engineRange(span));
   }
 
+  async snapshotsClosed(): Promise<void> {
+    await Promise.all([this.#blocks.retireView(), this.#engine.snapshotsClosed?.()]);
+  }
+
+  expunge(): Promise<void> {
+    return this.#engine.expunge?.() ?? this.#engine.compact();
+  }
+
+  async obsoleteFiles(): Promise<string[]> {
+    return (await this.#engine.obsoleteFiles?.()) ?? [];
+  }
+
   sizeBytes(): Promise<number> {
     return this.#engine.sizeBytes();
   }

@@ -237,6 +237,9 @@ export class SimTransport implements Transport {
       hashKV: (request: HashKVRequest) =>
         this.#ask<HashKVResponse>(id, (host) => host.hashKV(request)),
       hasRoom: () => this.#ask(id, (host) => host.hasRoom()),
+      erase: (step) => this.#ask(id, (host) => host.erase(step)),
+      historySegments: (index) => this.#ask(id, (host) => host.historySegments(index)),
+      historyChunk: (request) => this.#ask(id, (host) => host.historyChunk(request)),
     };
   }
 

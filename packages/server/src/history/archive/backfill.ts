@@ -1,0 +1,92 @@
+/**
+ * Copies the segment that precedes this member's history from another member.
+ *
+ *     peer's segments     ┤ 0–100 ├──┤ 100–300 ├──┤ 300–400
+ *     own segments                     ┤ 200–300 ├──┤ 300–400       100–300 is fetched, and merged with 200–300
+ *
+ * Members compact at the same revisions, but join their segments independently, so the fetched one may overlap our own.
+ * Until it is complete and verified it has a temporary name, which a start removes.
+ */
+import type { Clock } from "../../env/env.ts";
+import { writeFully } from "../../env/file-io.ts";
+import { sleep } from "../../env/sleep.ts";
+import type { TurnSlicer } from "../../mvcc/turn.ts";
+import { joinSegments } from "./rewrite-segments.ts";
+import type { SegmentFiles } from "./segment-files.ts";
+import type { SegmentSpan } from "./segment-format.ts";
+import { type Segment, SegmentReader } from "./segment-reader.ts";
+
+/** One request carries so much, and one sync writes so much, which the write-ahead log may have to wait for. */
+export const CHUNK_BYTES: number = 512 * 1024;
+/** Leaves most of the network and of both disks to Raft. */
+const BYTES_PER_SECOND = 16 * 1024 * 1024;
+
+/** A segment of another member. A purge there changes its size and its checksums. */
+export interface OfferedSegment extends SegmentSpan {
+  readonly bytes: number;
+}
+
+/** Another member's segments. They must be free of everything that this member has purged so far. */
+export interface SegmentSource {
+  list(): Promise<readonly OfferedSegment[]>;
+  read(segment: OfferedSegment, offset: number): Promise<Uint8Array>;
+}
+
+export interface Transfer {
+  readonly files: SegmentFiles;
+  readonly source: SegmentSource;
+  readonly clock: Clock;
+  readonly slicer: TurnSlicer;
+  readonly signal: AbortSignal;
+}
+
+/** Resolves to a durable segment that also has the content of the `overlapped` ones. Their files stay. */
+export async function fetchSegment(
+  offered: OfferedSegment,
+  overlapped: readonly Segment[],
+  transfer: Transfer,
+): Promise<Segment> {
+  const { files, slicer, signal } = transfer;
+  const { previous, revision, timeMs, bytes } = offered;
+  const fetched = { previous, revision, timeMs, bytes, path: files.downloadPath };
+  try {
+    await download(offered, fetched.path, transfer);
+    await new SegmentReader(files.fs, fetched).verify(async () => {
+      await slicer.pause();
+      signal.throwIfAborted();
+    });
+    return overlapped.length === 0
+      ? await files.adopt(fetched)
+      : await joinSegments(files, [fetched, ...overlapped], slicer);
+  } finally {
+    await files.fs.remove(fetched.path);
+  }
+}
+
+async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
+  const { files, source, clock, signal } = transfer;
+  const file = await files.fs.open(path, { access: "read-write", create: "may", truncate: true });
+  try {
+    for (let offset = 0; offset < offered.bytes; ) {
+      const chunk = await unlessAborted(source.read(offered, offset), signal);
+      if (chunk.length === 0) throw new Error(`the segment ends after ${offset} bytes`);
+      await writeFully(file, chunk, offset);
+      await file.datasync();
+      offset += chunk.length;
+      await sleep(clock, (chunk.length * 1000) / BYTES_PER_SECOND);
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+/** A purge waits for the transfer that it aborts, and must not wait for a peer that does not answer. */
+export function unlessAborted<T>(answer: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(signal.reason as Error);
+    if (signal.aborted) onAbort();
+    signal.addEventListener("abort", onAbort);
+    void answer.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
+  });
+}

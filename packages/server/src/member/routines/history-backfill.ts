@@ -1,0 +1,114 @@
+/**
+ * Fetches older history from the other members in the background, and serves their requests for it. A member that has
+ * joined or received a snapshot starts without any, so replacing all members in turn would otherwise lose it.
+ */
+import type { Log } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
+import type { Archive } from "../../history/archive/archive.ts";
+import type { SegmentSource } from "../../history/archive/backfill.ts";
+import { formatId } from "../../membership/member.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { OfferedSegment, PeerRequests, SegmentChunkRequest, Transport } from "../ports.ts";
+
+export interface HistoryBackfillOptions {
+  readonly state: StateMachine;
+  readonly transport: Pick<Transport, "activeSince" | "peer">;
+  readonly log: Log;
+}
+
+/** The pause after a round doubles while the others have nothing to offer, which is the usual state. */
+const PAUSE_MS_MIN = 500;
+const PAUSE_MS_MAX = 60_000;
+/** Under load a follower is usually a few entries behind the member that asks, for about this long. */
+const LAG_MS = 200;
+
+export class HistoryBackfill {
+  readonly #options: HistoryBackfillOptions;
+  #isRunning = false;
+  #isStopped = false;
+  #pauseMs = PAUSE_MS_MIN;
+  #nextMs = 0;
+  /** The store at the last round. A snapshot replaces it, and ends the pause. */
+  #backend: Backend | undefined;
+
+  constructor(options: HistoryBackfillOptions) {
+    this.#options = options;
+  }
+
+  /** Call it every tick. */
+  tick(nowMs: number): void {
+    const { state, transport } = this.#options;
+    if (this.#isRunning) return;
+    if (state.backend !== this.#backend) [this.#nextMs, this.#pauseMs] = [0, PAUSE_MS_MIN];
+    this.#backend = state.backend;
+    if (nowMs < this.#nextMs || this.#idleArchive === undefined) return;
+    const ids = state.cluster.members().map(({ id }) => id);
+    const active = ids.filter((id) => transport.activeSince(id) !== undefined);
+    if (active.length > 0) void this.#round(active);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#options.state.archive?.abortBackfill();
+  }
+
+  /** See `PeerRequests.historySegments`. */
+  async offer(index: number): Promise<OfferedSegment[]> {
+    const { state } = this.#options;
+    if (state.applied.index < index) await sleep(state.clock, LAG_MS);
+    return (await this.#archiveAt(index)?.offer()) ?? [];
+  }
+
+  async chunk({ index, segment, offset }: SegmentChunkRequest): Promise<Uint8Array> {
+    const archive = this.#archiveAt(index);
+    if (archive === undefined) throw new Error(`entry ${index} has not been applied`);
+    return archive.chunk(segment, offset);
+  }
+
+  /** Undefined if this member may have missed a purge that the other one knows. */
+  #archiveAt(index: number): Archive | undefined {
+    const { state } = this.#options;
+    return state.applied.index >= index ? state.archive : undefined;
+  }
+
+  /** Undefined unless a transfer can begin now. */
+  get #idleArchive(): Archive | undefined {
+    const { archive, store } = this.#options.state;
+    const isIdle = !this.#isStopped && store.compactionsQueued === 0;
+    return isIdle && archive?.canBackfill === true ? archive : undefined;
+  }
+
+  /** Never rejects. */
+  async #round(ids: readonly bigint[]): Promise<void> {
+    const { state, transport, log } = this.#options;
+    this.#isRunning = true;
+    for (const id of ids) {
+      const from = formatId(id);
+      const peer = transport.peer(id);
+      let segments = 0;
+      try {
+        while (peer !== undefined && (await this.#fetchOne(peer))) segments++;
+      } catch (error) {
+        log.warn("failed to fetch older history from another member, will retry", { from, error });
+      }
+      if (segments === 0) continue;
+      this.#pauseMs = PAUSE_MS_MIN;
+      log.info("fetched older history", { from, segments, reach: state.archive?.reach });
+    }
+    this.#nextMs = state.clock.monotonicMs() + this.#pauseMs;
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#isRunning = false;
+  }
+
+  async #fetchOne(peer: PeerRequests): Promise<boolean> {
+    const { applied, foreground } = this.#options.state;
+    const { index } = applied;
+    const source: SegmentSource = {
+      // A member that is going down, or is of an earlier release, has nothing to offer.
+      list: () => peer.historySegments(index).catch(() => []),
+      read: (segment, offset) => peer.historyChunk({ index, segment, offset }),
+    };
+    return (await this.#idleArchive?.backfill(source, foreground)) ?? false;
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * Erases purged values from the files of all members. The member that a client has called leads the others over the
+ * peer port, and nothing but an ordinary compaction enters the log, so members of earlier releases are not affected.
+ *
+ * It takes two phases. First all members apply the log and finish the compaction. Only then does any of them release
+ * its log, which would force a snapshot on a follower that is a moment behind; and no snapshot that is made from then on
+ * has the values.
+ */
+import {
+  CompactionRequest,
+  type EraseRequest,
+  EraseResponse,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  ResponseHeader,
+} from "@kvorum/proto";
+import type { Who } from "../../auth/caller.ts";
+import type { Log } from "../../env/env.ts";
+import { toError } from "../../lib/error-code.ts";
+import type { Member } from "../../membership/member.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { LinearizableReads } from "../log/linearizable-reads.ts";
+import type { Proposals } from "../log/proposals.ts";
+import type { EraseStep, Transport } from "../ports.ts";
+import type { Eraser } from "../space/eraser.ts";
+
+export interface ErasureServiceOptions {
+  readonly memberId: bigint;
+  readonly state: StateMachine;
+  readonly proposals: Pick<Proposals, "submit">;
+  readonly reads: Pick<LinearizableReads, "wait">;
+  readonly transport: Pick<Transport, "peer">;
+  readonly eraser: Pick<Eraser, "run">;
+  readonly log: Log;
+}
+
+/** A poll is answered after this time, well within the timeout of requests between members. */
+const POLL_MS = 1_000;
+/** The result of a step is kept this long for the next poll. */
+const RESULT_MS = 10_000;
+const STEPS_MAX = 64;
+
+export class ErasureService {
+  readonly #options: ErasureServiceOptions;
+  /** Steps that run here, or have just ended. */
+  readonly #steps = new Map<string, Promise<void>>();
+
+  constructor(options: ErasureServiceOptions) {
+    this.#options = options;
+  }
+
+  /** Yields the result of each member. The caller has checked the client's permission. */
+  async *eraseAll(request: EraseRequest, who: Who): AsyncGenerator<EraseResponse> {
+    const { state, reads } = this.#options;
+    await reads.wait();
+    await this.#compact(request.compactRevision, who);
+    const asked = new Set<bigint>();
+    // A member that is added meanwhile may get the old entries before the leader has released them.
+    for (;;) {
+      const members = state.cluster.members().filter(({ id }) => !asked.has(id));
+      if (members.length === 0) return;
+      for (const { id } of members) asked.add(id);
+      yield* this.#eraseOn(members, request.force);
+      await reads.wait();
+    }
+  }
+
+  /** See `PeerRequests.erase`. */
+  async poll(step: EraseStep): Promise<boolean> {
+    const key = `${step.phase} ${step.index} ${step.force}`;
+    const running = this.#steps.get(key) ?? this.#start(key, step);
+    const ended = running.then(() => true);
+    return new Promise((resolve, reject) => {
+      let isAnswered = false;
+      const timer = this.#options.state.clock.setTimer(POLL_MS, () => {
+        isAnswered = true;
+        resolve(false);
+      });
+      void ended.then(resolve, reject).finally(() => {
+        timer.cancel();
+        // Once a failure has been reported, the same request starts the step again.
+        if (!isAnswered) this.#forget(key, running);
+      });
+    });
+  }
+
+  #start(key: string, step: EraseStep): Promise<void> {
+    const { eraser, state, log } = this.#options;
+    if (this.#steps.size >= STEPS_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
+    const running = eraser.run(step);
+    this.#steps.set(key, running);
+    void running
+      .then(
+        () => step.phase === "erase" && log.info("erased purged values", { index: step.index }),
+        (error: unknown) => log.warn("failed to erase purged values", { error }),
+      )
+      .finally(() => state.clock.setTimer(RESULT_MS, () => this.#forget(key, running)));
+    return running;
+  }
+
+  #forget(key: string, running: Promise<void>): void {
+    if (this.#steps.get(key) === running) this.#steps.delete(key);
+  }
+
+  async #compact(revision: number, who: Who): Promise<void> {
+    const { state, proposals } = this.#options;
+    if (revision <= Math.max(0, state.store.compactRevision)) return;
+    try {
+      await proposals.submit("compaction", CompactionRequest.create({ revision }), who());
+    } catch (error) {
+      // Somebody else has compacted meanwhile.
+      if (!(error instanceof EtcdError && error.is(EtcdErrors.compacted))) throw error;
+    }
+  }
+
+  async *#eraseOn(members: readonly Member[], force: boolean): AsyncGenerator<EraseResponse> {
+    const { applied, store } = this.#options.state;
+    const goal = {
+      index: applied.index,
+      compactRevision: Math.max(0, store.compactRevision),
+      force,
+    };
+    const unsettled = await Promise.all(
+      members.map((member) => this.#failureOf(member, { ...goal, phase: "settle" })),
+    );
+    const failures = members.map(
+      async (member, at) => unsettled[at] ?? this.#failureOf(member, { ...goal, phase: "erase" }),
+    );
+    for (const [at, { id: memberId, name }] of members.entries()) {
+      const error = (await failures[at]) ?? "";
+      const header = ResponseHeader.create({ revision: store.currentRevision });
+      yield EraseResponse.create({ header, memberId, name, error });
+    }
+  }
+
+  /** Runs a step on a member. Resolves to undefined if it succeeds, and never rejects. */
+  async #failureOf(member: Member, step: EraseStep): Promise<string | undefined> {
+    const { memberId, transport } = this.#options;
+    const isLocal = member.id === memberId;
+    const poll = (): Promise<boolean> =>
+      isLocal
+        ? this.poll(step)
+        : (transport.peer(member.id)?.erase(step) ?? Promise.reject(new Error("no connection")));
+    try {
+      for (;;) if (await poll()) return undefined;
+    } catch (error) {
+      if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
+        return "it runs a release before 0.3.0, which cannot erase; upgrade it";
+      }
+      const { message } = toError(error);
+      if (isLocal || error instanceof EtcdError) return message;
+      return `it cannot be reached (${message}); start it, or remove it and destroy its data directory`;
+    }
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Removes from this member's files the values that compactions have dropped and the history does not keep. A value is
+ * written to three places, and each keeps it beyond its logical removal:
+ *
+ *     history            segments that a purge is still rewriting, or whose removal has failed
+ *     write-ahead log    the segment with the put, until the log has moved far beyond it; copies of torn segments
+ *     store              LevelDB's log and tables, until its compactions get there; directories of other stores
+ *
+ * Each step is one that the member also takes on its own, only sooner, so a crash at any point needs no recovery.
+ */
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { sleep } from "../../env/sleep.ts";
+import { Mutex } from "../../lib/mutex.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { MemberCore } from "../member-core.ts";
+import type { OpenedMember } from "../open-member.ts";
+import type { EraseStep } from "../ports.ts";
+import type { MaintenanceService } from "../services/maintenance-service.ts";
+
+export interface EraserOptions {
+  readonly opened: Pick<OpenedMember, "state" | "store" | "wal">;
+  readonly core: Pick<MemberCore, "checkpointer" | "driver" | "snapshots">;
+  readonly maintenance: Pick<MaintenanceService, "isBackingUp">;
+}
+
+/** How long to wait for the member's own progress, and for readers that pin its files. */
+const PROGRESS_MS = 60_000;
+const PINNED_MS = 20_000;
+const POLL_MS = 20;
+/** Each look for obsolete files flushes the engine. */
+const FILES_POLL_MS = 250;
+
+const PINNED = "a backup, a snapshot transfer or a long read pins its files";
+
+export class Eraser {
+  readonly #options: EraserOptions;
+  readonly #jobs = new Mutex();
+  /** The last complete erasure, which holds until a snapshot replaces the store. */
+  #erased: { readonly backend: Backend; readonly step: EraseStep } | undefined;
+
+  constructor(options: EraserOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the reason why the files may still hold purged values. */
+  async run(step: EraseStep): Promise<void> {
+    await this.#settle(step.index);
+    if (step.phase === "erase") await this.#jobs.run(() => this.#erase(step));
+  }
+
+  /** Afterwards the store has durably lost what the log up to `index` compacts. */
+  async #settle(index: number): Promise<void> {
+    const { opened, core } = this.#options;
+    const { state } = opened;
+    const isApplied = (): boolean =>
+      core.driver.basicStatus().applied >= index && !core.driver.isInstalling;
+    await this.#until(isApplied, PROGRESS_MS, "it has not caught up with the cluster");
+    await this.#within(state.store.compacted, PROGRESS_MS, "its compaction has not finished");
+    await this.#within(state.checkpoint(), PROGRESS_MS, "its disk is full or too slow");
+  }
+
+  async #erase(step: EraseStep): Promise<void> {
+    const { state } = this.#options.opened;
+    const { backend } = state;
+    await state.archive?.sweep();
+    const last = this.#erased?.backend === backend ? this.#erased.step : undefined;
+    // Every purge of compacted versions asks for this, and only a compaction makes more to erase.
+    const isDone = step.force
+      ? step.index <= (last?.index ?? 0)
+      : step.compactRevision <= (last?.compactRevision ?? 0);
+    if (isDone) return;
+    await this.#eraseLog(step.index);
+    await this.#eraseStore(backend);
+    await this.#eraseOtherStores();
+    if (state.backend !== backend) throw refusal("it has received a snapshot meanwhile");
+    this.#erased = { backend, step };
+  }
+
+  async #eraseLog(index: number): Promise<void> {
+    const { wal } = this.#options.opened;
+    const { checkpointer } = this.#options.core;
+    const last = await this.#within(wal.cut(), PROGRESS_MS, "its disk is full or too slow");
+    // The old segments may end with entries that are not committed or applied yet, and exist nowhere else.
+    const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
+    await this.#until(isCovered, PROGRESS_MS, "its log has entries that are not committed");
+    await checkpointer.releaseLog(index, last);
+    await wal.removeBroken();
+  }
+
+  async #eraseStore(backend: Backend): Promise<void> {
+    const { maintenance } = this.#options;
+    // The engine keeps deleted data for older views. A backup takes its view in another thread.
+    await this.#until(() => !maintenance.isBackingUp, PINNED_MS, "a running backup pins its files");
+    await this.#within(backend.snapshotsClosed(), PINNED_MS, PINNED);
+    await backend.expunge();
+    let left: readonly string[] | undefined;
+    const areGone = async (): Promise<boolean> => {
+      // Files that become obsolete later were written without the values.
+      left = (await backend.obsoleteFiles()).filter((name) => left?.includes(name) ?? true);
+      return left.length === 0;
+    };
+    await this.#until(areGone, PINNED_MS, PINNED, FILES_POLL_MS);
+  }
+
+  async #eraseOtherStores(): Promise<void> {
+    const { store, state } = this.#options.opened;
+    const { driver, snapshots } = this.#options.core;
+    const isStaging = (): boolean => snapshots.isReceiving || driver.isInstalling;
+    // An engine that was reopened keeps its former directory for its readers.
+    await this.#within(state.backend.snapshotsClosed(), PINNED_MS, PINNED);
+    const areGone = async (): Promise<boolean> => {
+      // In a turn of its own, a received snapshot has been handed to Raft.
+      await sleep(state.clock, 0);
+      if (isStaging()) return false;
+      await snapshots.discardRefused();
+      return (await store.removeEarlier(isStaging)).length === 0;
+    };
+    const reason = "it is receiving a snapshot, or has a leftover store that a restart removes";
+    await this.#until(areGone, PINNED_MS, reason);
+  }
+
+  async #until(
+    holds: () => boolean | Promise<boolean>,
+    timeoutMs: number,
+    reason: string,
+    pollMs = POLL_MS,
+  ): Promise<void> {
+    const { clock, store } = this.#options.opened.state;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    for (;;) {
+      if (store.isClosed) throw EtcdError.from(EtcdErrors.stopped);
+      if (await holds()) return;
+      if (clock.monotonicMs() > deadlineMs) throw refusal(reason);
+      await sleep(clock, pollMs);
+    }
+  }
+
+  #within<T>(work: Promise<T>, timeoutMs: number, reason: string): Promise<T> {
+    const { clock } = this.#options.opened.state;
+    return new Promise((resolve, reject) => {
+      const timer = clock.setTimer(timeoutMs, () => reject(refusal(reason)));
+      void work.then(resolve, reject).finally(() => timer.cancel());
+    });
+  }
+}
+
+function refusal(reason: string): EtcdError {
+  return new EtcdError(GrpcCode.FailedPrecondition, reason);
+}

@@ -1,0 +1,45 @@
+/** Makes sure that deleted and overwritten data is in none of LevelDB's files. Its own compactions do not promise that. */
+import { EngineError } from "../engine.ts";
+import { isSingleValue } from "./compaction-markers.ts";
+import type { TableFile } from "./level-manifest.ts";
+
+const PASSES_MAX = 4;
+const LEVELS = [0, 1, 2, 3, 4, 5, 6];
+
+export interface ExpungeTarget {
+  /** The live tables by number, as of the last flush or compaction. */
+  readonly tables: ReadonlyMap<number, TableFile>;
+  readonly tablesAt: (level: number) => number;
+  readonly flush: () => Promise<void>;
+  readonly compact: () => Promise<void>;
+}
+
+/**
+ * A manual compaction merges all levels into the one that was the deepest when it began. A background compaction may
+ * move garbage below that level meanwhile, and errors are not reported. So a pass counts only if the tree is no deeper
+ * afterwards, and all tables were replaced.
+ */
+export async function expunge({ tables, tablesAt, flush, compact }: ExpungeTarget): Promise<void> {
+  const deepest = (): number => Math.max(1, ...LEVELS.filter((level) => tablesAt(level) > 0));
+  for (let pass = 0; pass < PASSES_MAX; pass++) {
+    await flush();
+    const depth = deepest();
+    const before = [...tables.values()].filter((table) => !isSingleValue(table));
+    await compact();
+    if (deepest() <= depth && !before.some(({ number }) => tables.has(number))) return;
+  }
+  throw new EngineError("engine/io", "the storage engine has not rewritten all of its tables");
+}
+
+/** The tables that are not live, and all logs but the newest. */
+export function obsoleteAmong(
+  names: readonly string[],
+  tables: ReadonlyMap<number, TableFile>,
+): string[] {
+  const numberOf = (name: string): number => Number.parseInt(name, 10);
+  const logs = names.filter((name) => name.endsWith(".log"));
+  return [
+    ...names.filter((name) => name.endsWith(".ldb") && !tables.has(numberOf(name))),
+    ...logs.sort((a, b) => numberOf(a) - numberOf(b)).slice(0, -1),
+  ];
+}
