@@ -76,7 +76,7 @@ test("the past of a prefix is removed only if the person at the terminal agrees"
   await put("secret/a", "password");
   const revision = await put("secret/a", "x");
   const early = await ctl(["history", "purge", "secret/"]);
-  assert.match(early, new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n$`));
+  assert.match(early, new RegExp(`can still be read.*:\n {2}kvorumctl compaction ${revision}\n`));
   await store.client.kv.compact({ revision, physical: true });
   const shell = [
     "-c",
@@ -90,7 +90,7 @@ test("the past of a prefix is removed only if the person at the terminal agrees"
   const refused = await answer("n\n");
   assert.match(refused.stdout, /begin with secret\/ for good.*Go on\?[\s\S]*nothing was removed/);
   assert.equal(refused.code, 5);
-  assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\n$/);
+  assert.match((await answer("y\n")).stdout, /\d old versions? removed from the history/);
   assert.doesNotMatch(await ctl(["history", "--prefix", "secret/"]), /password/);
   for (const undo of [
     ["undo", "secret/a"],

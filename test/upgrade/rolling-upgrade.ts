@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Auth } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/proto/client";
-import { FIRST_VERSION } from "../../packages/server/src/lib/version.ts";
+import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/lib/version.ts";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -57,6 +57,7 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     await step(prepared, options, [first, to, "upgraded"]);
     await waitForLowestRelease(first, former);
     await checkAlarm(prepared);
+    if (isReleaseBefore(former, "0.3.0")) await checkErasure(prepared, first);
     await step(prepared, options, [second, to, "upgraded"]);
     await step(prepared, options, [second, from, "taken back"]);
     await step(prepared, options, [second, to, "upgraded again"]);
@@ -161,6 +162,17 @@ async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
     await setAlarm(client, endpoint, false);
     for (const on of endpoints) await client.kv.put({ key: "taken" }, { endpoint: on });
   }
+}
+
+/** The upgraded member erases its own files, and names the others as too old. The next step shows that all go on. */
+async function checkErasure({ client }: Prepared, upgraded: Member): Promise<void> {
+  const { endpoint } = upgraded;
+  let members = 0;
+  for await (const { name, error } of client.history.erase({ force: true }, { endpoint })) {
+    assert.match(error, name === upgraded.name ? /^$/ : /release before 0\.3\.0/);
+    members++;
+  }
+  assert.equal(members, 3);
 }
 
 const CHANGE = { set: { "max-txn-ops": "200" } };

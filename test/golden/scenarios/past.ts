@@ -48,6 +48,7 @@ export const past: Scenario = {
     "history nosuch",
     "history --help",
     "history purge",
+    "history purge --exact --prefix a",
     "history purge --help",
     "diff /app/ --from 3",
     "diff /app/ --from 3 --to 4 -w json",

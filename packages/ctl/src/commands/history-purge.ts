@@ -115,8 +115,9 @@ function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
     const members = erased === 1 ? "the only member" : `all ${erased} members`;
     return [...lines, `the old values are gone from the files of ${members}`];
   }
-  if (erased > 0)
+  if (erased > 0) {
     lines.push(`the old values are gone from the files of ${counted(erased, "member")}`);
+  }
   // A member of release 0.2.0 does not tell whether the store still has any.
   if (erasure.isTooOld === true && revision > response.compactRevision) {
     lines.push(
@@ -125,5 +126,9 @@ function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
     );
   }
   if (mustErase) return lines;
-  return [...lines, ...obstacles(erasure), "run this command again with --erase when that is resolved"];
+  return [
+    ...lines,
+    ...obstacles(erasure),
+    "run this command again with --erase when that is resolved",
+  ];
 }

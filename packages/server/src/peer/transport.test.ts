@@ -329,6 +329,18 @@ test("peers answer each other's requests, and refusals keep their text", async (
   await assert.rejects(async () => peer?.hashKV({ revision: 0 }), /not asked for here/);
 });
 
+test("only members get history, or have it erased", async () => {
+  const [one, two] = await pair();
+  const peer = one.transport.peer(2n)!;
+  const step = { phase: "erase", index: 1, compactRevision: 0, force: true } as const;
+  two.host.members = () => [];
+  await assert.rejects(peer.historySegments(1), /not known as a member/);
+  await assert.rejects(peer.erase(step), /not known as a member/);
+  two.host.members = () => [{ id: 1n, name: "", peerURLs: [], clientURLs: [], isLearner: false }];
+  assert.deepEqual(await peer.historySegments(1), []);
+  assert.equal(await peer.erase(step), true);
+});
+
 test("the release of a connected peer is known; one that names none is of the first", async () => {
   const one = await startPeer({ id: 1n });
   const releaseOf = async (...version: string[]): Promise<string | undefined> => {

@@ -12,6 +12,8 @@ import type { TestEnv } from "./testing/wal-fixture.ts";
 
 interface Step {
   readonly entries: readonly Entry[];
+  /** Begins a new segment after the entries. */
+  readonly cut?: true;
   readonly release?: number;
 }
 
@@ -24,7 +26,9 @@ const script: readonly Step[] = [
   { entries: entries(22, 10, 2, 300) },
   { entries: entries(32, 10, 2, 300), release: 25 },
   { entries: entries(42, 1, 3, 5000) },
-  { entries: entries(43, 2, 3) },
+  { entries: entries(43, 2, 3), cut: true },
+  { entries: entries(44, 2, 4), cut: true, release: 45 },
+  { entries: entries(46, 1, 4) },
 ];
 
 /** The acknowledged entries, and those that were being written when the crash came. */
@@ -46,6 +50,7 @@ async function runScript(env: TestEnv, fs: FaultFileSystem, progress: Progress):
     await wal.append({ entries: step.entries, hardState }, sync);
     progress.acked = overwritten(progress.acked, step.entries);
     progress.inFlight = [];
+    if (step.cut) await wal.cut();
     if (step.release !== undefined) await wal.release(step.release);
   }
   await wal.close();

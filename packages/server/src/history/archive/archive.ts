@@ -234,8 +234,8 @@ export class Archive implements VersionKeeper {
     const overlapped = this.#segments.all.filter(({ previous }) => previous < offered.revision);
     const segment = await fetchSegment(offered, overlapped, transfer);
     return this.#turns.change(async () => {
-      if (!signal.aborted && this.reach === reach)
-        return this.#segments.replace(overlapped, segment);
+      const isNext = !signal.aborted && this.reach === reach;
+      if (isNext) return this.#segments.replace(overlapped, segment);
       await this.#files.remove([segment]);
       return false;
     });

@@ -18,6 +18,14 @@ export class HistoryLog {
     return replica;
   }
 
+  /** Leaves a replica as a received snapshot does: with the store, and without segments. */
+  async dropHistory(replica: Replica): Promise<void> {
+    const { archive, backend, store } = replica.state;
+    const { compactRevision } = store;
+    archive!.forget(backend, { finished: compactRevision, scheduled: compactRevision });
+    await archive!.sweep();
+  }
+
   put(key: string, value: string): Promise<number> {
     const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
     return this.#add({ kind: "put", message });

@@ -52,7 +52,7 @@ export class RecordingHost implements PeerHost {
   readonly removed = new Set<bigint>();
   isRoomy = true;
 
-  members(): [] {
+  members(): ReturnType<PeerHost["members"]> {
     return [];
   }
 

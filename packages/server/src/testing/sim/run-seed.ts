@@ -8,6 +8,7 @@ import { Prng } from "../../lib/prng.ts";
 import type { FoundingOptions } from "../../member/founding/founding.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
+import { checkPast } from "./check-past.ts";
 import {
   checkLeases,
   checkReads,
@@ -248,6 +249,9 @@ class Simulation {
       this.#checkConfigurations();
       await this.#checkHashes();
       await this.#checkAlarms();
+      for (const { api, name } of this.#alive()) {
+        if (api !== undefined) await this.#await(checkPast(name, api, shadow));
+      }
     } catch (error) {
       this.#violate(error as Error);
     }

@@ -60,6 +60,7 @@ export class Workload {
     const loops: Promise<void>[] = [];
     for (let client = 0; client < clients; client++) loops.push(this.#client());
     loops.push(this.#watcher(), this.#leaseHolder(), this.#leaseHolder(), this.#operator());
+    loops.push(this.#purger());
     await Promise.all(loops);
   }
 
@@ -273,6 +274,32 @@ export class Workload {
       ]);
       await this.#patiently(both).catch((error: unknown) => history.fail(error));
     }
+  }
+
+  /** Purges keys, and has the members cut their logs and rewrite their stores while faults strike. */
+  async #purger(): Promise<void> {
+    const { clock, prng, history } = this.#options;
+    while (this.#running) {
+      await clock.sleep(prng.nextFloat() * 4_000);
+      const api = await this.#arrive();
+      // The checks at the end compare with a log that must have every purge.
+      if (api === undefined || this.#isStopped()) continue;
+      await this.#patiently(this.#purge(api)).catch((error: unknown) => history.fail(error));
+    }
+  }
+
+  #isStopped(): boolean {
+    return !this.#running;
+  }
+
+  async #purge(api: MemberPort): Promise<void> {
+    const { prng } = this.#options;
+    const key = this.#key();
+    const rangeEnd = bytes(prng.chance(0.5) ? "" : `${key}~`);
+    const { header } = await api.history.purge({ key: bytes(key), rangeEnd });
+    if (prng.chance(0.3)) return;
+    const compactRevision = prng.chance(0.5) ? (header?.revision ?? 0) : 0;
+    for await (const _ of api.history.erase({ compactRevision, force: true })) continue;
   }
 
   async #hash(api: MemberPort | undefined): Promise<void> {

@@ -1,0 +1,45 @@
+/** Compares a member's history, after snapshots, backfills and purges, with the log applied in one go. */
+import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
+import { hasKey } from "../../history/archive/key-ranges.ts";
+import { purgeOf } from "../../history/archive/purges.ts";
+import { bytesToKey } from "../../lib/bytes.ts";
+import type { MemberPort } from "../../member/ports.ts";
+import { type KeyRange, toKeyRange } from "../../mvcc/key-range.ts";
+import { Violation } from "./commit-record.ts";
+import type { Shadow } from "./shadow.ts";
+
+const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+const SAMPLES = 8;
+
+/** Each state within the reach has exactly the versions that were not purged, and reports the others as unknown. */
+export async function checkPast(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
+  const { store, purges } = shadow.state;
+  const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
+  const step = Math.ceil(store.currentRevision / SAMPLES);
+  for (let revision = reach!.revision || 1; revision <= store.currentRevision; revision += step) {
+    const found: KeyValue[] = [];
+    const unknown: KeyRange[] = [];
+    const request = { ...ALL_KEYS, revision };
+    for await (const part of api.history.rangeAt(RangeAtRequest.create(request))) {
+      found.push(...part.kvs);
+      unknown.push(...part.unknown.map(({ key, rangeEnd }) => toKeyRange(key, rangeEnd)));
+    }
+    const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
+      const key = bytesToKey(kv.key);
+      const next = shadow.events.find((event) => event.key === key && event.revision > revision);
+      if (purgeOf(purges.all, key, next?.revision ?? Infinity) === undefined) return true;
+      if (unknown.some((range) => hasKey(range, key))) return false;
+      throw new Violation(`${name} takes the purged ${key} for absent at revision ${revision}`);
+    });
+    if (format(found) !== format(expected)) {
+      const texts = `[${format(found)}], expected [${format(expected)}]`;
+      throw new Violation(`the history of ${name} at revision ${revision} is ${texts}`);
+    }
+  }
+}
+
+function format(kvs: readonly KeyValue[]): string {
+  return kvs
+    .map((kv) => `${bytesToKey(kv.key)}=${bytesToKey(kv.value)}@${kv.modRevision}`)
+    .join(" ");
+}

@@ -1,0 +1,29 @@
+/** Removing old records from the disk ahead of time. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readFile } from "../env/file-io.ts";
+import { createWal, openWal } from "./open-wal.ts";
+import { entry, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
+
+test("after a cut, a release removes the older records only together with all entries beside them", async () => {
+  const env = testEnv();
+  const hasSecret = async (): Promise<boolean> => {
+    const names = await env.fs.readdir("wal");
+    const files = await Promise.all(names.map((name) => readFile(env.fs, `wal/${name}`)));
+    return files.some((bytes) => Buffer.from(bytes).includes("secret"));
+  };
+  const wal = await createWal(env, "wal", metadata, sizes);
+  const hardState = { term: 2, vote: 7n, commit: 1 };
+  await wal.append({ entries: [entry(1, 1, "secret"), entry(2, 2)], hardState }, sync);
+  assert.equal(await wal.cut(), 2);
+  assert.equal(await wal.cut(), 2, "an empty segment is not cut");
+  await wal.append({ entries: [entry(3, 2)] }, sync);
+  await wal.release(1);
+  assert.equal(await hasSecret(), true);
+  await wal.release(2);
+  assert.equal(await hasSecret(), false);
+  await wal.close();
+  const opened = await openWal(env, "wal", sizes);
+  assert.deepEqual([summary(opened.entries), opened.hardState], [["3:2:data of 3"], hardState]);
+  await opened.wal.close();
+});

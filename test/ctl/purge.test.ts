@@ -1,0 +1,228 @@
+/** `history purge` and the backfill of history, on three members with mutual TLS and authentication. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { inflateRawSync } from "node:zlib";
+import { allKeys, type Client, prefixRange, toText } from "@kvorum/client";
+import { Auth, Maintenance, Permission, Permission_Type } from "@kvorum/proto";
+import {
+  decodeDirectory,
+  decodeFooter,
+} from "../../packages/server/src/history/archive/segment-format.ts";
+import { connect } from "../client/connect.ts";
+import { Ctl } from "../harness/ctl.ts";
+import type { Member } from "../harness/member.ts";
+import { createSecureCluster } from "../harness/secure-cluster.ts";
+import { serverKind } from "../harness/server-kind.ts";
+import { waitFor } from "../harness/wait-for.ts";
+
+const skip = serverKind() !== "kvorum";
+const { cluster, ctl, caFile, issue } = await createSecureCluster({ size: 3 });
+after(() => cluster.dispose());
+await cluster.startAll();
+const rootFiles = issue("root");
+const tls = {
+  ca: readFileSync(caFile),
+  cert: readFileSync(rootFiles.certFile),
+  key: readFileSync(rootFiles.keyFile),
+};
+const urlOf = (member: Member): string => `https://${member.endpoint}`;
+const clientOf = (member: Member, scope: Parameters<typeof connect>[0]): Client =>
+  connect(scope, cluster, { endpoints: [urlOf(member)], tls, commandTimeoutMs: 25_000 });
+const root = clientOf(cluster.member(0), { after });
+
+for (const name of ["root", "ann"]) {
+  await root.call(Auth.userAdd, { name, options: { noPassword: true } });
+  await root.call(Auth.roleAdd, { name });
+  await root.call(Auth.userGrantRole, { user: name, role: name });
+}
+const perm = Permission.create({ permType: Permission_Type.READWRITE, ...prefixRange("/ann/") });
+await root.call(Auth.roleGrantPermission, { name: "ann", perm });
+await root.call(Auth.authEnable, {});
+
+async function put(key: string, value: string): Promise<number> {
+  return (await root.kv.put({ key, value })).header!.revision;
+}
+
+/** Stores a secret, and replaces it. */
+async function leak(key: string): Promise<{ secret: string; revision: number }> {
+  const secret = randomBytes(18).toString("hex");
+  const revision = await put(key, secret);
+  await put(key, "replaced");
+  return { secret, revision };
+}
+
+async function compact(): Promise<void> {
+  await root.kv.compact({ revision: await put("/clock", "tick"), physical: true });
+}
+
+/** A file's bytes; for a segment of the history, its records, which are compressed. */
+function contentOf(path: string): Buffer {
+  const bytes = readFileSync(path);
+  if (!path.endsWith(".past")) return bytes;
+  const at = ([offset, length]: readonly number[]): Buffer =>
+    bytes.subarray(offset, offset! + length!);
+  const place = decodeFooter(path, bytes.subarray(-32));
+  const { records } = decodeDirectory(path, place, at(place));
+  return Buffer.concat(records.map((block) => inflateRawSync(at(block.place))));
+}
+
+/** The names of the members that have the text in any file. */
+function holders(text: string): string[] {
+  const has = (path: string): boolean => {
+    // Up to 64 MiB of random bytes.
+    if (path.endsWith("reserve")) return false;
+    try {
+      return contentOf(path).includes(text);
+    } catch (error) {
+      // A directory, or a file that the running member has just removed.
+      if (["EISDIR", "ENOENT"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
+      throw error;
+    }
+  };
+  const pathsIn = (directory: string): string[] =>
+    readdirSync(directory, { recursive: true, encoding: "utf8" }).map((name) =>
+      join(directory, name),
+    );
+  return cluster.members
+    .filter(({ dataDir }) => pathsIn(dataDir).some(has))
+    .map(({ name }) => name);
+}
+
+async function historyOf(client: Client): Promise<string[]> {
+  const found: string[] = [];
+  for await (const { changes } of client.history.changes({ ...allKeys(), prevKv: true })) {
+    for (const { event, origin } of changes) {
+      const texts = [event!.kv!.key, event!.kv!.value, event!.prevKv?.value ?? Buffer.of()];
+      found.push([...texts.map((bytes) => toText(bytes)), origin!.user, origin!.time].join(" "));
+    }
+  }
+  return found;
+}
+
+test("the name of a key means that key, and its past is hidden on all members at once", {
+  skip,
+}, async (t) => {
+  const { secret, revision } = await leak("/db/password");
+  const neighbour = await leak("/db/password2");
+  await root.kv.deleteRange({ key: "/db/password" });
+  assert.deepEqual(await ctl.json("history", "purge", "--prefix", "/db/password", "--dry-run"), {
+    dryRun: true,
+    exact: false,
+    versions: 4,
+    keys: [
+      { key: "/db/password", versions: 3 },
+      { key: "/db/password2", versions: 1 },
+    ],
+  });
+  const first = await ctl.run(["history", "purge", "/db/password"]);
+  assert.match(
+    first.stdout,
+    /^3 old versions removed.*\n2 old values can still be read through etcd's API/,
+  );
+  assert.match(first.stderr, /only the key \/db\/password; --prefix includes/);
+  // No version of the key is left, and its name still must not turn into a prefix.
+  assert.match(await ctl.out("history", "purge", "/db/password"), /^0 old versions .* the key /);
+  for (const member of cluster.members) {
+    const client = clientOf(member, t);
+    const history = (await historyOf(client)).join("\n");
+    assert.ok(!history.includes(secret) && history.includes(neighbour.secret));
+    const { kvs, unknown } = await client.history.rangeAt({ ...allKeys(), revision });
+    assert.deepEqual([kvs, unknown.map(({ key }) => toText(key))], [[], ["/db/password"]]);
+  }
+  assert.equal(
+    toText((await root.kv.range({ key: "/db/password", revision })).kvs[0]!.value),
+    secret,
+  );
+  assert.match(await ctl.out("history", "purge", "/db/pass"), /^1 old version .* begin with /);
+  assert.equal((await ctl.run(["history", "purge", "--exact", "--prefix", "a"])).code, 128);
+});
+
+test("--erase leaves the value in no file of any member, while writes go on", {
+  skip,
+}, async () => {
+  const archived = await leak("/erased");
+  await compact();
+  const stored = await leak("/erased");
+  const spared = await leak("/erased2");
+  await root.call(Maintenance.defragment, {});
+  const member = join(cluster.member(1).dataDir, "member");
+  writeFileSync(join(member, "wal", "0000000000000000-0000000000000001.wal.broken"), stored.secret);
+  mkdirSync(join(member, "store-0000000000000000"));
+  writeFileSync(join(member, "store-0000000000000000", "000005.ldb"), stored.secret);
+  assert.deepEqual(holders(archived.secret), ["m0", "m1", "m2"]);
+
+  const load = { isOn: true };
+  const writes = (async () => {
+    while (load.isOn) await put("/load", "busy");
+  })();
+  const output = await ctl
+    .out("history", "purge", "--exact", "/erased", "--erase", "-y")
+    .finally(() => (load.isOn = false));
+  await writes;
+  assert.match(output, /gone from the files of all 3 members\nwhat remains: .*backups/);
+  assert.deepEqual([holders(archived.secret), holders(stored.secret)], [[], []]);
+  assert.deepEqual(holders(spared.secret), ["m0", "m1", "m2"]);
+  assert.ok(!cluster.members.some((one) => one.hasLogged("sending database snapshot")));
+});
+
+test("a user may purge, and root's purge of compacted versions erases them", { skip }, async () => {
+  const { secret } = await leak("/ann/key");
+  await compact();
+  const { certFile, keyFile } = issue("ann");
+  const command = [...ctl.command, `--cert=${certFile}`, `--key=${keyFile}`];
+  const ann = new Ctl("kvorumctl", command, ctl.endpoints);
+  assert.match(
+    await ann.out("history", "purge", "/ann/key"),
+    /^1 old version.*\nnot erased: .*root/,
+  );
+  const refused = await ann.run(["history", "purge", "/ann/key", "--erase"]);
+  assert.deepEqual([refused.code, /role root/.test(refused.stderr)], [1, true]);
+  assert.notDeepEqual(holders(secret), []);
+  const result = await ctl.json<Record<string, unknown>>("history", "purge", "/ann/key");
+  assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);
+});
+
+test("a member that is down is named; it comes back without the value, and with the history", {
+  skip,
+}, async (t) => {
+  const down = cluster.member(2);
+  const early = await leak("/down");
+  await clientOf(down, t).kv.range({ key: "/down" });
+  await down.stop();
+  const late = await leak("/down");
+  const failed = await ctl.run(["history", "purge", "/down", "--erase"]);
+  assert.equal(failed.code, 1);
+  assert.match(
+    failed.stderr,
+    /not erased on member m2 .*cannot be reached.*run this command again/,
+  );
+  assert.deepEqual([holders(early.secret), holders(late.secret)], [["m2"], []]);
+
+  await down.start();
+  assert.deepEqual(holders(late.secret), [], "the leader's log in memory has not passed it on");
+  await ctl.out("history", "purge", "/down", "--erase");
+  assert.deepEqual(holders(early.secret), []);
+  const client = clientOf(down, t);
+  const hasAll = async (): Promise<boolean> =>
+    (await client.history.revisionAt({})).reach?.revision === 0;
+  await waitFor(hasAll, "the backfill", { timeoutMs: 60_000 });
+  assert.ok(down.hasLogged("fetched older history"));
+  assert.deepEqual(await historyOf(client), await historyOf(root));
+  const { unknown } = await client.history.rangeAt({ key: "/down", revision: early.revision });
+  assert.equal(unknown.length, 1);
+  assert.deepEqual([holders(early.secret), holders(late.secret)], [[], []]);
+});
+
+test("all members are killed right after an erasure, and lose nothing", { skip }, async () => {
+  const { secret } = await leak("/killed");
+  await ctl.out("history", "purge", "/killed", "--erase");
+  await put("/killed", "last");
+  const before = await historyOf(root);
+  await Promise.all(cluster.members.map((member) => member.kill()));
+  await cluster.startAll();
+  assert.deepEqual(await historyOf(root), before);
+  assert.deepEqual(holders(secret), []);
+});
