@@ -52,7 +52,7 @@ export class RecordingHost implements PeerHost {
   readonly removed = new Set<bigint>();
   isRoomy = true;
 
-  members(): [] {
+  members(): ReturnType<PeerHost["members"]> {
     return [];
   }
 
@@ -103,6 +103,18 @@ export class RecordingHost implements PeerHost {
 
   hasRoom(): Promise<boolean> {
     return Promise.resolve(this.isRoomy);
+  }
+
+  erase(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
+  historySegments(): Promise<never[]> {
+    return Promise.resolve([]);
+  }
+
+  historyChunk(): Promise<never> {
+    return Promise.reject(new Error("not asked for here"));
   }
 
   hashKV(): Promise<never> {
