@@ -1,0 +1,81 @@
+/** Three members with mTLS and auth, for tests of the commands that change many keys. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { after } from "node:test";
+import { type Client, createClient, prefixRange, toText } from "@kvorum/client";
+import { run } from "../../packages/ctl/src/run.ts";
+import { MemoryHost } from "../../packages/ctl/src/testing/memory-host.ts";
+import { runCommand } from "../harness/run-command.ts";
+import { createSecureCluster } from "../harness/secure-cluster.ts";
+import { launcher } from "../harness/server-kind.ts";
+
+export interface Result {
+  readonly code: number | undefined;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export type Keys = Map<string, string>;
+
+export async function startBulkCluster(flags: Record<string, string> = {}) {
+  const { cluster, caFile, issue } = await createSecureCluster({ size: 3, flags });
+  after(() => cluster.dispose());
+  await cluster.startAll();
+  const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
+  const root = issue("root");
+  const flagsOf = ({ certFile, keyFile } = root): string[] => [
+    `--endpoints=${endpoints.join(",")}`,
+    `--cacert=${caFile}`,
+    `--cert=${certFile}`,
+    `--key=${keyFile}`,
+    "--command-timeout=25s",
+  ];
+  const [ca, cert, key] = [caFile, root.certFile, root.keyFile].map((path) => readFileSync(path));
+  const client: Client = createClient({ endpoints, tls: { ca, cert, key } });
+  after(() => client.close());
+
+  /** Runs kvorumctl in this process, which saves its start. */
+  const ctl = async (args: readonly string[], input = "", user = root): Promise<Result> => {
+    const host = new MemoryHost([...flagsOf(user), ...args], input);
+    return { code: await run(host), stdout: host.stdout, stderr: host.stderr };
+  };
+  const out = async (...args: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await ctl(args);
+    assert.equal(code, 0, `${args.join(" ")}: ${stderr}`);
+    return stdout;
+  };
+  await out("user", "add", "root", "--no-password");
+  await out("user", "grant-role", "root", "root");
+  await out("auth", "enable");
+  const command = [...launcher("kvorumctl"), ...flagsOf()];
+  return {
+    cluster,
+    client,
+    issue,
+    ctl,
+    out,
+    command,
+    /** In the script, `ctl` is kvorumctl and the arguments are `$1` and on. */
+    bash: (script: string, ...args: string[]): Promise<Result> =>
+      runCommand("bash", [
+        "--norc",
+        "-c",
+        `set -o pipefail; ctl() { ${command.join(" ")} "$@"; }; ${script}`,
+        "-",
+        ...args,
+      ]),
+    async read(prefix = ""): Promise<{ keys: Keys; revision: number }> {
+      const { kvs, header } = await client.kv.range(prefixRange(prefix));
+      const keys = new Map(kvs.map((kv) => [toText(kv.key), toText(kv.value)]));
+      return { keys, revision: header?.revision ?? 0 };
+    },
+  };
+}
+
+export type BulkCluster = Awaited<ReturnType<typeof startBulkCluster>>;
+
+export function jsonLines(keys: Iterable<readonly [string, string]>, prefix?: string): string {
+  const entries = [...keys].map(([key, value]) => ({ key, value }));
+  const all = prefix === undefined ? entries : [{ prefix }, ...entries];
+  return all.map((entry) => `${JSON.stringify(entry)}\n`).join("");
+}

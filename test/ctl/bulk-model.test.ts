@@ -1,0 +1,118 @@
+/**
+ * Random sequences of the commands that change data, with pipes, interruptions, compactions and purges. Each dry run
+ * must equal its real run, and nothing outside a command's scope may change. `SEED` replays one sequence.
+ */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { prefixRange } from "@kvorum/client";
+import { Prng } from "../../packages/server/src/lib/prng.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
+import { start } from "../harness/run-command.ts";
+import { type Keys, type Result, startBulkCluster } from "./bulk-cluster.ts";
+import { type Command, Model } from "./bulk-model.ts";
+
+const { SEED, KVORUM_TEST_LONG } = process.env;
+const SEEDS = SEED ? [Number(SEED)] : KVORUM_TEST_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2];
+const COMMANDS = 50;
+
+const { client, ctl, out, bash, command, read } = await startBulkCluster({
+  "max-request-bytes": "150000",
+});
+const file = join(temporaryFolder("bulk"), "input");
+
+/** As previews print them, sorted. */
+function changesBetween(before: Keys, after: Keys): string[] {
+  const names = new Set([...before.keys(), ...after.keys()]);
+  const changed = [...names].filter((key) => before.get(key) !== after.get(key));
+  const actionOf = (key: string) =>
+    !before.has(key) ? "create" : after.has(key) ? "change" : "delete";
+  return changed.map((key) => `${actionOf(key)} ${key}`).toSorted();
+}
+
+/** Sends a signal as soon as the command has made its first change. */
+async function interrupt(args: readonly string[], revision: number, signal: NodeJS.Signals) {
+  const watcher = client.watch({ ...prefixRange(""), startRevision: revision + 1 });
+  const child = start(command[0]!, [...command.slice(1), ...args]);
+  child.stdout?.resume();
+  const closed = once(child, "close");
+  await watcher.events().next();
+  child.kill(signal);
+  watcher.cancel();
+  await closed;
+}
+
+/** Runs the command for real, in one of the ways that operators do. */
+async function execute(
+  model: Model,
+  { args, input = "" }: Command,
+  planned: number,
+): Promise<Result> {
+  writeFileSync(file, input);
+  const withFile = args.map((arg) => (arg === "-" ? file : arg));
+  if (planned > 300 && model.oneIn(2)) {
+    await interrupt(
+      withFile,
+      model.states.at(-1)!.revision,
+      model.pick(["SIGINT", "SIGKILL"] as const),
+    );
+    // Transactions that were under way may commit after their sender has died, and win against the second run.
+    const again = await ctl(withFile);
+    return again.stderr.includes("by somebody else meanwhile") ? ctl(withFile) : again;
+  }
+  if (!model.oneIn(4)) return ctl(args, input);
+  if (input === "") return bash('ctl "$@" | true', ...args);
+  const [name = "", , ...flags] = args;
+  return bash(`ctl ${name} <(head -1 ${file}; tail -n +2 ${file}) "$@" | head -1`, ...flags);
+}
+
+async function check(model: Model, next: Command): Promise<void> {
+  const { args, input, expected, mayStay } = next;
+  const before = model.states.at(-1)!;
+  const preview = await ctl([...args, "--dry-run", "-w", "json"], input);
+  assert.equal((await read("none")).revision, before.revision, "the dry run has written");
+  assert.equal(preview.code === 0, expected !== undefined, preview.stderr);
+  const { changes = [] } = preview.code === 0 ? JSON.parse(preview.stdout) : {};
+  const planned = changes.map(({ action, key }: Record<string, string>) => `${action} ${key}`);
+  const result = await execute(model, next, planned.length);
+  assert.deepEqual([result.code, result.stderr], [preview.code, preview.stderr]);
+  const after = await read();
+  assert.deepEqual(changesBetween(before.keys, after.keys), planned.toSorted());
+  const wrong = changesBetween(expected ?? before.keys, after.keys).filter((change) => {
+    const key = change.slice(change.indexOf(" ") + 1);
+    const hasStayed = after.keys.get(key) === before.keys.get(key);
+    return !(hasStayed && mayStay?.(key) && /unknown|not known/.test(result.stderr));
+  });
+  assert.deepEqual(wrong, []);
+  model.keys = after.keys;
+  model.states.push(after);
+}
+
+async function disturb(model: Model): Promise<void> {
+  const { revision } = model.states.at(-1)!;
+  // The revision may be compacted already.
+  if (model.oneIn(6)) await ctl(["compaction", String(revision)]);
+  if (!model.oneIn(10)) return;
+  const isExact = model.oneIn(2);
+  const name = isExact ? model.key() : model.folder();
+  await out("history", "purge", name, isExact ? "--exact" : "--prefix");
+  model.purges.push({ revision, covers: (key) => (isExact ? key === name : key.startsWith(name)) });
+}
+
+for (const seed of SEEDS) {
+  test(`each dry run equals its real run, and both stay within their scope (seed ${seed})`, async () => {
+    await out("del", "--prefix", "");
+    const model = new Model(new Prng(seed));
+    model.states.push(await read());
+    for (let i = 0; i < COMMANDS; i++) {
+      const next = model.next();
+      await check(model, next).catch((error: Error) => {
+        error.message = `command ${i}, ${next.args.join(" ")}: ${error.message}`;
+        throw error;
+      });
+      await disturb(model);
+    }
+  });
+}

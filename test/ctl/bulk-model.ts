@@ -1,0 +1,177 @@
+/** Random commands that change data, each with the outcome that its documentation promises. */
+import type { Prng } from "../../packages/server/src/lib/prng.ts";
+import { jsonLines, type Keys } from "./bulk-cluster.ts";
+
+/** Some are prefixes of others, with and without a separator between them. */
+const FOLDERS = ["/a/", "/a/b/", "/ab/", "/c/"];
+const NAMES = ["x", "x2", "y z", "é", "b"];
+const VALUES = [
+  "",
+  "1",
+  "010",
+  "two\n \nlines\n",
+  " \n",
+  "a #b",
+  '{"a": 1}',
+  "\r\n",
+  "k".repeat(900),
+];
+/** More than several transactions take. */
+const MANY = 700;
+
+export interface Command {
+  readonly args: readonly string[];
+  /** The content of the file, which goes where `args` has "-". */
+  readonly input?: string;
+  /** The keys afterwards; undefined if the command must fail. */
+  readonly expected: Keys | undefined;
+  /** Keys that may also stay as they are, because their history was purged. */
+  readonly mayStay?: (key: string) => boolean;
+}
+
+const below = (keys: Keys, prefix: string): [string, string][] =>
+  [...keys].filter(([key]) => key.startsWith(prefix));
+
+export class Model {
+  keys: Keys = new Map();
+  /** The states between commands. */
+  readonly states: { readonly revision: number; readonly keys: Keys }[] = [];
+  readonly purges: { readonly covers: (key: string) => boolean; readonly revision: number }[] = [];
+  readonly #random: Prng;
+
+  constructor(random: Prng) {
+    this.#random = random;
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[this.#random.nextInt(items.length)]!;
+  }
+
+  oneIn(count: number): boolean {
+    return this.#random.nextInt(count) === 0;
+  }
+
+  folder(): string {
+    return this.pick(FOLDERS);
+  }
+
+  key(): string {
+    return this.folder() + this.pick(NAMES);
+  }
+
+  next(): Command {
+    const kinds = [
+      this.#import,
+      this.#apply,
+      this.#apply,
+      this.#copy,
+      this.#del,
+      this.#undo,
+      this.#undo,
+    ];
+    return this.pick(kinds).call(this);
+  }
+
+  #file(prefix: string): Keys {
+    const names = NAMES.filter(() => !this.oneIn(3));
+    if (this.oneIn(3)) names.push(...Array.from({ length: MANY }, (_, i) => `n${i}`));
+    const valueOf = (key: string): string =>
+      (this.oneIn(2) ? this.keys.get(key) : undefined) ?? this.pick(VALUES);
+    return new Map(names.map((name) => [prefix + name, valueOf(prefix + name)]));
+  }
+
+  #text(file: Keys, prefix: string): string {
+    if (this.oneIn(2)) return jsonLines(file, prefix);
+    const entries = [...file].map(
+      ([key, value]) => `- key: ${key}\n  value: ${JSON.stringify(value)}\n`,
+    );
+    return `- prefix: ${prefix}\n${entries.join("")}`;
+  }
+
+  /** Undefined if a key would be overwritten without `force`. */
+  #merged(
+    into: Keys,
+    written: Iterable<readonly [string, string]>,
+    force: boolean,
+  ): Keys | undefined {
+    const all = [...written];
+    const overwrites = all.some(([key, value]) => (this.keys.get(key) ?? value) !== value);
+    return overwrites && !force ? undefined : new Map([...into, ...all]);
+  }
+
+  #without(matches: (key: string) => boolean): Keys {
+    return new Map([...this.keys].filter(([key]) => !matches(key)));
+  }
+
+  #import(): Command {
+    const [prefix, force] = [this.folder(), !this.oneIn(3)];
+    const file = this.#file(prefix);
+    const isOversized = this.oneIn(6);
+    if (isOversized) file.set(`${prefix}large`, "x".repeat(200_000));
+    return {
+      args: ["import", "-", ...(force ? ["--force"] : [])],
+      input: this.#text(file, prefix),
+      expected: isOversized ? undefined : this.#merged(this.keys, file, force),
+    };
+  }
+
+  #apply(): Command {
+    const prefix = this.folder();
+    const file = this.#file(prefix);
+    const input = this.#text(file, prefix);
+    if (this.oneIn(4)) {
+      return { args: ["apply", "-"], input, expected: this.#merged(this.keys, file, true) };
+    }
+    const slips = ["", "/", prefix.slice(0, -1), "/elsewhere/"];
+    const scope = this.oneIn(2) ? prefix : this.pick([...slips, `${prefix}x`, `${prefix}n`]);
+    const kept = this.#without((key) => key.startsWith(scope));
+    return {
+      args: ["apply", "-", "--prune", ...(scope === prefix ? [] : ["--prefix", scope])],
+      input,
+      expected: slips.includes(scope) ? undefined : this.#merged(kept, file, true),
+    };
+  }
+
+  #copy(): Command {
+    const [isMove, isPrefix, force] = [this.oneIn(2), !this.oneIn(3), this.oneIn(2)];
+    const name = (): string => (isPrefix ? this.folder() : this.key());
+    const [source, destination] = [name(), name()];
+    const isSource = (key: string): boolean => (isPrefix ? key.startsWith(source) : key === source);
+    const targets = [...this.keys]
+      .filter(([key]) => isSource(key))
+      .map(([key, value]) => [destination + key.slice(source.length), value] as const);
+    const isRefused =
+      source === destination ||
+      targets.some(([key]) => isSource(key)) ||
+      (!isPrefix && targets.length === 0);
+    const flags = [...(isPrefix ? ["--prefix"] : []), ...(force ? ["--force"] : [])];
+    return {
+      args: [isMove ? "mv" : "cp", ...flags, source, destination],
+      expected: isRefused
+        ? undefined
+        : this.#merged(isMove ? this.#without(isSource) : this.keys, targets, force),
+    };
+  }
+
+  #del(): Command {
+    const [prefix, key] = [this.folder(), this.key()];
+    return this.oneIn(2)
+      ? {
+          args: ["del", "--prefix", prefix],
+          expected: this.#without((one) => one.startsWith(prefix)),
+        }
+      : { args: ["del", key], expected: this.#without((one) => one === key) };
+  }
+
+  #undo(): Command {
+    const [prefix, { revision, keys }] = [this.folder(), this.pick(this.states)];
+    return {
+      args: ["undo", "--prefix", prefix, "--to", String(revision)],
+      expected: new Map([
+        ...this.#without((key) => key.startsWith(prefix)),
+        ...below(keys, prefix),
+      ]),
+      mayStay: (key) => this.purges.some((purge) => purge.revision > revision && purge.covers(key)),
+    };
+  }
+}

@@ -1,0 +1,243 @@
+/** The commands that change many keys, against mistakes, missing permissions and failures. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { prefixRange } from "@kvorum/client";
+import { runCommand, start } from "../harness/run-command.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { jsonLines, startBulkCluster } from "./bulk-cluster.ts";
+
+const { cluster, client, issue, ctl, out, bash, command, read } = await startBulkCluster();
+
+const numbered = (prefix: string, count: number, value = "v"): [string, string][] =>
+  Array.from({ length: count }, (_, i) => [`${prefix}${String(i).padStart(5, "0")}`, value]);
+
+async function put(key: string, value = "v"): Promise<string> {
+  return String((await client.kv.put({ key, value })).header?.revision);
+}
+
+async function assertRefused(args: string[], message: RegExp, input = ""): Promise<void> {
+  const { revision } = await read("none");
+  const { code, stderr } = await ctl(args, input);
+  assert.notEqual(code, 0, args.join(" "));
+  assert.match(stderr, message);
+  assert.equal(stderr.split("\n").length, 2, stderr);
+  assert.equal((await read("none")).revision, revision);
+}
+
+function firstChange(prefix: string, revision: number): Promise<unknown> {
+  const watcher = client.watch({ ...prefixRange(prefix), startRevision: revision + 1 });
+  return watcher
+    .events()
+    .next()
+    .finally(() => watcher.cancel());
+}
+
+test("an oversized value is named before anything is written, also in a dry run", async () => {
+  for (const [bytes, whose] of [
+    [1_600_000, "the members"],
+    [3_000_000, "kvorumctl and the members"],
+  ] as const) {
+    const input = jsonLines([...numbered("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
+    const message = new RegExp(`/size/large is too large.*--max-request-bytes of ${whose}`);
+    for (const flags of [[], ["--dry-run"]])
+      await assertRefused(["import", "-", ...flags], message, input);
+  }
+  const fitting = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
+  assert.equal(fitting.stdout, "1 key imported\n");
+});
+
+test("a key that the user may not write is named before anything is written", async () => {
+  await out("user", "add", "app", "--no-password");
+  await out("role", "add", "app");
+  await out("user", "grant-role", "app", "app");
+  for (const [right, prefix] of [
+    ["read", "/role/"],
+    ["readwrite", "/role/a/"],
+    ["readwrite", "/role/c/"],
+  ]) {
+    await out("role", "grant-permission", "app", "--prefix=true", right!, prefix!);
+  }
+  const allowed = [...numbered("/role/a/", 300), ...numbered("/role/c/", 3)];
+  const denied = await ctl(["apply", "-"], jsonLines([...allowed, ["/role/b", "v"]]), issue("app"));
+  assert.match(
+    denied.stderr,
+    /permission denied: you may not write \/role\/b; nothing was changed/,
+  );
+  assert.equal((await read("/role/")).keys.size, 0);
+  assert.equal(
+    (await ctl(["import", "-"], jsonLines(allowed), issue("app"))).stdout,
+    "303 keys imported\n",
+  );
+});
+
+test("no slip in --prefix widens a prune", async () => {
+  for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
+  const [named, plain] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
+  const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
+  for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
+    if (prefix !== "/app//")
+      await assertRefused(prune(prefix), /the file covers only \/app\//, named);
+    await assertRefused(prune(prefix), /--prefix/, plain);
+  }
+  for (const prefix of ["", "/"])
+    await assertRefused(prune(prefix), /would reach all keys/, "A=1\n");
+  const cut = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
+  await assertRefused(prune("/app/"), /does not list all keys/, cut);
+  await assertRefused(
+    ["import", "-", "--prefix", "/new/"],
+    /\/app\/a is not below --prefix/,
+    plain,
+  );
+  assert.equal((await ctl(prune("/app/"), plain)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
+});
+
+test("flags that cannot do what they say change nothing", async () => {
+  await put("/flag/a", "1");
+  await put("/flag/a", "2");
+  await assertRefused(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
+  await assertRefused(["del", "/flag/a", "--diff"], /add --dry-run/);
+  await assertRefused(
+    ["mv", "/flag/a", "/flag/b", "-w", "table"],
+    /not supported as output format/,
+  );
+  await assertRefused(["undo", "/flag/a", "-w", "fields"], /not supported as output format/);
+  await assertRefused(["mv", "--prefix", "/flag/a", ""], /would become an empty key/);
+});
+
+test("a folder without --prefix is pointed to the flag", async () => {
+  const revision = await put("/folder/a");
+  await out("del", "/folder/a");
+  for (const name of ["/folder/", "/folder"]) {
+    for (const args of [
+      ["undo", name, "--to", revision],
+      ["undo", name],
+      ["history", name],
+    ]) {
+      await assertRefused(args, /add --prefix/);
+    }
+  }
+  await assertRefused(["cp", "/folder/", "/copy/"], /add --prefix/);
+  assert.equal(await out("history", "/fold"), "");
+  for (const name of ["ls", "tree", "du", "count", "export"]) {
+    assert.equal(await out(name, "--prefix", "/folder/"), await out(name, "/folder/"));
+  }
+});
+
+test("previews show values on request", async () => {
+  await put("/show/a", "one\ntwo\n");
+  const input = jsonLines([["/show/a", "one\n2\n"]]);
+  const { stdout } = await ctl(["apply", "-", "--dry-run", "--diff"], input);
+  assert.equal(stdout, "~ /show/a\n    @@ -1,2 +1,2 @@\n     one\n    -two\n    +2\n1 to change\n");
+  const { changes } = JSON.parse(
+    await out("mv", "/show/a", "/show/b", "--dry-run", "--diff", "-w", "json"),
+  );
+  assert.deepEqual(changes, [
+    { action: "create", key: "/show/b", after: "one\ntwo\n" },
+    { action: "delete", key: "/show/a", before: "one\ntwo\n" },
+  ]);
+});
+
+test("each timestamp that history prints leads to its version", async () => {
+  const exports = [];
+  for (const value of ["1", "2", "3"]) {
+    await put("/time/a", value);
+    exports.unshift(await out("export", "/time/"));
+  }
+  const lines = (await out("history", "/time/a")).trim().split("\n");
+  for (const [i, line] of lines.entries()) {
+    const [, time = ""] = line.trim().split("  ");
+    assert.equal(await out("export", "/time/", "--at", time), exports[i]);
+    await out("undo", "/time/a", "--to", time);
+    assert.equal(await out("export", "/time/"), exports[i]);
+  }
+});
+
+test("purged history is not taken for a key that did not exist", async () => {
+  await put("/gap/kept", "1");
+  await put("/gap/deleted");
+  const then = await put("/gap/recreated", "secret");
+  await put("/gap/kept", "2");
+  await out("del", "/gap/deleted");
+  await out("del", "/gap/recreated");
+  const last = await put("/gap/recreated", "new");
+  for (const key of ["/gap/deleted", "/gap/recreated"])
+    await out("history", "purge", "--exact", key);
+  for (const isCompacted of [false, true]) {
+    if (isCompacted) await out("compaction", last, "--physical");
+    for (const key of ["/gap/deleted", "/gap/recreated"]) {
+      await assertRefused(["undo", key, "--to", then], /unknown|not known/);
+      await assertRefused(["get", key, "--at", then], /is unknown/);
+    }
+    await assertRefused(["export", "/gap/", "--at", then], /is unknown/);
+    const diff = await ctl(["diff", "/gap/", "--from", then]);
+    assert.doesNotMatch(diff.stdout, /recreated/);
+    const undo = await ctl(["undo", "--prefix", "/gap/", "--to", then, "--dry-run"]);
+    assert.equal(undo.stdout, "~ /gap/kept\n1 to change\n");
+    assert.match(undo.stderr, /\/gap\/recreated had a value that is not known[^]*\/gap\/deleted/);
+  }
+});
+
+test("a closed stdout does not stop a change", async () => {
+  await ctl(["import", "-"], jsonLines(numbered("/pipe/", 6000)));
+  const { revision } = await read("none");
+  await out("del", "--prefix", "/pipe/");
+  const { code, stdout } = await bash(`ctl undo --prefix /pipe/ --to ${revision} | head -1`);
+  assert.deepEqual([code, stdout], [0, "+ /pipe/00000\n"]);
+  assert.equal((await read("/pipe/")).keys.size, 6000);
+});
+
+test("--yes answers the question at a terminal, and an answer does not cover later keys", async () => {
+  await ctl(["import", "-"], jsonLines(numbered("/ask/", 101)));
+  const del = [
+    "-c",
+    'stty rows 24 cols 90; exec "$0" "$@"',
+    ...command,
+    "del",
+    "--prefix",
+    "/ask/",
+  ];
+  const child = start("sh", del, { pty: true });
+  let shown = "";
+  child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
+  await waitFor(() => shown.includes("Go on?"), "the question");
+  await put("/ask/late");
+  child.stdin?.write("y\n");
+  assert.deepEqual(await once(child, "close"), [1, null]);
+  assert.match(shown, /nothing was deleted/);
+  assert.equal((await runCommand("sh", [...del, "--yes"], { pty: true })).stdout.trim(), "102");
+});
+
+test("an interruption says exactly how far the change got", async () => {
+  const { revision } = await read("none");
+  const child = start(command[0]!, [...command.slice(1), "import", "-"]);
+  let stderr = "";
+  child.stderr?.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  const closed = once(child, "close");
+  child.stdin?.end(jsonLines(numbered("/signal/", 60_000)));
+  await firstChange("/signal/", revision);
+  child.kill("SIGINT");
+  assert.deepEqual(await closed, [null, "SIGINT"]);
+  const { size } = (await read("/signal/")).keys;
+  assert.equal(
+    stderr,
+    `Error: interrupted; ${size} of 60000 keys changed; run the command again\n`,
+  );
+});
+
+test("a move outlasts the death of the leader", async () => {
+  await ctl(["import", "-"], jsonLines(numbered("/from/", 10_000)));
+  const members = await Promise.all(
+    cluster.members.map(async (member) => {
+      const status = await client.maintenance.status(`https://${member.endpoint}`);
+      return status.leader === status.header?.memberId ? [member] : [];
+    }),
+  );
+  const { revision } = await read("none");
+  const move = ctl(["mv", "--prefix", "/from/", "/to/"]);
+  await firstChange("/to/", revision);
+  await members.flat()[0]!.kill();
+  assert.deepEqual(await move, { code: 0, stdout: "10000 keys moved\n", stderr: "" });
+  assert.deepEqual([await out("count", "/from/"), await out("count", "/to/")], ["0\n", "10000\n"]);
+  assert.match(await out("history", "/to/00000"), /created/);
+});
