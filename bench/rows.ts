@@ -1,3 +1,4 @@
+import { bulkCommandsRow } from "./rows/bulk-commands.ts";
 import { disturbancesRow } from "./rows/disturbances.ts";
 import { growthRow } from "./rows/growth.ts";
 import { historyDayRow } from "./rows/history-day.ts";
@@ -20,5 +21,6 @@ export const rows: readonly Row[] = [
   historyDayRow,
   millionRow,
   manyKeysRow,
+  bulkCommandsRow,
   disturbancesRow,
 ];

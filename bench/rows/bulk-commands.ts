@@ -1,0 +1,122 @@
+/**
+ * kvorumctl's commands on 20,000 and on 200,000 keys of 1 KiB: ten times the keys may cost twelve times the CPU time,
+ * within 250 MB. etcd has no such commands, so its column is kvorumctl against etcd, where etcd can answer.
+ */
+import { rmSync } from "node:fs";
+import { open, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createClient } from "@kvorum/client";
+import { Cluster } from "../../test/harness/cluster.ts";
+import { runCommand } from "../../test/harness/run-command.ts";
+import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
+import { cpuSeconds, endedChildrenCpuSeconds } from "../process-usage.ts";
+import { type Figure, KINDS, noSamples, type Row, type Sample } from "../row.ts";
+
+const [FEW, MANY] = [20_000, 200_000];
+const VALUE_BYTES = 1024;
+const CPU_FACTOR_MAX = 12;
+const MEMORY_MIB_MAX = 250e6 / 2 ** 20;
+const TIMEOUT_MS = 900_000;
+/** Coprime to both sizes, so that keys are written in no order. */
+const STRIDE = 7919;
+
+/** Makes the command write its peak memory in KiB when it exits. */
+const PEAK_REPORTER = `data:text/javascript,import{writeFileSync}from"node:fs";process.on("exit",()=>writeFileSync(process.env.PEAK_FILE,String(process.resourceUsage().maxRSS)))`;
+
+async function writeInput(path: string, keys: number): Promise<void> {
+  const file = await open(path, "w");
+  for (let start = 0; start < keys; start += 1000) {
+    const lines = Array.from({ length: 1000 }, (_, i) => {
+      const number = ((start + i) * STRIDE) % keys;
+      const value = `replicas: ${number}\nname: shop\nnote: `.padEnd(VALUE_BYTES, "abc ");
+      return `${JSON.stringify({ key: `/app/${number % 100}/key-${number}`, value })}\n`;
+    });
+    await file.writeFile(lines.join(""));
+  }
+  await file.close();
+}
+
+/** The value of a sample is the CPU time of kvorumctl and the member together. */
+async function measure(kind: ServerKind, keys: number): Promise<Map<string, Sample>> {
+  const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
+  const cluster = await Cluster.start({ size: 1, kind, flags });
+  const client = createClient({ endpoints: [cluster.endpoints] });
+  const [input = "", yaml = "", peak = ""] = ["in.jsonl", "out.yaml", "peak"].map((name) =>
+    join(cluster.folder, name),
+  );
+  const [node = "", ...program] = launcher("kvorumctl");
+  const samples = new Map<string, Sample>();
+  const cpu = (): number => cpuSeconds([cluster.member(0).pid]) + endedChildrenCpuSeconds();
+  const ctl = async (title: string, ...args: string[]): Promise<void> => {
+    const before = cpu();
+    const global = [`--endpoints=${cluster.endpoints}`, "--command-timeout=120s"];
+    const line = [node, "--import", PEAK_REPORTER, ...program, ...global, ...args];
+    const options = { env: { PEAK_FILE: peak }, timeoutMs: TIMEOUT_MS };
+    const { code, stderr } = await runCommand(
+      "/bin/sh",
+      ["-c", 'exec "$@" >/dev/null', "-", ...line],
+      options,
+    );
+    if (code !== 0) throw new Error(`${title}: ${stderr}`);
+    samples.set(title, {
+      value: cpu() - before,
+      peakMiB: Number(await readFile(peak, "utf8")) / 1024,
+    });
+  };
+  const revision = async (): Promise<number> =>
+    (await client.kv.range({ key: "x" })).header?.revision ?? 0;
+  try {
+    await writeInput(input, keys);
+    await ctl("import", "import", input);
+    const filled = String(await revision());
+    await ctl("export as YAML", "export", "/app/", "--format=yaml", "--output", yaml);
+    await ctl("mv --prefix", "mv", "--prefix", "/app/", "/moved/");
+    await ctl("undo --prefix", "undo", "--prefix", "/app/", "--to", filled);
+    await ctl("del --prefix", "del", "--prefix", "/app/");
+    await ctl("apply of that YAML", "apply", yaml, "--prune");
+    if (kind === "etcd") return samples;
+    await ctl("history --prefix", "history", "--prefix", "/app/");
+    await client.kv.compact(
+      { revision: await revision(), physical: true },
+      { timeoutMs: TIMEOUT_MS },
+    );
+    await ctl("history --prefix after a compaction", "history", "--prefix", "/app/");
+    return samples;
+  } finally {
+    client.close();
+    await cluster.dispose();
+    rmSync(cluster.folder, { recursive: true, force: true });
+  }
+}
+
+export const bulkCommandsRow: Row = {
+  name: "bulk-commands",
+  heavy: true,
+  async run(): Promise<Figure[]> {
+    const figures = new Map<string, Figure>();
+    for (const kind of KINDS) {
+      const [few, many] = [await measure(kind, FEW), await measure(kind, MANY)];
+      for (const [title, sample] of many) {
+        const figure: Figure = figures.get(title) ?? {
+          title: `kvorumctl ${title}, 200,000 keys of 1 KiB: CPU of client and member`,
+          unit: "s",
+          goals: [{ of: "value", atMost: CPU_FACTOR_MAX, comparedWith: "base" }],
+          samples: noSamples(),
+          base: noSamples(),
+          baseName: "20,000 keys",
+        };
+        figure.samples[kind].push({ value: sample.value });
+        figure.base?.[kind].push(few.get(title)!);
+        const memory: Figure = figures.get(`${title} memory`) ?? {
+          title: "… peak memory of kvorumctl",
+          unit: "MiB",
+          goals: [{ of: "value", atMost: Math.floor(MEMORY_MIB_MAX), comparedWith: "unit" }],
+          samples: noSamples(),
+        };
+        memory.samples[kind].push({ value: sample.peakMiB ?? 0 });
+        figures.set(title, figure).set(`${title} memory`, memory);
+      }
+    }
+    return [...figures.values()];
+  },
+};
