@@ -173,11 +173,21 @@ test("a named context sends nothing to endpoints outside its cluster", async (t)
   for (const name of ["up", "down"]) {
     await ctl.refuses(`del a --context=${name}`, /ETCDCTL_ENDPOINTS and --context=/, variable);
   }
-  const flag = `${at(prod)},${stranger.endpoint} --allow-changes`;
+  assert.equal(stranger.connections, 0);
+  const flag = `${at(prod)},${other.endpoints} --allow-changes`;
   const why = /^Error: --endpoints and KVORUMCTL_CONTEXT=up conflict: .* no member at [^\n]*\n$/;
   await ctl.refuses(`del a ${flag}`, why, { KVORUMCTL_CONTEXT: "up" });
-  assert.equal(stranger.connections, 0);
   await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
+});
+
+test("--endpoints may name a tunnel to the cluster of a named context, but not a read-only one", async (t) => {
+  const ctl = new ContextRunner();
+  await ctl.out(`context add up ${at(other)}`);
+  await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);
+  await ctl.useProd(at(prod));
+  const tunnel = `--endpoints=${(await tunnelTo(t, other)).endpoint}`;
+  for (const name of ["up", "down"]) await ctl.out(`put a 1 --context=${name} ${tunnel}`);
+  await ctl.refuses(`put a 1 --context=down ${at(prod)}`, READ_ONLY);
 });
 
 test("a context that is added again stays read-only", async () => {

@@ -1,7 +1,6 @@
 /** `history purge`: removes the past of a key or a prefix for good. */
 import type { PurgeResponse } from "@kvorum/proto";
 import type { Command, CommandContext } from "../command.ts";
-import { readOnlyError } from "../contexts/read-only.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { isAgreed } from "../keyspace/confirm-deletion.ts";
@@ -30,9 +29,9 @@ interface Outcome {
 export const historyPurge: Command = async (context) => {
   const { flags, host, session, print } = context;
   const scope = await answerOfKvorum(scopeOf(context), NOT_HERE);
-  const { client, call, readOnlyContext } = await session();
+  const { client, call, checkWritable } = await session();
   if (flags.bool("dry-run")) return answerOfKvorum(previewPurge(client, scope), NOT_HERE);
-  if (readOnlyContext !== undefined) throw readOnlyError(readOnlyContext);
+  await checkWritable();
   const mustErase = flags.bool("erase");
   if (!flags.bool("yes") && !(await isAgreed(host, questionOf(scope, mustErase)))) {
     throw new CtlError(ExitCode.interrupted, "nothing was removed");

@@ -1,5 +1,6 @@
 /** `ui`: the cluster on a full screen, for eyes and keys rather than scripts. */
 import type { Command, CommandContext } from "../command.ts";
+import { CtlError } from "../ctl-error.ts";
 import { Collector } from "../diagnosis/collect.ts";
 import { requireTerminal } from "../host/require-terminal.ts";
 import { unstyled } from "../host/style.ts";
@@ -33,7 +34,13 @@ export const ui: Command = async (context) => {
     const collector = new Collector(session, await tlsOptions(session.flags));
     const collect = () => collector.collect();
     const { drawLines } = await import("../views/draw-lines.tsx");
-    const isReadOnly = flags.bool("read-only") || session.readOnlyContext !== undefined;
+    // If the cluster does not answer, the guard decides at the first write.
+    const isReadOnly =
+      flags.bool("read-only") ||
+      (await session.checkWritable().then(
+        () => false,
+        (error: unknown) => error instanceof CtlError,
+      ));
     const edit = isReadOnly ? undefined : editorFor(context, session);
     const isPlain = isPlainTerminal(host.env);
     isOnScreen = true;

@@ -1,6 +1,7 @@
 /**
  * A context that the user names, together with endpoints that it does not list. They are fine if they are other members
- * of its cluster. Only that cluster is asked: anybody can claim a cluster id, and unrelated clusters may share one.
+ * of its cluster. For endpoints from the environment only that cluster is asked: anybody can claim a cluster id, and
+ * unrelated clusters may share one. `--endpoints` is deliberate and may be a tunnel, so only another id refuses it.
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
@@ -15,6 +16,7 @@ import { clientOptions } from "../session/client-options.ts";
 import { hasAddress, isLocal } from "./address.ts";
 import { atContext, endpointsOf, PLACE_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";
+import { knownId } from "./known-ids.ts";
 import { Probe } from "./probe.ts";
 
 export interface Conflict {
@@ -54,6 +56,9 @@ function refusal({ context, given }: Conflict, host: Host, why: string): CtlErro
   return new CtlError(ExitCode.badArgs, text);
 }
 
+const noMemberAt = (endpoint: string): string =>
+  `the context's cluster has no member at ${endpoint}`;
+
 function whyUnknown(failure: unknown): string {
   const errors: readonly unknown[] = failure instanceof AggregateError ? failure.errors : [failure];
   const isSilence = (error: unknown): boolean =>
@@ -63,17 +68,42 @@ function whyUnknown(failure: unknown): string {
   return telling === undefined ? "no answer" : errorText(telling);
 }
 
-/** Throws CtlError unless all endpoints belong to the context's cluster. Sends nothing to them. */
+/** Undefined if no endpoint answers. Sends no password. */
+async function clusterIdAt(options: ClientOptions, timeoutMs: number): Promise<bigint | undefined> {
+  const anonymous = { ...options, authToken: undefined };
+  const probes = options.endpoints.map((endpoint) => new Probe(anonymous, endpoint));
+  const identity = await Promise.any(probes.map((probe) => probe.identify(timeoutMs))).catch(
+    () => undefined,
+  );
+  for (const probe of probes) probe.close();
+  return identity?.clusterId;
+}
+
+async function refuseOtherId(conflict: Conflict, host: Host): Promise<void> {
+  const { context, flags, options } = conflict;
+  const own = await clientOptions(atContext(flags, context), host, undefined);
+  const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
+  const expected = (await clusterIdAt(own, timeoutMs)) ?? knownId(host.env, context);
+  if (expected === undefined) return;
+  const ids = await Promise.all(
+    options.endpoints.map((one) => clusterIdAt({ ...options, endpoints: [one] }, timeoutMs)),
+  );
+  const stranger = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
+  if (stranger !== undefined) throw refusal(conflict, host, noMemberAt(stranger));
+}
+
+/** Throws CtlError if the endpoints do not belong to the context's cluster. */
 export async function refuseConflict(conflict: Conflict, host: Host): Promise<void> {
   const outside = (known: readonly string[]): string | undefined =>
     conflict.options.endpoints.find((endpoint) => !hasAddress(known, endpoint));
   const unlisted = outside(endpointsOf(conflict.context));
   if (unlisted === undefined) return;
+  if (conflict.given.changed("endpoints")) return refuseOtherId(conflict, host);
   const known = await addressesOf(conflict, host).catch((error: unknown) => {
     const why = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
     throw refusal(conflict, host, `${why} (${whyUnknown(error)})`);
   });
   const stranger = outside(known);
   if (stranger === undefined) return;
-  throw refusal(conflict, host, `the context's cluster has no member at ${stranger}`);
+  throw refusal(conflict, host, noMemberAt(stranger));
 }

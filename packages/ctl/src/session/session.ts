@@ -32,11 +32,6 @@ const CONFLICT =
 export interface Session {
   /** The flags of the command line, of the environment and of the context. */
   readonly flags: FlagValues;
-  /**
-   * The name of the session's context, if it forbids changes. A cluster that is reached by other endpoints may be
-   * protected all the same: only `checkWritable` finds that out.
-   */
-  readonly readOnlyContext: string | undefined;
   /** Rejects with the error that the first write would get from a read-only context. For use before prompts and work. */
   readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
@@ -161,8 +156,6 @@ export async function openSession(
   const contexts = chooseContexts(ownFlags, host.env);
   const context = contexts.applied;
   const flags = context === undefined ? ownFlags : inContext(ownFlags, context);
-  const isReadOnly = context?.isReadOnly === true && !flags.bool("allow-changes");
-  const readOnlyContext = isReadOnly ? context.name : undefined;
   const debug = flags.bool("debug");
   if (debug) showFlags(path, flags, host);
   checkConnectionFlags(flags);
@@ -172,19 +165,21 @@ export async function openSession(
   if (unguarded.endpoints.length === 0) {
     throw new CtlError(ExitCode.badConnection, "etcdclient: no available endpoints");
   }
-  if (context !== undefined && isElsewhere(ownFlags, context)) {
+  const isRedirected = context !== undefined && isElsewhere(ownFlags, context);
+  if (isRedirected) {
     const { refuseConflict } = await import("../contexts/conflict.ts");
     await refuseConflict({ context, given, flags, options: unguarded }, host);
   }
-  const writes = await guardSession(contexts, unguarded, flags, host);
+  // Unconfirmed endpoints may lead to the cluster of a read-only context.
+  const guardOf = isRedirected && !context.isReadOnly ? guardElsewhere : guardSession;
+  const writes = await guardOf(contexts, unguarded, flags, host);
   const options = { ...unguarded, guard: writes.guard };
   const client = await signedIn(options);
-  if (context?.isReadOnly === true) await learnId(context, client, host);
+  if (context?.isReadOnly === true && !isRedirected) await learnId(context, client, host);
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
   const others: Client[] = [];
   return {
     flags,
-    readOnlyContext,
     checkWritable: () => writes.checkWritable(client),
     printer,
     endpoints: options.endpoints,
