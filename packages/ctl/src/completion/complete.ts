@@ -9,6 +9,7 @@ import {
   type CommandPath,
   type CommandSpec,
   type FlagSpec,
+  isOwnCommand,
   type NamedThing,
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
@@ -45,7 +46,7 @@ function placeOf(root: CommandSpec, words: readonly string[]): Place {
     return { path, before: before.slice(0, -1), text, thing: flag.completes, isGrammars };
   }
   const { completes = [], commands = [] } = commandOf(path);
-  const { args } = scanArguments(allFlags(path), before);
+  const { args } = scanArguments(allFlags(path), before, isOwnCommand(path));
   const isFlag = text.startsWith("-");
   const isGrammars = isFlag || (commands.length > 0 && args.length === 0);
   return { path, before, text, thing: isFlag ? undefined : completes[args.length], isGrammars };
@@ -70,7 +71,7 @@ function lookUp(host: Host, { path, before, text, thing }: Place) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
-    const given = scannedFlags(flags, scanArguments(flags, before));
+    const given = scannedFlags(flags, scanArguments(flags, before, isOwnCommand(path)));
     session ??= openSession(path, given, silent(host));
     return session;
   };

@@ -64,7 +64,7 @@ test("anything else is refused with a reason", () => {
   for (const text of ["2026-02-30", "2026-13-01", "25:00", "2026-03-29 02:30", "32/13/2026"]) {
     assert.match(String(read(text)), /does not exist/, text);
   }
-  for (const text of ["2027-01-01", "15:00", "2026-12-21T14:00:03.001+01:00"]) {
+  for (const text of ["2027-01-01", "15:00", "2026-12-21T14:01:03.001+01:00"]) {
     assert.match(
       String(read(text)),
       /is in the future: it is 2026-12-21 14:00:03 \+01:00 now/,

@@ -88,6 +88,7 @@ const PRINTERS: Record<string, () => Promise<Printer> | Printer> = {
   "get -w json": () => createJsonPrinter(false),
   "get -w json --hex": () => createJsonPrinter(true),
   "get -o json": () => loadPlainPrinter("json"),
+  "get -o yaml": () => loadPlainPrinter("yaml"),
 };
 
 for (const [name, load] of Object.entries(PRINTERS)) {

@@ -41,7 +41,7 @@ test("a value is JSON if it holds an object or an array, and text otherwise", as
   );
   assert.equal(await valueIn("10"), '"value":"10"');
   assert.equal(await valueIn("{10"), '"value":"{10"');
-  assert.equal(await valueIn('{"a":"\u202e"}'), '"value":{"a":"\\u202e"},"valueIsCompact":true');
+  assert.equal(await valueIn('{"a":"\u202e"}'), '"value":{"a":"\\u202e"}');
   assert.equal(await valueIn(Buffer.of(0xff)), '"valueBase64":"/w=="');
 });
 

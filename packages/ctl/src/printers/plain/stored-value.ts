@@ -38,13 +38,12 @@ export class StoredValue {
   }
 
   /**
-   * Embedded JSON loses its spacing, its escapes, and in YAML the spelling of numbers. These fields tell `import`
-   * the exact bytes. Other values need none.
+   * Embedded JSON loses its spacing, its escapes, and in YAML the spelling of numbers. Where that matters, this
+   * field tells `import` the exact bytes.
    */
   get exactFields(): Readonly<Record<string, unknown>> {
     const text = this.json?.text;
-    if (text === undefined) return {};
-    return isCompact(text) ? { valueIsCompact: true } : { valueText: text };
+    return text === undefined || isCompact(text) ? {} : { valueText: text };
   }
 }
 

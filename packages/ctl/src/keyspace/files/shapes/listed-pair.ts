@@ -11,7 +11,6 @@ const GET_FIELDS: ReadonlySet<string> = new Set([
   "keyBase64",
   "valueBase64",
   "valueText",
-  "valueIsCompact",
   "kubernetes",
 ]);
 
@@ -33,18 +32,12 @@ function isSameJson(left: string, right: string): boolean {
   }
 }
 
-/** `get` embeds a JSON value as JSON, which loses its spacing and escapes; another field tells the exact bytes. */
+/** `get` embeds a JSON value as JSON, which loses its spacing and escapes; `valueText` then tells the exact bytes. */
 function embeddedValue(fields: EntryFields, value: Node): Buffer {
   const compact = compactJson(value);
-  if (fields.has("valueText")) {
-    if (isSameJson(compact, fields.text("valueText"))) return fields.bytes("valueText");
-    throw fields.mistake("value and valueText differ; remove the one that is out of date");
-  }
-  const isCompact = fields.get("valueIsCompact");
-  if (isCompact !== undefined && compactJson(isCompact) === "true") return Buffer.from(compact);
-  throw fields.mistake(
-    'the exact bytes of this JSON value are unknown; write the file with export, or set "valueIsCompact" to true to store it without spaces',
-  );
+  if (!fields.has("valueText")) return Buffer.from(compact);
+  if (isSameJson(compact, fields.text("valueText"))) return fields.bytes("valueText");
+  throw fields.mistake("value and valueText differ; remove the one that is out of date");
 }
 
 function valueOf(fields: EntryFields): Buffer {
