@@ -47,7 +47,9 @@ export const historyPurge: Command = async (context) => {
   const report = reportOf({ scope, response, erasure, mustErase });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
-  const text = `${obstacles(erasure!).join("; ")}; run this command again when that is resolved`;
+  // A member of an earlier release does not remember that the name was a key.
+  const how = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
+  const text = `${obstacles(erasure!).join("; ")}; run this command again${how} when that is resolved`;
   throw new CtlError(ExitCode.error, text);
 };
 

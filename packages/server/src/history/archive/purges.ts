@@ -48,7 +48,9 @@ export class Purges {
 
   /** Whether the key was purged on its own. Repeating such a purge must not take the name for a prefix. */
   wasPurged(key: string): boolean {
-    return this.#names.includes(key);
+    // Release 0.2.0 keeps no names, but may have left the purge itself.
+    const isPending = this.#all.some((purge) => purge.start === key && isSingleKey(purge));
+    return isPending || this.#names.includes(key);
   }
 
   /**

@@ -149,7 +149,8 @@ export class ErasureService {
         return "it runs a release before 0.3.0, which cannot erase; upgrade it";
       }
       const { message } = toError(error);
-      if (isLocal || error instanceof EtcdError) return message;
+      if (error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition) return message;
+      if (isLocal || error instanceof EtcdError) return `it has failed (${message}); see its log`;
       return `it cannot be reached (${message}); start it, or remove it and destroy its data directory`;
     }
   }
