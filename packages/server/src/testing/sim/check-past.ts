@@ -4,8 +4,9 @@ import { hasKey } from "../../history/archive/key-ranges.ts";
 import { purgeOf } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { MemberPort } from "../../member/ports.ts";
+import { decodeRaftRequest } from "../../member/raft-request.ts";
 import { type KeyRange, toKeyRange } from "../../mvcc/key-range.ts";
-import { Violation } from "./commit-record.ts";
+import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { Shadow } from "./shadow.ts";
 
 const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
@@ -36,6 +37,11 @@ export async function checkPast(name: string, api: MemberPort, shadow: Shadow): 
       throw new Violation(`the history of ${name} at revision ${revision} is ${texts}`);
     }
   }
+}
+
+export function isPurge({ entry }: CommittedEntry): boolean {
+  if (entry.type !== "EntryNormal" || entry.data.length === 0) return false;
+  return decodeRaftRequest(entry.data).request?.kind === "historyPurge";
 }
 
 function format(kvs: readonly KeyValue[]): string {

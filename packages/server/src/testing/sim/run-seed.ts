@@ -8,7 +8,7 @@ import { Prng } from "../../lib/prng.ts";
 import type { FoundingOptions } from "../../member/founding/founding.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
-import { checkPast } from "./check-past.ts";
+import { checkPast, isPurge } from "./check-past.ts";
 import {
   checkLeases,
   checkReads,
@@ -22,7 +22,7 @@ import { History } from "./history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
-import { buildShadow } from "./shadow.ts";
+import { buildShadow, type Shadow } from "./shadow.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
@@ -240,6 +240,7 @@ class Simulation {
     if (this.#violation !== undefined) return;
     try {
       const clock = this.#time.createClock();
+      const shadowed = this.#record.entries.length;
       const shadow = await this.#await(buildShadow(this.#record.entries, clock));
       checkWrites(this.#history, shadow);
       checkUndoneWrites(this.#history, shadow);
@@ -249,11 +250,21 @@ class Simulation {
       this.#checkConfigurations();
       await this.#checkHashes();
       await this.#checkAlarms();
+      await this.#checkPasts(shadow, shadowed);
+    } catch (error) {
+      this.#violate(error as Error);
+    }
+  }
+
+  /** `shadowed`: the number of entries that the shadow has. */
+  async #checkPasts(shadow: Shadow, shadowed: number): Promise<void> {
+    try {
       for (const { api, name } of this.#alive()) {
         if (api !== undefined) await this.#await(checkPast(name, api, shadow));
       }
     } catch (error) {
-      this.#violate(error as Error);
+      // A purge that was under way when the clients stopped may be committed during the checks.
+      if (!this.#record.entries.slice(shadowed).some(isPurge)) throw error;
     }
   }
 

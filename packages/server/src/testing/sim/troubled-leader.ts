@@ -47,6 +47,8 @@ export class TroubledLeader {
   get isPossible(): boolean {
     const leader = this.#leader?.member;
     if (leader === undefined || leader.succession.counts.disk > 0) return false;
+    // A disk that was full a moment ago may still raise the NOSPACE alarm during the trial.
+    if (this.#options.members.some(({ member }) => member?.disk.isShort === true)) return false;
     const voters = leader.core.members.filter(({ isLearner }) => !isLearner);
     const left = this.#others.filter(({ member }) => member?.isLearner === false);
     return left.length * 2 > voters.length;

@@ -282,7 +282,7 @@ export class Workload {
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 4_000);
       const api = await this.#arrive();
-      // The checks at the end compare with a log that must have every purge.
+      // A late purge would spoil the check of the history.
       if (api === undefined || this.#isStopped()) continue;
       await this.#patiently(this.#purge(api)).catch((error: unknown) => history.fail(error));
     }
