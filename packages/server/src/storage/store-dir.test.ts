@@ -69,6 +69,24 @@ test("a new data directory gets private directories and an empty store", async (
   await again.close();
 });
 
+test("a start that fails after STORE names its twin leaves the twin", async () => {
+  const memory = new MemoryFileSystem({ clock: nodeClock });
+  const first = await openAccepted(optionsOn(memory));
+  await fill(first, "kept", 1);
+  await first.close();
+  let isRenamed = false;
+  const fs = new FaultFileSystem(memory, ({ kind, path }): Fault | undefined => {
+    isRenamed ||= kind === "rename" && path.includes("STORE");
+    return isRenamed && kind === "syncDirectory" ? { kind: "error", code: "EIO" } : undefined;
+  });
+  const failed = await openStoreDir(optionsOn(fs));
+  await assert.rejects(failed.accept(), /EIO/);
+  await failed.refuse(new Error("refused"));
+  const again = await openAccepted(optionsOn(memory));
+  assert.equal(nameIn(again), "kept");
+  await again.close();
+});
+
 test("a staged store takes the place of the live one, and the old files go", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const store = await openAccepted(optionsOn(fs));

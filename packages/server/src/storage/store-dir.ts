@@ -208,7 +208,11 @@ export class StoreDir {
   /** Closes the live store, which unlocks the data directory. */
   async close(): Promise<void> {
     await this.#store.backend.close();
-    if (!this.#isAccepted && this.#isTwin) await this.#options.env.fs.remove(this.directory);
+    if (this.#isAccepted || !this.#isTwin) return;
+    const { fs } = this.#options.env;
+    // An `accept` that has failed may have replaced `STORE` already.
+    const named = await readPointer(fs, this.#memberDir);
+    if (named !== this.#store.place.number) await fs.remove(this.directory);
   }
 
   get #isTwin(): boolean {
