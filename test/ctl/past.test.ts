@@ -92,7 +92,7 @@ test("the past of a prefix is removed only if the person at the terminal agrees"
   const refused = await answer("n\n");
   assert.match(refused.stdout, /begin with secret\/ for good.*Go on\?[\s\S]*nothing was removed/);
   assert.equal(refused.code, 5);
-  assert.match((await answer("y\n")).stdout, /\d old versions? removed from the history/);
+  assert.match((await answer("y\n")).stdout, /\d old versions? removed\r?\nscope: /);
   assert.doesNotMatch(await ctl(["history", "--prefix", "secret/"]), /password/);
   for (const undo of [
     ["undo", "secret/a"],

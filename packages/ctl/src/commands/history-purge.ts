@@ -80,7 +80,8 @@ function reportOf(outcome: Outcome): Listing {
   return {
     kind: "listing",
     lines: () => [
-      `${counted(removed + hidden, "old version")} removed from the history of ${scope.text}`,
+      `${counted(removed + hidden, "old version")} removed`,
+      `scope: ${scope.text}`,
       ...aboutFiles(outcome),
       REMAINS,
     ],
