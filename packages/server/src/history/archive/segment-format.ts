@@ -23,6 +23,8 @@ const MAGIC = Buffer.from("KVRMPAST");
 export const FOOTER_BYTES = 32;
 /** The quickest level. A higher one saves little, and takes several times as long. */
 const LEVEL = 1;
+/** Holds a whole block of records, which saves joining chunks. */
+const INFLATE_CHUNK_BYTES = 33 * 1024;
 /** Encoding so much of the directory takes about a millisecond. */
 const DIRECTORY_PART_CHARS = 32 * 1024;
 
@@ -79,7 +81,7 @@ function looksRandom(part: Uint8Array): boolean {
 /** Throws `CorruptionError`. */
 export function decompress(path: string, [offset, , crc]: Place, bytes: Uint8Array): Buffer {
   if (crc32c(bytes) !== crc) throw new CorruptionError(path, offset, "checksum does not match");
-  return inflateRawSync(bytes);
+  return inflateRawSync(bytes, { chunkSize: INFLATE_CHUNK_BYTES });
 }
 
 export function encodeFooter([offset, length, crc]: Place): Buffer {

@@ -33,6 +33,8 @@ export interface Keys {
   readonly end: string | undefined;
 }
 
+const READ_AHEAD_BYTES = 128 * 1024;
+
 export class SegmentReader {
   readonly segment: Segment;
   readonly #fs: FileSystem;
@@ -42,6 +44,10 @@ export class SegmentReader {
   #origins: { readonly at: number; readonly page: OriginPage } | undefined = undefined;
   #page: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
   #gapStarts: ReadonlySet<string> | undefined = undefined;
+  #ahead: { readonly offset: number; readonly bytes: Buffer } = {
+    offset: 0,
+    bytes: Buffer.alloc(0),
+  };
   #isUnreadable = false;
 
   constructor(fs: FileSystem, segment: Segment) {
@@ -187,12 +193,20 @@ export class SegmentReader {
     }
   }
 
+  /** Opening the file costs more than reading a compressed part, so the parts behind it are read as well. */
   async #read(offset: number, length: number): Promise<Buffer> {
     if (offset < 0 || length > this.segment.bytes) throw this.#corrupt(offset, "too short");
+    const start = offset - this.#ahead.offset;
+    if (start >= 0 && start + length <= this.#ahead.bytes.length) {
+      return this.#ahead.bytes.subarray(start, start + length);
+    }
     const file = await this.#fs.open(this.segment.path);
     try {
-      const bytes = Buffer.allocUnsafe(length);
-      return bytes.subarray(0, await readFully(file, bytes, offset));
+      const isNear = start > 0 && start < 2 * READ_AHEAD_BYTES;
+      const bytes = Buffer.allocUnsafe(isNear ? Math.max(length, READ_AHEAD_BYTES) : length);
+      const read = bytes.subarray(0, await readFully(file, bytes, offset));
+      if (length <= READ_AHEAD_BYTES) this.#ahead = { offset, bytes: read };
+      return read.subarray(0, length);
     } finally {
       await file.close();
     }

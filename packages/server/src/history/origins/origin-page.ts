@@ -68,8 +68,8 @@ export class OriginPage {
 
   /** Undefined for a revision that was only observed. */
   originAt(position: number): Origin | undefined {
-    const author = this.#authors[this.#by[position]!]!;
-    return author.isObserved ? undefined : { ...author, timeMs: this.#times[position]! };
+    const { user, address, leaseExpired, isObserved } = this.#authors[this.#by[position]!]!;
+    return isObserved ? undefined : { user, address, leaseExpired, timeMs: this.#times[position]! };
   }
 
   get span(): TimeSpan {
