@@ -1,33 +1,19 @@
 /**
- * Prints changes of keys alike in every command, before they are made (a dry run) or after. Text is printed batch by
- * batch, so that a million lines take no memory; other formats get all in one document.
+ * Prints the changes of a plan alike in every command, before they are made (a dry run) or after. Text, JSON and YAML
+ * are printed batch by batch, so that a million changes take no memory. Tables and templates need all at once.
  */
 import type { CommandContext } from "../command.ts";
 import type { Style } from "../host/style.ts";
 import { shown, textField } from "../keyspace/key-text.ts";
-import type { ValueDiff } from "../past/value-diff.ts";
+import { loadValueDiff, type ValueDiff } from "../past/value-diff.ts";
 import { colouredDiffLine } from "../past/value-text.ts";
-import type { Format } from "../printers/printer.ts";
-import type { Edit } from "./plan.ts";
+import { printStreamed } from "../printers/streamed-list.ts";
+import type { Listing } from "../report.ts";
+import type { Edit, Plan } from "./plan.ts";
+import type { WriteOutcome } from "./write-plan.ts";
 
 type Shown = Edit & { readonly action: keyof typeof SIGNS };
-
 type Fields = Readonly<Record<string, string>>;
-
-interface PlanOptions {
-  readonly print: CommandContext["print"];
-  readonly format: Format;
-  readonly isDryRun: boolean;
-  /** Given if the values are to be shown. */
-  readonly compare?: ValueDiff | undefined;
-}
-
-export interface PlanEnd {
-  /** Keys that are as they should be. */
-  readonly unchanged: number;
-  /** The revision of the last change; 0 when nothing has been written. */
-  readonly revision: number;
-}
 
 const SIGNS = { create: "+", change: "~", delete: "-" } as const;
 const COLOURS = { create: "good", change: "strong", delete: "bad" } as const;
@@ -37,79 +23,115 @@ const isShown = (edit: Edit): edit is Shown => edit.action !== "keep";
 const beforeOf = ({ action, previous }: Shown) => (action === "create" ? undefined : previous);
 const afterOf = ({ action, value }: Shown) => (action === "delete" ? undefined : value);
 
+function linesOf(edit: Shown, compare: ValueDiff | undefined, style: Style): string[] {
+  const { action, key } = edit;
+  const diff = compare?.(beforeOf(edit), afterOf(edit)) ?? [];
+  return [
+    style[COLOURS[action]](`${SIGNS[action]} ${shown(key)}`),
+    ...diff.map((line) => `    ${colouredDiffLine(line, style)}`),
+  ];
+}
+
+function fieldsOf(edit: Shown, hasValues: boolean): Fields {
+  const [before, after] = hasValues ? [beforeOf(edit), afterOf(edit)] : [];
+  return {
+    action: edit.action,
+    ...textField("key", edit.key),
+    ...(before && textField("before", before)),
+    ...(after && textField("after", after)),
+  };
+}
+
 function rowOf({ action = "", key, keyBase64 = "" }: Fields): string[] {
   return [action, shown(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key))];
 }
 
-export class PlanPrinter {
-  readonly #options: PlanOptions;
-  readonly #counts = { create: 0, change: 0, delete: 0 };
-  readonly #kept: Fields[] = [];
+/** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
+function summaryOf({ counts, unchanged }: Plan, isDryRun: boolean): string {
+  const parts = ACTIONS.filter((action) => counts[action] > 0).map(
+    (action) => `${counts[action]} ${isDryRun ? `to ${action}` : `${action}d`}`,
+  );
+  if (parts.length === 0) parts.push(isDryRun ? "nothing to change" : "nothing changed");
+  return unchanged === 0 ? parts.join(", ") : `${parts.join(", ")}, ${unchanged} unchanged`;
+}
 
-  constructor(options: PlanOptions) {
-    this.#options = options;
-  }
+/** `revision` is that of the last change: 0 if there was none, and undefined in a dry run. */
+function totalsOf({ counts, unchanged }: Plan, revision: number | undefined) {
+  return {
+    ...(revision ? { revision } : {}),
+    dryRun: revision === undefined,
+    created: counts.create,
+    changed: counts.change,
+    deleted: counts.delete,
+    unchanged,
+  };
+}
 
-  async add(all: readonly Edit[]): Promise<void> {
-    const edits = all.filter(isShown);
-    for (const { action } of edits) this.#counts[action]++;
-    const { print, format } = this.#options;
-    if (format === "simple") {
-      const lines = (style: Style): string[] => edits.flatMap((edit) => this.#lines(edit, style));
-      if (edits.length > 0) await print({ kind: "listing", lines, json: () => undefined });
-      return;
-    }
-    for (const edit of edits) this.#kept.push(this.#fields(edit));
-  }
+export function planReport(
+  plan: Plan,
+  revision: number | undefined,
+  changes: readonly Fields[],
+): Listing {
+  return {
+    kind: "listing",
+    lines: () => [summaryOf(plan, revision === undefined)],
+    table: () => ({ header: ["action", "key"], rows: changes.map(rowOf) }),
+    json: () => ({ ...totalsOf(plan, revision), changes }),
+  };
+}
 
-  /** Prints the sums, or the whole document. */
-  end({ unchanged, revision }: PlanEnd): Promise<void> {
-    const { create: created, change: changed, delete: deleted } = this.#counts;
-    const { print, isDryRun } = this.#options;
-    return print({
-      kind: "listing",
-      lines: () => [this.#summary(unchanged)],
-      table: () => ({ header: ["action", "key"], rows: this.#kept.map(rowOf) }),
-      json: () => ({
-        ...(revision === 0 ? {} : { revision }),
-        dryRun: isDryRun,
-        created,
-        changed,
-        deleted,
-        unchanged,
-        changes: this.#kept,
-      }),
-    });
+async function* editsOf(plan: Plan, made: Uint8Array | undefined): AsyncGenerator<Shown[]> {
+  let index = 0;
+  for await (const changes of plan.changes()) {
+    yield changes
+      .filter(() => made?.[index++] !== 0)
+      .flat()
+      .filter(isShown);
   }
+}
 
-  #lines(edit: Shown, style: Style): string[] {
-    const { action, key } = edit;
-    const diff = this.#options.compare?.(beforeOf(edit), afterOf(edit)) ?? [];
-    return [
-      style[COLOURS[action]](`${SIGNS[action]} ${shown(key)}`),
-      ...diff.map((line) => `    ${colouredDiffLine(line, style)}`),
-    ];
+async function* fieldBatches(plan: Plan): AsyncGenerator<Fields[]> {
+  for await (const edits of editsOf(plan, undefined)) {
+    yield edits.map((edit) => fieldsOf(edit, plan.keepsPrevious));
   }
+}
 
-  #fields(edit: Shown): Fields {
-    const fields = { action: edit.action, ...textField("key", edit.key) };
-    if (this.#options.compare === undefined) return fields;
-    const [before, after] = [beforeOf(edit), afterOf(edit)];
-    return {
-      ...fields,
-      ...(before && textField("before", before)),
-      ...(after && textField("after", after)),
-    };
+async function printDocument(
+  context: CommandContext,
+  plan: Plan,
+  revision: number | undefined,
+): Promise<void> {
+  const { flags, host, print, session } = context;
+  const output = flags.string("output");
+  const format = output || (await session()).printer.format;
+  // At a terminal, `--output json` is indented.
+  const isIndented = output === "json" && host.columns !== undefined;
+  if (format === "yaml" || (format === "json" && !isIndented)) {
+    const head = totalsOf(plan, revision);
+    return printStreamed(host, format, { head, name: "changes", batches: fieldBatches(plan) });
   }
+  const batches: Fields[][] = [];
+  for await (const batch of fieldBatches(plan)) batches.push(batch);
+  return print(planReport(plan, revision, batches.flat()));
+}
 
-  /** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
-  #summary(unchanged: number): string {
-    const { isDryRun } = this.#options;
-    const parts = ACTIONS.filter((action) => this.#counts[action] > 0).map((action) => {
-      const verb = isDryRun ? `to ${action}` : `${action}d`;
-      return `${this.#counts[action]} ${verb}`;
-    });
-    if (parts.length === 0) parts.push(isDryRun ? "nothing to change" : "nothing changed");
-    return unchanged === 0 ? parts.join(", ") : `${parts.join(", ")}, ${unchanged} unchanged`;
+/** Without an outcome, prints a preview. After a failure, only text lists the changes that were made. */
+export async function printPlan(
+  context: CommandContext,
+  plan: Plan,
+  outcome?: WriteOutcome,
+): Promise<void> {
+  const { print, session } = context;
+  const isComplete = outcome?.failure === undefined;
+  if ((await session()).printer.format !== "simple") {
+    if (isComplete) await printDocument(context, plan, outcome?.revision);
+    return;
   }
+  const compare = plan.keepsPrevious ? await loadValueDiff() : undefined;
+  for await (const edits of editsOf(plan, outcome?.made)) {
+    const lines = (style: Style): string[] =>
+      edits.flatMap((edit) => linesOf(edit, compare, style));
+    await print({ kind: "listing", lines, json: () => undefined });
+  }
+  if (isComplete) await print(planReport(plan, outcome?.revision, []));
 }

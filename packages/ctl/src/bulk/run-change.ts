@@ -12,16 +12,15 @@ import { onInterruption } from "../host/signals.ts";
 import { confirmDeletion } from "../keyspace/confirm-deletion.ts";
 import { keyCount } from "../keyspace/key-count.ts";
 import { despiteCompactions, type Store } from "../keyspace/pages.ts";
-import { loadValueDiff } from "../past/value-diff.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
 import { ChangedMeanwhileError } from "./guarded-writer.ts";
 import { Plan } from "./plan.ts";
-import { PlanPrinter } from "./plan-printer.ts";
+import { planReport, printPlan } from "./plan-printer.ts";
 import { checkPermissions, checkSize } from "./preflight.ts";
 import { isTransient, retrying } from "./retry.ts";
-import { type WriteOutcome, writePlan } from "./write-plan.ts";
+import { writePlan } from "./write-plan.ts";
 
 export interface BulkChange {
   /** Reads and never writes. It is called again, with a new plan, if a compaction overtakes it. */
@@ -83,29 +82,9 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
 async function checkOutputFormat(context: CommandContext, { summary }: BulkChange): Promise<void> {
   const { path, flags, session } = context;
   const printer = await choosePrinter(path, flags, (await session()).flags);
-  const print = (report: Report): Promise<void> =>
-    Promise.resolve(printer.print(report, new Output()));
-  const totals = { changes: 1, unchanged: 0, revision: 1 };
-  if (summary !== undefined) return print(summary(totals));
-  return new PlanPrinter({ print, format: printer.format, isDryRun: false }).end(totals);
-}
-
-/** Prints the whole plan, or after a write the part of it that was made. */
-async function printPlan(
-  context: CommandContext,
-  plan: Plan,
-  outcome?: WriteOutcome,
-): Promise<void> {
-  const { format } = (await context.session()).printer;
-  const compare = plan.keepsPrevious ? await loadValueDiff() : undefined;
-  const isDryRun = outcome === undefined;
-  const printer = new PlanPrinter({ print: context.print, format, isDryRun, compare });
-  let index = 0;
-  for await (const changes of plan.changes()) {
-    await printer.add(changes.filter(() => outcome?.made[index++] !== 0).flat());
-  }
-  if (outcome?.failure !== undefined) return;
-  await printer.end({ unchanged: plan.unchanged, revision: outcome?.revision ?? 0 });
+  const sample =
+    summary?.({ changes: 1, unchanged: 0, revision: 1 }) ?? planReport(new Plan(), 1, []);
+  printer.print(sample, new Output());
 }
 
 async function write(

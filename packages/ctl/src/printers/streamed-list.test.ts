@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MemoryHost } from "../testing/memory-host.ts";
+import { Output } from "./output.ts";
+import { loadPlainPrinter } from "./plain/plain-printer.ts";
+import { printStreamed } from "./streamed-list.ts";
+
+const ITEMS = [{ key: "a" }, { key: "b\u202e", after: "x\n\n" }, { key: "c", after: " \n" }];
+
+for (const format of ["json", "yaml"] as const) {
+  test(`a streamed list in ${format} equals the whole document`, async () => {
+    for (const batches of [[], [[]], [ITEMS], [[], ITEMS.slice(0, 2), [], ITEMS.slice(2)]]) {
+      const head = { dryRun: true, created: 3 };
+      const host = new MemoryHost([]);
+      const list = {
+        head,
+        name: "changes",
+        batches: (async function* () {
+          yield* batches;
+        })(),
+      };
+      await printStreamed(host, format, list);
+      const output = new Output();
+      const json = () => ({ ...head, changes: batches.flat() });
+      (await loadPlainPrinter(format)).print({ kind: "listing", lines: () => [], json }, output);
+      assert.equal(host.stdout, output.stdout.toString());
+    }
+  });
+}

@@ -1,0 +1,47 @@
+/** Prints a document whose last field is a list of any length, without holding the list in memory. */
+import type { Host } from "../host/host.ts";
+import { plainJson } from "../plain-json.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface StreamedList {
+  /** The fields before the list. All data must be what JSON can hold. */
+  readonly head: Fields;
+  readonly name: string;
+  readonly batches: AsyncIterable<readonly Fields[]>;
+}
+
+async function* jsonParts({ head, name, batches }: StreamedList): AsyncGenerator<string> {
+  yield plainJson({ ...head, [name]: [] }).slice(0, -"]}".length);
+  let separator = "";
+  for await (const batch of batches) {
+    if (batch.length === 0) continue;
+    yield separator + plainJson(batch).slice(1, -1);
+    separator = ",";
+  }
+  yield "]}\n";
+}
+
+async function* yamlParts({ head, name, batches }: StreamedList): AsyncGenerator<string> {
+  const { yamlText } = await import("./plain/yaml-text.ts");
+  yield yamlText(head);
+  let isFirst = true;
+  for await (const batch of batches) {
+    if (batch.length === 0) continue;
+    yield yamlText({ [name]: batch }).slice(isFirst ? 0 : `${name}:\n`.length);
+    isFirst = false;
+  }
+  if (isFirst) yield yamlText({ [name]: [] });
+}
+
+/** The text equals that of the format's printer. */
+export async function printStreamed(
+  host: Host,
+  format: "json" | "yaml",
+  list: StreamedList,
+): Promise<void> {
+  for await (const part of (format === "json" ? jsonParts : yamlParts)(list)) {
+    host.out(Buffer.from(part));
+    await host.flush();
+  }
+}
