@@ -53,7 +53,7 @@ export class SegmentChain {
     this.#file = open.file;
     this.#position = open.position;
     this.#capacity = open.capacity;
-    this.#next = this.#prepareNext();
+    this.#next = this.#prepareNext(2);
   }
 
   get segments(): readonly SegmentInfo[] {
@@ -70,7 +70,7 @@ export class SegmentChain {
 
   /** Writes a group durably. `head` is the log before it. */
   async write(bytes: Uint8Array, head: LogHead): Promise<void> {
-    if (this.#position + bytes.length > this.#capacity) await this.cut(head);
+    if (this.#position + bytes.length > this.#capacity) await this.cut(head, 2);
     if (this.#position + bytes.length > this.#capacity) {
       await this.#extend(this.#position + bytes.length);
     }
@@ -108,8 +108,11 @@ export class SegmentChain {
     if (this.#position > HEADER_BYTES) await this.#next.take();
   }
 
-  /** Ends the current segment at its last group, if it has any, and goes on in the prepared one. */
-  async cut(head: LogHead): Promise<void> {
+  /**
+   * Ends the current segment at its last group, if it has any, and goes on in the prepared one. The one after it is
+   * `growth` times as large: a segment that is cut before it is full shows no need for more.
+   */
+  async cut(head: LogHead, growth = 1): Promise<void> {
     if (this.#position <= HEADER_BYTES) return;
     const sequence = this.#segments.at(-1)!.sequence + 1;
     await this.#next.take();
@@ -126,7 +129,7 @@ export class SegmentChain {
     this.#file = file;
     this.#position = position;
     this.#capacity = capacity;
-    this.#next = this.#prepareNext();
+    this.#next = this.#prepareNext(growth);
   }
 
   /**
@@ -139,10 +142,10 @@ export class SegmentChain {
     this.#capacity = size;
   }
 
-  #prepareNext(): SegmentAllocator {
+  #prepareNext(growth: number): SegmentAllocator {
     const { env, directory, sizes } = this.#options;
-    const doublings = Math.min(this.#segments.at(-1)!.sequence + 1, 30);
-    const size = Math.min(sizes.segmentBytes, sizes.firstSegmentBytes * 2 ** doublings);
+    const wanted = growth * Math.max(this.#capacity, sizes.firstSegmentBytes);
+    const size = Math.min(sizes.segmentBytes, wanted);
     return new SegmentAllocator(env.fs, env.clock, directory, size);
   }
 }
