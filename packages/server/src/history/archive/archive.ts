@@ -153,10 +153,13 @@ export class Archive implements VersionKeeper {
       // The first release, which notes no authors, may have begun to remove what it dropped.
       const isForeign = this.#options.origins().find(currentRevision) === undefined;
       if (scheduled > finished && isForeign) noteRemoval(backend, scheduled);
-      await this.#segments.load(finished);
-      for (const purge of this.#options.purges().all) {
-        await this.#segments.purge(purge, laterChangeIn(index));
-      }
+      // A snapshot that arrives meanwhile removes the files only afterwards.
+      await this.#turns.change(async () => {
+        await this.#segments.load(finished);
+        for (const purge of this.#options.purges().all) {
+          await this.#segments.purge(purge, laterChangeIn(index));
+        }
+      });
     } catch (error) {
       await this.#segments.lose("the history cannot be read", error);
     }

@@ -5,7 +5,7 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TurnSlicer } from "../../mvcc/turn.ts";
 import { type Gap, widened } from "./gaps.ts";
 import { singleKey } from "./key-ranges.ts";
-import { type Purge, purgeOf, type Purges } from "./purges.ts";
+import { type Purge, purgeOf, type Purges, purgesOf } from "./purges.ts";
 import { type PlacedVersions, recordParts } from "./record-parts.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
@@ -46,11 +46,12 @@ export class DroppedVersions implements PlacedVersions {
   /** Ends the present key; `nextMain` is its oldest revision that stays, if any. */
   endKey(key: string, nextMain: number | undefined): void {
     const open = this.#open;
+    const ofKey = open.length === 0 ? [] : purgesOf(this.#options.purges.all, key);
     for (let at = 0; at < open.length; at += 2) {
       const main = open[at]!;
       const sub = open[at + 1]!;
       const endedAt = open[at + 2] ?? nextMain ?? main;
-      if (!this.#admit(key, main, sub % 2 === 1, endedAt)) continue;
+      if (!this.#admit(ofKey, main, sub % 2 === 1, endedAt)) continue;
       if (main < this.#options.keptTo) this.#earlierMains.push(main);
       this.#keys.push(key);
       this.#mains.push(main);
@@ -110,12 +111,12 @@ export class DroppedVersions implements PlacedVersions {
   }
 
   /** Whether the segment gets the version. A purged value leaves a gap instead. */
-  #admit(key: string, main: number, isDeletion: boolean, endedAt: number): boolean {
-    const { keptTo, purges } = this.#options;
+  #admit(ofKey: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
+    const { keptTo } = this.#options;
     // A version may have been kept already if the process died in the compaction that dropped it.
-    if (isDeletion) return main >= keptTo && purgeOf(purges.all, key, main) === undefined;
+    if (isDeletion) return main >= keptTo && purgeOf(ofKey, main) === undefined;
     if (endedAt <= keptTo) return false;
-    const purge = purgeOf(purges.all, key, endedAt);
+    const purge = purgeOf(ofKey, endedAt);
     if (purge === undefined) return true;
     this.#purged.set(purge, widened(this.#purged.get(purge), purge, main, endedAt));
     return false;

@@ -19,9 +19,17 @@ export interface Purge extends Keys {
   readonly revision: number;
 }
 
-/** The purge that removes a version which was replaced or deleted at `endedAt`. A deletion ends at its own revision. */
-export function purgeOf(purges: readonly Purge[], key: string, endedAt: number): Purge | undefined {
-  return purges.find((purge) => endedAt <= purge.revision && hasKey(purge, key));
+/** The purges that cover a key. The list may be long, so call it once for all versions of the key. */
+export function purgesOf(purges: readonly Purge[], key: string): readonly Purge[] {
+  return purges.length === 0 ? purges : purges.filter((purge) => hasKey(purge, key));
+}
+
+/**
+ * The one of a key's purges that removes a version which was replaced or deleted at `endedAt`. A deletion ends at its
+ * own revision.
+ */
+export function purgeOf(ofKey: readonly Purge[], endedAt: number): Purge | undefined {
+  return ofKey.find((purge) => endedAt <= purge.revision);
 }
 
 export class Purges {

@@ -27,8 +27,11 @@ const IDLE_PAGES_MAX = 32;
 /** Decoded pages that are kept for the next look-ups. */
 const CACHED_PAGES = 8;
 
-/** Timestamps may go back this far without a wrong clock: requests overtake each other, and clocks drift. */
-export const CLOCK_SKEW_MS = 2000;
+/**
+ * Timestamps may go back this far without a wrong clock: a request is stamped when it arrives, and may wait for a leader
+ * until its default timeout.
+ */
+export const REORDERING_MS = 7000;
 /** An earlier timestamp comes from a clock that was reset, and would contradict all revisions before it. */
 const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
 const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
@@ -83,7 +86,7 @@ export class Origins {
   /** Notes who made a revision. A time shortly before that of the last revision counts as equal to it. */
   note(revision: number, timeMs: number, author: Author): void {
     if (this.#open.length >= PAGE_REVISIONS) this.#close();
-    const isStep = this.#lastMs - timeMs > CLOCK_SKEW_MS && timeMs >= PLAUSIBLE_FROM_MS;
+    const isStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
     this.#lastMs = isStep ? timeMs : Math.max(this.#lastMs, timeMs);
     this.#highWaterMs = Math.max(this.#highWaterMs, timeMs);
     this.#open.add(revision, this.#lastMs, author, this.#highWaterMs);
@@ -119,13 +122,13 @@ export class Origins {
       : undefined;
   }
 
-  /** When the oldest known revision from `revision` on was made. */
+  /** The latest timestamp up to the oldest known revision from `revision` on, which a slow clock cannot lower. */
   timeFrom(revision: number): number | undefined {
     const first = Math.max(0, lastUpTo(this.#firsts, revision));
     for (let place = first; place <= this.#firsts.length; place++) {
       const page = this.#pageAt(place);
       const position = page.positionOf(revision - 1) + 1;
-      if (position < page.length) return page.timeAt(position);
+      if (position < page.length) return page.highWaterAt(position);
     }
     return undefined;
   }

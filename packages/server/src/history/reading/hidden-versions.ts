@@ -1,6 +1,6 @@
 /** Questions about the versions in the store that purges hide. */
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
-import { type Purge, purgeOf } from "../archive/purges.ts";
+import { type Purge, purgeOf, purgesOf } from "../archive/purges.ts";
 import type { Keys } from "../archive/segment-reader.ts";
 import { endOf, type LiveSource } from "./live-versions.ts";
 
@@ -20,10 +20,11 @@ export async function countHidden(
 ): Promise<HiddenCounts> {
   const counts = { hidden: 0, uncompacted: 0 };
   await someKey(source, purge, (key, keyIndex) => {
+    const ofKey = purgesOf(earlier, key);
     for (let position = keyIndex.positionAt(purge.revision); position >= 0; position--) {
       const endedAt = endOf(keyIndex, position);
       if (endedAt > purge.revision) continue;
-      if (purgeOf(earlier, key, endedAt) === undefined) counts.hidden++;
+      if (purgeOf(ofKey, endedAt) === undefined) counts.hidden++;
       const isValue = keyIndex.versionAt(position) > 0;
       if (isValue && endedAt > source.state.compactRevision) counts.uncompacted++;
     }

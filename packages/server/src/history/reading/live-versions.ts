@@ -4,7 +4,7 @@ import type { TurnSlicer } from "../../mvcc/turn.ts";
 import { intersection } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
 import type { PastVersion } from "../archive/past-version.ts";
-import { type Purge, purgeOf } from "../archive/purges.ts";
+import { type Purge, purgeOf, purgesOf } from "../archive/purges.ts";
 import type { Keys } from "../archive/segment-reader.ts";
 
 const SLICE_KEYS = 512;
@@ -37,9 +37,10 @@ export async function* liveVersions(
   while (next !== undefined) {
     const found: PastVersion[] = [];
     next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
+      const ofKey = purgesOf(hiding, key);
       const last = keyIndex.positionAt(revision);
       for (let position = 0; position <= last; position++) {
-        if (hiding.length > 0 && purgeOf(hiding, key, endOf(keyIndex, position))) continue;
+        if (ofKey.length > 0 && purgeOf(ofKey, endOf(keyIndex, position))) continue;
         found.push({
           key,
           main: keyIndex.mainAt(position),

@@ -5,8 +5,11 @@
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { TimedPage } from "../origins/origin-page.ts";
-import { CLOCK_SKEW_MS, type TimedRevision } from "../origins/origins.ts";
+import type { TimedRevision } from "../origins/origins.ts";
 import type { PastView } from "./past-view.ts";
+
+/** A timestamp that is further ahead of this member's clock lies in the future. */
+const CLOCK_SKEW_MS = 2000;
 
 interface Found extends TimedRevision {
   /** The earliest timestamp of all later revisions. */

@@ -13,8 +13,9 @@ export function noteAuthor(
 ): void {
   if (timeMs === 0) return;
   // A backup has no timestamps. Each start of a member ties the restored revision to a time.
-  if (kind === "clusterMemberAttrSet" && revisionBefore > 1)
+  if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
     origins.observe(revisionBefore, timeMs);
+  }
   if (store.currentRevision === revisionBefore) return;
   const isOwn = isMember(caller);
   const { address = "", name = "" } = caller.client ?? {};

@@ -9,7 +9,6 @@ import {
   TxnRequest,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { CLOCK_SKEW_MS } from "../../history/origins/origins.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { RaftRequest } from "../raft-request.ts";
 import { changesOf, stateAt } from "../testing/questions.ts";
@@ -98,7 +97,7 @@ class Trace {
 
   #add(request: Pick<RaftRequest, "kind" | "message">): string {
     // The clocks of members differ.
-    const timeMs = this.nowMs - this.#random.nextInt(CLOCK_SKEW_MS);
+    const timeMs = this.nowMs - this.#random.nextInt(3000);
     const user = `user-${this.#random.nextInt(3)}`;
     const caller = { user, authRevision: 1, client: { address: "10.0.0.7", name: "" } };
     this.log.push({ ...request, caller, timeMs } as RaftRequest);

@@ -88,6 +88,21 @@ test("a clock that was reset does not cost the times before it", async () => {
   assert.equal(await at(firstMs + 1), first);
 });
 
+test("a write under a slow clock does not age the segment that ends with it", async () => {
+  const { replica, put, compact } = await openMember();
+  await put();
+  await put((nowMs) => nowMs - 40 * DAY_MS);
+  await compact();
+  assert.equal((await replica.past.reach()).revision, 0);
+});
+
+test("a request that waited for a leader contradicts nothing", async () => {
+  const { clock, put, at } = await openMember();
+  await put();
+  const last = await put((nowMs) => nowMs - MINUTE_MS - 5000);
+  assert.equal(await at(clock.nowMs), last);
+});
+
 test("after a restore, times work from the start of a member on", async () => {
   const { clock, replica, put, start, at } = await openMember();
   const restored = await put(() => 0);

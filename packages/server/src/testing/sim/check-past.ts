@@ -1,7 +1,7 @@
 /** Compares a member's history, after snapshots, backfills and purges, with the log applied in one go. */
 import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/archive/key-ranges.ts";
-import { purgeOf } from "../../history/archive/purges.ts";
+import { purgeOf, purgesOf } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
@@ -28,7 +28,7 @@ export async function checkPast(name: string, api: MemberPort, shadow: Shadow): 
     const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
       const key = bytesToKey(kv.key);
       const next = shadow.events.find((event) => event.key === key && event.revision > revision);
-      if (purgeOf(purges.all, key, next?.revision ?? Infinity) === undefined) return true;
+      if (purgeOf(purgesOf(purges.all, key), next?.revision ?? Infinity) === undefined) return true;
       if (unknown.some((range) => hasKey(range, key))) return false;
       throw new Violation(`${name} takes the purged ${key} for absent at revision ${revision}`);
     });
