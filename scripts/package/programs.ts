@@ -60,7 +60,8 @@ export async function buildCommandLine(root: string, target: string): Promise<st
     write: false,
     plugins: [elsewhere, quickNet],
   });
-  const text = outputFiles[0]!.text.replaceAll('import("./', 'importBeside("./');
+  // Cached code cannot import, not even Node's own modules.
+  const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
   writeProgram(join(target, "kvorumctl.cjs"), text);
   return inputsOf(metafile);
 }
