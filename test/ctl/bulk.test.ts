@@ -40,8 +40,9 @@ test("an oversized value is named before anything is written, also in a dry run"
   ] as const) {
     const input = jsonLines([...numbered("/size/", 300), ["/size/large", "x".repeat(bytes)]]);
     const message = new RegExp(`/size/large is too large.*--max-request-bytes of ${whose}`);
-    for (const flags of [[], ["--dry-run"]])
+    for (const flags of [[], ["--dry-run"]]) {
       await assertRefused(["import", "-", ...flags], message, input);
+    }
   }
   const fitting = await ctl(["import", "-"], jsonLines([["/size/large", "x".repeat(1_570_000)]]));
   assert.equal(fitting.stdout, "1 key imported\n");
@@ -64,6 +65,13 @@ test("a key that the user may not write is named before anything is written", as
     denied.stderr,
     /permission denied: you may not write \/role\/b; nothing was changed/,
   );
+  for (const [key, verb] of [
+    ["/role/b", "write"],
+    ["/elsewhere", "read"],
+  ] as const) {
+    const { stderr } = await ctl(["import", "-"], jsonLines([[key, "v"]]), issue("app"));
+    assert.match(stderr, new RegExp(`you may not ${verb} ${key}; nothing was changed\n$`));
+  }
   assert.equal((await read("/role/")).keys.size, 0);
   assert.equal(
     (await ctl(["import", "-"], jsonLines(allowed), issue("app"))).stdout,
@@ -76,12 +84,14 @@ test("no slip in --prefix widens a prune", async () => {
   const [named, plain] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
   for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
-    if (prefix !== "/app//")
+    if (prefix !== "/app//") {
       await assertRefused(prune(prefix), /the file covers only \/app\//, named);
+    }
     await assertRefused(prune(prefix), /--prefix/, plain);
   }
-  for (const prefix of ["", "/"])
+  for (const prefix of ["", "/"]) {
     await assertRefused(prune(prefix), /would reach all keys/, "A=1\n");
+  }
   const cut = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
   await assertRefused(prune("/app/"), /does not list all keys/, cut);
   await assertRefused(
@@ -92,17 +102,37 @@ test("no slip in --prefix widens a prune", async () => {
   assert.equal((await ctl(prune("/app/"), plain)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
 });
 
+test("a prune trusts a prefix above the file's keys only with --force", async () => {
+  for (const key of ["/svc/web/a", "/svc/db/password"]) await put(key);
+  const prune = ["apply", "-", "--prune", "--prefix", "/svc/"];
+  const web = jsonLines([["/svc/web/a", "v"]]);
+  await assertRefused(prune, /would delete \/svc\/db\/password.*only keys below \/svc\/web\//, web);
+  await assertRefused(prune, /no key of the file exists below/, "a: v\n");
+  assert.match((await ctl([...prune, "--dry-run"], "web: {a: v}\n")).stdout, /1 to delete/);
+  assert.match((await ctl([...prune, "--force"], web)).stdout, /1 deleted, 1 unchanged/);
+});
+
 test("flags that cannot do what they say change nothing", async () => {
   await put("/flag/a", "1");
   await put("/flag/a", "2");
   await assertRefused(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
+  await assertRefused(["undo", "--prefix", "--to", "2"], /needs a prefix/);
+  await assertRefused(["history", "purge", ""], /the name is empty/);
+  await assertRefused(["history", "purge", "--exact", "/flag", "--erase"], /neither the store nor/);
   await assertRefused(["del", "/flag/a", "--diff"], /add --dry-run/);
   await assertRefused(
     ["mv", "/flag/a", "/flag/b", "-w", "table"],
     /not supported as output format/,
   );
   await assertRefused(["undo", "/flag/a", "-w", "fields"], /not supported as output format/);
-  await assertRefused(["mv", "--prefix", "/flag/a", ""], /would become an empty key/);
+  await assertRefused(["cp", "--prefix", "/flag/a", ""], /would become an empty key/);
+  for (const names of [
+    ["/flag/", ""],
+    ["/flag/", "/shop"],
+    ["/flag", "/shop/"],
+  ]) {
+    await assertRefused(["mv", "--prefix", ...names], /only one .* ends with \/.*--yes/);
+  }
 });
 
 test("a folder without --prefix is pointed to the flag", async () => {
@@ -161,14 +191,16 @@ test("purged history is not taken for a key that did not exist", async () => {
   await out("del", "/gap/deleted");
   await out("del", "/gap/recreated");
   const last = await put("/gap/recreated", "new");
-  for (const key of ["/gap/deleted", "/gap/recreated"])
+  for (const key of ["/gap/deleted", "/gap/recreated"]) {
     await out("history", "purge", "--exact", key);
+  }
   for (const isCompacted of [false, true]) {
     if (isCompacted) await out("compaction", last, "--physical");
     for (const key of ["/gap/deleted", "/gap/recreated"]) {
       await assertRefused(["undo", key, "--to", then], /unknown|not known/);
       await assertRefused(["get", key, "--at", then], /is unknown/);
     }
+    await assertRefused(["undo", "--prefix", "/gap/r", "--to", then], /not known/);
     await assertRefused(["export", "/gap/", "--at", then], /is unknown/);
     const diff = await ctl(["diff", "/gap/", "--from", then]);
     assert.doesNotMatch(diff.stdout, /recreated/);
@@ -176,6 +208,17 @@ test("purged history is not taken for a key that did not exist", async () => {
     assert.equal(undo.stdout, "~ /gap/kept\n1 to change\n");
     assert.match(undo.stderr, /\/gap\/recreated had a value that is not known[^]*\/gap\/deleted/);
   }
+});
+
+test("a compressed file is read from a pipe, and a map keeps the leases of its keys", async () => {
+  const { ID: lease } = await client.lease.grant({ TTL: 600 });
+  await client.kv.put({ key: "/map/a", value: "1", lease });
+  const { stdout } = await bash("ctl apply <(echo 'a: 2' | gzip) --prefix /map/");
+  assert.equal(stdout, "~ /map/a\n1 changed\n");
+  assert.equal((await client.kv.get("/map/a"))?.lease, lease);
+  const { code, stderr } = await bash("echo A=1 | ctl import - --prefix /map/ --user app");
+  assert.notEqual(code, 0);
+  assert.match(stderr, /stdin was the file.*--password/);
 });
 
 test("a closed stdout does not stop a change", async () => {

@@ -116,6 +116,7 @@ test("a writable context that is named permits changes of its own cluster only",
   await ctl.refuses(`${mirror} --context=test`, READ_ONLY);
   await ctl.out("context use test");
   await ctl.refuses(`${mirror} --context=prod`, READ_ONLY);
+  await ctl.refuses(mirror, READ_ONLY);
 });
 
 test("an unrelated cluster with the same id is not protected", async () => {

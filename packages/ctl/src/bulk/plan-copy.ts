@@ -6,9 +6,9 @@ import { toBytes } from "../go/byte-string.ts";
 import type { ProgressBar } from "../host/progress.ts";
 import { oneKey, startsWith, withPrefix } from "../input/key-range.ts";
 import { shown } from "../keyspace/key-text.ts";
-import { pagesOf, PinnedReader, type Store } from "../keyspace/pages.ts";
+import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { overwriteError, type Plan, putEdit } from "./plan.ts";
-import { readKeys } from "./read-keys.ts";
+import { isEmpty, readKeysToPlan } from "./read-keys.ts";
 
 export interface CopyOrder {
   readonly source: string;
@@ -28,12 +28,12 @@ export async function planCopy(
   bar: ProgressBar,
 ): Promise<number> {
   const rangeOf = order.isPrefix ? withPrefix : oneKey;
-  const isFresh = (await new PinnedReader(store).count(rangeOf(order.destination))) === 0;
+  const isFresh = await isEmpty(store, rangeOf(order.destination));
   const targetOf = renamer(order);
   let revision = 0;
   for await (const page of pagesOf(store, rangeOf(order.source))) {
     const targets = page.kvs.map(({ key }) => targetOf(key));
-    const present = isFresh ? [] : await readKeys(store, targets);
+    const present = isFresh ? [] : await readKeysToPlan(store, targets);
     for (const [i, from] of page.kvs.entries()) {
       await planKey(plan, order, { from, target: targets[i]!, there: present[i] });
     }

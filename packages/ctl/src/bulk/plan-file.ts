@@ -7,12 +7,11 @@ import type { ProgressBar } from "../host/progress.ts";
 import { withPrefix } from "../input/key-range.ts";
 import type { KeyFile } from "../keyspace/files/key-file.ts";
 import type { KeyRecord } from "../keyspace/files/record.ts";
-import { pagesOf, PinnedReader, type Store } from "../keyspace/pages.ts";
+import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { hexId } from "../printers/rows.ts";
 import { overwriteError, type Plan, putEdit } from "./plan.ts";
-import { isDenied } from "./preflight.ts";
 import type { PruneScope } from "./prune-scope.ts";
-import { readKeys } from "./read-keys.ts";
+import { isEmpty, readKeysToPlan } from "./read-keys.ts";
 
 export interface FileOrder {
   readonly file: KeyFile;
@@ -29,15 +28,18 @@ export async function planFile(
   order: FileOrder,
   bar: ProgressBar,
 ): Promise<void> {
-  const { file, ignoresLeases, overwrites, prune } = order;
+  const { file, overwrites, prune } = order;
+  // Nested maps and .env files cannot name a lease, so they do not remove one either.
+  const ignoresLeases = order.ignoresLeases || file.isRelative;
   if (!ignoresLeases) await refuseLostLeases(store, file.leases);
-  const isFresh = await isEmpty(store, file.prefix);
+  const isFresh =
+    file.prefix !== undefined && (await isEmpty(store, withPrefix(fromBytes(file.prefix))));
   const isSame = (wanted: KeyRecord, there: KeyValue): boolean =>
     Buffer.compare(wanted.value, there.value) === 0 &&
     (ignoresLeases || wanted.lease === there.lease);
   for await (const records of file.records()) {
     const keys = records.map(({ key }) => key);
-    const present = isFresh ? [] : await readKeys(store, keys);
+    const present = isFresh ? [] : await readKeysToPlan(store, keys);
     for (const [i, wanted] of records.entries()) {
       const there = present[i];
       if (there !== undefined && isSame(wanted, there)) {
@@ -63,7 +65,7 @@ async function planPrune(
   for await (const { kvs } of pagesOf(store, range, { keysOnly: !plan.keepsPrevious })) {
     for (const { key, modRevision, value: previous } of kvs) {
       if (file.has(key)) continue;
-      scope.check(key);
+      scope.check(key, plan.counts.create < file.keys);
       await plan.add({ action: "delete", key, modRevision, previous });
     }
   }
@@ -79,16 +81,5 @@ async function refuseLostLeases(
     if (TTL > 0) continue;
     const text = `there is no lease ${hexId(ID)}, which the file names; write the keys without leases by --ignore-leases`;
     throw new CtlError(ExitCode.error, text);
-  }
-}
-
-/** True if there is certainly no key below the prefix, which saves reading each key of the file. */
-async function isEmpty(store: Store, prefix: Uint8Array | undefined): Promise<boolean> {
-  if (prefix === undefined) return false;
-  try {
-    return (await new PinnedReader(store).count(withPrefix(fromBytes(prefix)))) === 0;
-  } catch (error) {
-    if (isDenied(error)) return false;
-    throw error;
   }
 }

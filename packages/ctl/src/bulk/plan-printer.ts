@@ -26,9 +26,11 @@ const afterOf = ({ action, value }: Shown) => (action === "delete" ? undefined :
 function linesOf(edit: Shown, compare: ValueDiff | undefined, style: Style): string[] {
   const { action, key } = edit;
   const diff = compare?.(beforeOf(edit), afterOf(edit)) ?? [];
+  const isLeaseOnly = compare !== undefined && action === "change" && diff.length === 0;
   return [
     style[COLOURS[action]](`${SIGNS[action]} ${shown(key)}`),
     ...diff.map((line) => `    ${colouredDiffLine(line, style)}`),
+    ...(isLeaseOnly ? ["    the value stays, and the lease changes"] : []),
   ];
 }
 

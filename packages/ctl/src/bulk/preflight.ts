@@ -4,11 +4,12 @@
  * their size and the permissions of both branches, and changes nothing.
  */
 import { compare, deleteOp } from "@kvorum/client";
-import { type Compare, EtcdError, EtcdErrors, type RequestOp, TxnRequest } from "@kvorum/proto";
+import { type Compare, EtcdError, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { shown } from "../keyspace/key-text.ts";
 import { after, type Store } from "../keyspace/pages.ts";
+import { deniedError, isDenied } from "./denied.ts";
 import { requestOf } from "./guarded-writer.ts";
 import { type Plan, stepOf } from "./plan.ts";
 import { inParts, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
@@ -17,9 +18,6 @@ import { inParts, isTooLarge, OPERATIONS_MAX } from "./txn-size.ts";
 const UNCHECKED_BYTES = 512;
 
 const never = (key: Uint8Array): Compare => compare(key, "modRevision", "=", -1);
-
-export const isDenied = (error: unknown): boolean =>
-  error instanceof EtcdError && error.is(EtcdErrors.permissionDenied);
 
 /** A deletion sends the probe through the log, where the limit applies. A put would count against the quota. */
 function probeOfSize(key: Uint8Array, bytes: number): TxnRequest {
@@ -78,15 +76,14 @@ async function checkKeys(store: Store, keys: readonly Uint8Array[]): Promise<voi
     if (await mayWrite(part)) return;
     for (const key of part) {
       if (await mayWrite([key])) continue;
-      const text = `etcdserver: permission denied: you may not write ${shown(key)}; nothing was changed`;
-      throw new CtlError(ExitCode.error, text);
+      throw deniedError("write", key);
     }
   });
 }
 
 /** Throws an error that names a key that the user may not write. */
 export async function checkPermissions(store: Store, plan: Plan): Promise<void> {
-  if (plan.bounds === undefined || plan.length === 1) return;
+  if (plan.bounds === undefined) return;
   const { first, last } = plan.bounds;
   if (await mayDelete(store, first, [deleteOp({ key: first, rangeEnd: after(last) })])) return;
   // The user's roles may cover every key without covering all between them.

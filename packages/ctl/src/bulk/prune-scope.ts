@@ -10,21 +10,21 @@ import { shown } from "../keyspace/key-text.ts";
 
 export interface PruneScope {
   readonly prefix: Uint8Array;
-  /** Throws if a key below the prefix must not be deleted. */
-  readonly check: (key: Uint8Array) => void;
+  /** Throws if a key below the prefix must not be deleted. `overlaps`: some key of the file exists already. */
+  readonly check: (key: Uint8Array, overlaps: boolean) => void;
 }
 
 const SLASH = 0x2f;
 
 const refusal = (text: string): CtlError => new CtlError(ExitCode.badArgs, text);
 const nameOf = (prefix: Uint8Array): string => (prefix.length === 0 ? '""' : shown(prefix));
-const declare = (prefix: Uint8Array): string =>
-  `if that is meant, let the file begin with the entry {"prefix":${JSON.stringify(Buffer.from(prefix).toString())}}`;
+const IF_MEANT = "if that is meant, add --force";
 
-/** `given` is the flag `--prefix`. */
+/** `given` is the flag `--prefix`. `force` trusts it where the file names no prefix of its own. */
 export async function pruneScope(
   file: KeyFile,
   given: Uint8Array | undefined,
+  force: boolean,
 ): Promise<PruneScope> {
   // Such a file often comes from a program that has failed.
   if (file.keys === 0 && file.prefix === undefined) {
@@ -38,40 +38,44 @@ export async function pruneScope(
     throw refusal("the file names no prefix, so --prune needs one: --prefix /app/");
   }
   if (file.prefix !== undefined && !startsWith(prefix, file.prefix)) {
-    const covered = nameOf(file.prefix);
     throw refusal(
-      `the file covers only ${covered}, not --prefix ${nameOf(prefix)}; leave the flag out, or narrow it`,
+      `the file covers only ${nameOf(file.prefix)}, not --prefix ${nameOf(prefix)}; leave the flag out, or narrow it`,
     );
   }
-  if (file.isRelative && prefix.length < 2) {
-    throw refusal(
-      `--prune with --prefix ${nameOf(prefix)} would reach all keys; name a folder, such as /app/`,
-    );
+  const isDeclared = file.prefix !== undefined && !file.isRelative;
+  if (isDeclared || force) return { prefix, check: () => undefined };
+  if (prefix.length === 0 || (prefix.length === 1 && prefix[0] === SLASH)) {
+    throw refusal(`--prune with --prefix ${nameOf(prefix)} would reach all keys; ${IF_MEANT}`);
   }
-  if (file.prefix !== undefined) return { prefix, check: () => undefined };
-  if (prefix.length === 0) {
-    throw refusal(`--prefix is empty, so --prune would reach all keys; ${declare(prefix)}`);
-  }
-  return inferredScope(file, prefix);
+  return {
+    prefix,
+    check: file.isRelative ? checkOverlap(prefix) : await checkFolder(file, prefix),
+  };
 }
 
-/** Without a prefix in the file, its keys show what it covers. */
-async function inferredScope(file: KeyFile, prefix: Uint8Array): Promise<PruneScope> {
+/** The keys of a nested map go wherever the prefix says, so only the store can show that it is the right one. */
+function checkOverlap(prefix: Uint8Array): PruneScope["check"] {
+  return (key, overlaps) => {
+    if (overlaps) return;
+    const reason = `no key of the file exists below --prefix ${nameOf(prefix)}, so --prune would delete all that do, such as ${shown(key)}`;
+    throw refusal(`${reason}; ${IF_MEANT}`);
+  };
+}
+
+/** Without a prefix in the file, the folder that holds all of its keys is what it covers. */
+async function checkFolder(file: KeyFile, prefix: Uint8Array): Promise<PruneScope["check"]> {
   const common = await commonStart(file, prefix);
   if (common === undefined) {
     throw refusal(
-      `no key of the file is below --prefix ${nameOf(prefix)}, so --prune would delete all of them; ${declare(prefix)}`,
+      `no key of the file is below --prefix ${nameOf(prefix)}, so --prune would delete all of them; ${IF_MEANT}`,
     );
   }
-  const isFolder = prefix.length > 1 && prefix.at(-1) === SLASH;
-  const end = isFolder ? -1 : common.indexOf(SLASH, prefix.length);
-  const folder = end < 0 ? prefix : common.subarray(0, end + 1);
-  const check = (key: Uint8Array): void => {
+  const folder = common.subarray(0, Math.max(common.lastIndexOf(SLASH) + 1, prefix.length));
+  return (key) => {
     if (startsWith(key, folder)) return;
     const reason = `--prefix ${nameOf(prefix)} would delete ${shown(key)}, but the file has only keys below ${shown(folder)}`;
-    throw refusal(`${reason}; give that prefix, or, ${declare(prefix)}`);
+    throw refusal(`${reason}; give that prefix, or ${IF_MEANT}`);
   };
-  return { prefix, check };
 }
 
 /** The longest common start of the file's keys below the prefix; undefined if there are none. */

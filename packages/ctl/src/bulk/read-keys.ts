@@ -1,7 +1,9 @@
 /** Reads keys that are known by name, many in one request. No other key is touched. */
 import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
-import type { Store } from "../keyspace/pages.ts";
+import type { KeyRange } from "../input/key-range.ts";
+import { PinnedReader, type Store } from "../keyspace/pages.ts";
+import { deniedError, isDenied } from "./denied.ts";
 import { inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** The newest version of each key, in the order of `keys`; undefined for a key that does not exist. */
@@ -18,4 +20,30 @@ export async function readKeys(
     });
   }
   return found;
+}
+
+/** As `readKeys`, before anything is written. Its error names a key that the user may not read. */
+export async function readKeysToPlan(
+  store: Store,
+  keys: readonly Uint8Array[],
+): Promise<readonly (KeyValue | undefined)[]> {
+  try {
+    return await readKeys(store, keys);
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    if (keys.length === 1) throw deniedError("read", keys[0]!);
+    const half = Math.ceil(keys.length / 2);
+    const first = await readKeysToPlan(store, keys.slice(0, half));
+    return [...first, ...(await readKeysToPlan(store, keys.slice(half)))];
+  }
+}
+
+/** True if the range certainly has no key, which saves reading each one. */
+export async function isEmpty(store: Store, range: KeyRange): Promise<boolean> {
+  try {
+    return (await new PinnedReader(store).count(range)) === 0;
+  } catch (error) {
+    if (isDenied(error)) return false;
+    throw error;
+  }
 }

@@ -70,8 +70,8 @@ export async function runChange(context: CommandContext, change: BulkChange): Pr
     if (plan.length > 0) await session.checkWritable();
     await checkSize(store, plan);
     await checkPermissions(store, plan);
-    if (!flags.bool("yes") && change.isMove !== true)
-      await confirmDeletion(host, plan.counts.delete);
+    const isSure = flags.bool("yes") || change.isMove === true;
+    if (!isSure) await confirmDeletion(host, plan.counts.delete);
     await write(context, change, { plan, store });
   } finally {
     await plan.close();

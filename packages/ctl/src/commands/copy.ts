@@ -22,6 +22,11 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   if (isNameless) throw badArguments("a key must not be empty");
   checkPreviewFlags(context);
   const isMove = name === "mv";
+  // `/app` would take `/app2/` along, and an unset variable would strip the prefix.
+  const isUneven = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
+  if (isMove && isUneven && !flags.bool("yes")) {
+    throw badArguments("only one of the two prefixes ends with /; if that is meant, add --yes");
+  }
   const order = { source, destination, isPrefix, isMove, force: flags.bool("force") };
   let readAt = 0;
   await runChange(context, {

@@ -6,7 +6,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { isAgreed } from "../keyspace/confirm-deletion.ts";
 import { type Erasure, eraseFiles, isComplete, obstacles } from "../purge/erase-files.ts";
 import { counted, previewPurge } from "../purge/purge-preview.ts";
-import { exactScope, inferScope, prefixScope, type PurgeScope } from "../purge/purge-scope.ts";
+import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "../purge/purge-scope.ts";
 import type { Listing } from "../report.ts";
 import { badArguments } from "./arguments.ts";
 import { answerOfKvorum } from "./own-services.ts";
@@ -14,7 +14,7 @@ import { answerOfKvorum } from "./own-services.ts";
 const NOT_HERE =
   "etcd cannot remove the past of some keys: a compaction removes that of all; Kvorum can";
 const REMAINS =
-  "what remains: the current values, backups and exports made before, key names (the purged name too), " +
+  "what remains: the current values, exports, backups made before the compaction, key names (the purged name too), " +
   "and freed disk blocks until the file system reuses them";
 
 interface Outcome {
@@ -30,9 +30,11 @@ export const historyPurge: Command = async (context) => {
   const { flags, host, session, print } = context;
   const scope = await answerOfKvorum(scopeOf(context), NOT_HERE);
   const { client, call, checkWritable } = await session();
-  if (flags.bool("dry-run")) return answerOfKvorum(previewPurge(client, scope), NOT_HERE);
-  await checkWritable();
   const mustErase = flags.bool("erase");
+  if (flags.bool("dry-run")) {
+    return answerOfKvorum(previewPurge(client, scope, mustErase), NOT_HERE);
+  }
+  await checkWritable();
   if (!flags.bool("yes") && !(await isAgreed(host, questionOf(scope, mustErase)))) {
     throw new CtlError(ExitCode.interrupted, "nothing was removed");
   }
@@ -59,10 +61,11 @@ async function scopeOf({ args, flags, host, session }: CommandContext): Promise<
     throw badArguments("history purge takes one key or prefix");
   }
   if (isExact && isPrefix) throw badArguments("--exact and --prefix exclude each other; give one");
-  if (isExact && name === "") {
-    throw badArguments("--exact needs a key, and no key is empty; --prefix '' means all keys");
+  // An empty name is usually an unset variable, and a purge cannot be undone.
+  if (!isPrefix && name === "") {
+    throw badArguments("the name is empty; to purge all keys, give --prefix ''");
   }
-  if (isExact) return exactScope(name);
+  if (isExact) return knownKeyScope(name, await session());
   return isPrefix ? prefixScope(name) : inferScope(name, await session(), host);
 }
 

@@ -87,7 +87,9 @@ export const importKeys: Command = (context) =>
 export const apply: Command = (context) =>
   withFile(context, "apply", async (file) => {
     const { flags } = context;
-    const prune = flags.bool("prune") ? await pruneScope(file, prefixFlag(context)) : undefined;
+    const prune = flags.bool("prune")
+      ? await pruneScope(file, prefixFlag(context), flags.bool("force"))
+      : undefined;
     if (prune === undefined) await refuseKeysOutside(file, prefixFlag(context));
     const order = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
     await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, order, bar) });

@@ -39,8 +39,9 @@ async function targetOf(
   if (to === undefined) return beforeLastChange(store, past, range);
   const { revision, time } = await past.moment(to);
   const isOneKey = range.rangeEnd.length === 0;
-  if (isOneKey && time !== undefined && time === to.time)
+  if (isOneKey && time !== undefined && time === to.time) {
     await refuseTie(past, range, revision, time);
+  }
   return { revision };
 }
 
@@ -67,6 +68,8 @@ export const undo: Command = async (context) => {
   const { args, flags, host, session } = context;
   const range = pastRange("undo", context);
   const isOneKey = !flags.bool("prefix");
+  // An unquoted variable that is unset leaves no argument.
+  if (args.length === 0) throw badArguments("undo --prefix needs a prefix; for all keys, give ''");
   const to = optionalWhen(flags, "to");
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix needs --to");
   checkPreviewFlags(context);
@@ -77,11 +80,14 @@ export const undo: Command = async (context) => {
   let notes: string[] = [];
   await runChange(context, {
     plan: async (plan, store, bar) => {
-      notes = notesOn(await planUndo(plan, store, order, bar), isOneKey);
-      if (!isOneKey) return;
-      if (plan.length > 0) return void (notes = []);
-      if (notes[0] !== undefined) throw new CtlError(ExitCode.error, notes[0]);
-      await refuseFolder(store, args[0] ?? "", past);
+      const skipped = await planUndo(plan, store, order, bar);
+      notes = isOneKey && plan.length > 0 ? [] : notesOn(skipped, isOneKey);
+      if (plan.length > 0) return;
+      const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
+      if (notes.length > 0 && (isOneKey || isUnknown)) {
+        throw new CtlError(ExitCode.error, notes.join("; "));
+      }
+      if (isOneKey) await refuseFolder(store, args[0]!, past);
     },
     remedy: () => `run undo again with --to ${target.revision}`,
   });

@@ -24,6 +24,7 @@ const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
 export const PLACE_FLAGS: readonly string[] = ["endpoints", "discovery-srv", "discovery-srv-name"];
 
 export interface ChosenContexts {
+  readonly all?: readonly Context[];
   /** By `--context` or $KVORUMCTL_CONTEXT. */
   readonly named?: Context | undefined;
   readonly inUse?: Context | undefined;
@@ -63,8 +64,13 @@ export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): Chose
   const contexts = path === undefined ? undefined : readContexts(path);
   const inUse = contexts?.all.get(contexts.current ?? "");
   const named = name ? contextNamed(contexts, name) : undefined;
-  if (named !== undefined) return { named, inUse, applied: named };
-  return { inUse, applied: inUse === undefined || isElsewhere(flags, inUse) ? undefined : inUse };
+  const all = [...(contexts?.all.values() ?? [])];
+  if (named !== undefined) return { all, named, inUse, applied: named };
+  return {
+    all,
+    inUse,
+    applied: inUse === undefined || isElsewhere(flags, inUse) ? undefined : inUse,
+  };
 }
 
 function replaced(flags: FlagValues, context: Context, which: readonly FlagSpec[]): FlagValues {

@@ -14,4 +14,7 @@ test("records come back in order, as often as needed, from memory and from the f
     assert.equal(read.length, records.length);
     assert.ok(read.every((record, i) => record.equals(records[i]!)));
   }
+  const backward = [];
+  for await (const block of spool.readBackward()) backward.push(...block);
+  assert.ok(Buffer.concat(backward.reverse()).equals(Buffer.concat(records)));
 });

@@ -43,12 +43,34 @@ export class Spool {
     if (this.#file !== undefined) {
       const file = await open(this.#file.path);
       try {
-        for (const length of this.#spilledLengths) yield recordsOf(await readBlock(file, length));
+        let position = 0;
+        for (const length of this.#spilledLengths) {
+          yield recordsOf(await readBlock(file, position, length));
+          position += length;
+        }
       } finally {
         await file.close();
       }
     }
     if (this.#used > 0) yield recordsOf(this.#block.subarray(0, this.#used));
+  }
+
+  /** All records from the last to the first. */
+  async *readBackward(): AsyncGenerator<Buffer[], void, void> {
+    yield recordsOf(this.#block.subarray(0, this.#used)).reverse();
+    if (this.#file !== undefined) {
+      const file = await open(this.#file.path);
+      try {
+        let position = this.#spilledLengths.reduce((sum, length) => sum + length, 0);
+        for (const length of this.#spilledLengths.toReversed()) {
+          position -= length;
+          yield recordsOf(await readBlock(file, position, length)).reverse();
+        }
+      } finally {
+        await file.close();
+      }
+    }
+    for (const block of this.#blocks.toReversed()) yield recordsOf(block).reverse();
   }
 
   async close(): Promise<void> {
@@ -71,10 +93,10 @@ export class Spool {
   }
 }
 
-async function readBlock(file: FileHandle, length: number): Promise<Buffer> {
+async function readBlock(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const block = Buffer.allocUnsafeSlow(length);
   for (let at = 0; at < length; ) {
-    const { bytesRead } = await file.read(block, at, length - at);
+    const { bytesRead } = await file.read(block, at, length - at, position + at);
     if (bytesRead === 0) throw new Error("a temporary file was truncated; run the command again");
     at += bytesRead;
   }

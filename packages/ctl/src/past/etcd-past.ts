@@ -1,9 +1,10 @@
 /** The past that etcd's own protocol shows: everything since the last compaction, by revision. */
-import { EtcdError, EtcdErrors, type Event } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Event } from "@kvorum/proto";
 import { WatchCompactedError } from "@kvorum/client";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
+import { Spool } from "../input/spool.ts";
 import { type Page, type PageOptions, pagesOf, type Store } from "../keyspace/pages.ts";
 import { ForgottenError } from "./beginning.ts";
 import { eventsBetween } from "./events-between.ts";
@@ -44,20 +45,44 @@ export class EtcdPast implements Past {
     const { limit = Infinity } = query;
     const newest = await this.#newestRevision(range);
     const to = Math.min(query.to ?? newest, newest);
-    let events: Event[];
+    // A watch gives the oldest first, and there may be millions.
+    const spool = new Spool();
     try {
-      events = await newestOf(this.#eventsFrom(range, query.from ?? 1, to), limit);
-      if (query.from === undefined) this.#compacted = 0;
-    } catch (error) {
-      if (!(error instanceof WatchCompactedError)) throw error;
-      const { compactRevision } = error;
-      const wanted = query.from ?? to;
-      if (wanted < compactRevision) {
-        throw new ForgottenError(`revision ${wanted}`, { revision: compactRevision });
+      await this.#collect(spool, range, { from: query.from, to });
+      let left = limit;
+      for await (const records of spool.readBackward()) {
+        for (const record of records) {
+          if (left-- === 0) return;
+          yield changeOf(Event.decode(record));
+        }
       }
-      events = await newestOf(this.#eventsFrom(range, compactRevision, to), limit);
+    } finally {
+      await spool.close();
     }
-    for (const event of events.toReversed()) yield changeOf(event);
+  }
+
+  async #collect(
+    spool: Spool,
+    range: KeyRange,
+    { from, to }: { readonly from: number | undefined; readonly to: number },
+  ): Promise<void> {
+    let hasAny = false;
+    const addEvents = async (first: number): Promise<void> => {
+      for await (const event of this.#eventsFrom(range, first, to)) {
+        await spool.add(Event.encode(event));
+        hasAny = true;
+      }
+    };
+    try {
+      await addEvents(from ?? 1);
+      if (from === undefined) this.#compacted = 0;
+    } catch (error) {
+      // A compaction that overtakes the watch would leave a hole.
+      if (!(error instanceof WatchCompactedError) || hasAny) throw error;
+      const [wanted, revision] = [from ?? to, error.compactRevision];
+      if (wanted < revision) throw new ForgottenError(`revision ${wanted}`, { revision });
+      await addEvents(revision);
+    }
   }
 
   async *pages(
@@ -91,14 +116,4 @@ export class EtcdPast implements Past {
       throw error;
     }
   }
-}
-
-/** The last events of a long sequence. */
-async function newestOf(events: AsyncIterable<Event>, limit: number): Promise<Event[]> {
-  let kept: Event[] = [];
-  for await (const event of events) {
-    kept.push(event);
-    if (kept.length >= 2 * limit) kept = kept.slice(-limit);
-  }
-  return limit === Infinity ? kept : kept.slice(-limit);
 }

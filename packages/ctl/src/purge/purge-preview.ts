@@ -8,7 +8,14 @@ import type { PurgeScope } from "./purge-scope.ts";
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-export async function previewPurge(client: Client, scope: PurgeScope): Promise<Listing> {
+const ABOUT_ERASURE =
+  "--erase would compact the store for all keys, unless no purged value is left in it, and rewrite every member's files";
+
+export async function previewPurge(
+  client: Client,
+  scope: PurgeScope,
+  erase: boolean,
+): Promise<Listing> {
   const keys = await oldVersions(client, scope);
   const versions = keys.reduce((sum, key) => sum + key.versions, 0);
   const total = `${counted(versions, "old version")} of ${counted(keys.length, "key")}`;
@@ -17,10 +24,12 @@ export async function previewPurge(client: Client, scope: PurgeScope): Promise<L
     lines: () => [
       ...keys.map((one) => `${shown(one.key)}  ${counted(one.versions, "old version")}`),
       `${total} would be removed; nothing was changed`,
+      ...(erase ? [ABOUT_ERASURE] : []),
     ],
     json: () => ({
       dryRun: true,
       exact: scope.isExact,
+      erase,
       versions,
       keys: keys.map((one) => ({ ...textField("key", one.key), versions: one.versions })),
     }),

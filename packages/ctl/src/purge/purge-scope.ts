@@ -1,5 +1,7 @@
 /** Decides whether the name given to `history purge` is one key or a prefix. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
 import { toBytes } from "../go/byte-string.ts";
 import type { Host } from "../host/host.ts";
 import { type KeyRange, oneKey, withPrefix } from "../input/key-range.ts";
@@ -13,7 +15,7 @@ export interface PurgeScope {
   readonly text: string;
 }
 
-export function exactScope(name: string): PurgeScope {
+function exactScope(name: string): PurgeScope {
   return { isExact: true, range: oneKey(name), text: `the key ${shown(toBytes(name))}` };
 }
 
@@ -22,10 +24,21 @@ export function prefixScope(name: string): PurgeScope {
   return { isExact: false, range: withPrefix(name), text };
 }
 
+/** Refuses a mistyped name, whose purge would report a secret as gone that it has not touched. */
+export async function knownKeyScope(name: string, session: Session): Promise<PurgeScope> {
+  const scope = exactScope(name);
+  if ((await isKnown(scope.range, session)) !== false) return scope;
+  const remedy = "check the name, or give --prefix for a folder or a key whose history has expired";
+  throw new CtlError(
+    ExitCode.error,
+    `neither the store nor the history has ${scope.text}; ${remedy}`,
+  );
+}
+
 /** Without a flag, a known key means only itself, so that purging `/db/password` spares `/db/password2`. */
 export async function inferScope(name: string, session: Session, host: Host): Promise<PurgeScope> {
   const [exact, prefix] = [exactScope(name), prefixScope(name)];
-  if (name === "" || name.endsWith("/")) return prefix;
+  if (name.endsWith("/")) return prefix;
   const isKey = await isKnown(exact.range, session);
   if (isKey === undefined) {
     host.err(

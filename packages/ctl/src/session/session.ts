@@ -132,7 +132,13 @@ export async function withDestination<T>(
 ): Promise<T> {
   const contexts = chooseContexts(flags, host.env);
   const options = await clientOptions(flags, host, await authTokenSource(flags, host, question));
-  const writes = await guardElsewhere(contexts, options, flags, host);
+  // The context in use is that of the source, so any other may be that of the destination.
+  const writes = await guardElsewhere(
+    { ...contexts, others: contexts.all ?? [] },
+    options,
+    flags,
+    host,
+  );
   const client = await signedIn({ ...options, guard: writes.guard });
   try {
     await writes.checkWritable(client).catch((error: unknown) => {

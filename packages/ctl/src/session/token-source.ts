@@ -1,5 +1,7 @@
 /** The source of auth tokens: a flag, or a name and a password that the server exchanges for a token. */
 import { type ClientOptions, type Credentials, passwordToken } from "@kvorum/client";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
@@ -17,6 +19,12 @@ async function credentialsOf(
   if (password !== "") return { name: user, password };
   const colon = user.indexOf(":");
   if (colon < 0) {
+    // An empty password would run the command as the certificate's user, or as nobody.
+    if (host.stdin.readableEnded) {
+      const text =
+        "stdin was the file, so it cannot give the password; use --password or ETCDCTL_PASSWORD";
+      throw new CtlError(ExitCode.badArgs, text);
+    }
     const [typed = ""] = await askPasswords(host, [question]);
     return { name: user, password: typed };
   }

@@ -15,14 +15,14 @@ const UNGUARDED: WriteGuard = {
 const isReadOnly = (context: Context | undefined): context is Context =>
   context?.isReadOnly === true;
 
-/** For a client whose endpoints did not come from a context. */
+/** For a client whose endpoints did not come from a context. `others` count beside the named one and the one in use. */
 export async function guardElsewhere(
-  { named, inUse }: ChosenContexts,
+  { named, inUse, others = [] }: ChosenContexts & { readonly others?: readonly Context[] },
   options: ClientOptions,
   flags: FlagValues,
   host: Host,
 ): Promise<WriteGuard> {
-  const readOnly = [...new Set([named, inUse])].filter(isReadOnly);
+  const readOnly = [...new Set([named, inUse, ...others])].filter(isReadOnly);
   if (readOnly.length === 0 || flags.bool("allow-changes")) return UNGUARDED;
   const permitted = named?.isReadOnly === false ? named : undefined;
   const { Protection } = await import("../contexts/protection.ts");

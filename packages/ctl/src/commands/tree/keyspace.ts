@@ -291,6 +291,11 @@ With --prune, keys are deleted that the file does not have, but only below the p
         "where the keys of a nested map or a .env file go; with --prune, where keys are deleted",
       completes: "key",
     },
+    {
+      name: "force",
+      kind: "bool",
+      usage: "trust --prefix for --prune, if the file names no prefix of its own",
+    },
     IGNORE_LEASES,
   ],
   load: async () => (await import("../import.ts")).apply,

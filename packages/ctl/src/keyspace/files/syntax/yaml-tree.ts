@@ -10,6 +10,7 @@ import type { ParsedYaml } from "./yaml-parser.ts";
 const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;
 const COMMENT = /([ \t]*#.?)/y;
 const COMMENT_AFTER_NAME = /[ \t]*:([ \t]+#.?)/y;
+const COMMENT_BELOW = /[^\n]*\n(?:[ \t\r]*\n)*( *)#(.?)/y;
 
 type YamlPair = YAMLMap.Parsed["items"][number];
 
@@ -73,6 +74,25 @@ export class TreeBuilder {
     if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(at));
   }
 
+  /** A line that starts with "#" and is indented below its name looks like a part of the value. */
+  #checkIndentedComment(key: ParsedNode, { type, source, range }: Scalar.Parsed): void {
+    if (type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE) return;
+    const { text } = this.#yaml;
+    const column = key.range[0] - text.lastIndexOf("\n", key.range[0]) - 1;
+    const isPlain = type === Scalar.PLAIN;
+    // A block's range ends behind its last newline.
+    const lineEnds = isPlain ? [key.range[1], range[1]] : [range[1] - 1];
+    for (const from of lineEnds) {
+      COMMENT_BELOW.lastIndex = from;
+      const [, indent = "", after] = COMMENT_BELOW.exec(text) ?? [];
+      // "# " continues the comment behind a value of one line.
+      if (indent.length <= column || (isPlain && source !== "" && after === " ")) continue;
+      const problem =
+        "YAML would drop this line as a comment; put the value in quotes, or indent the comment less";
+      throw new InputError(this.#yaml.lineAt(COMMENT_BELOW.lastIndex - 1), problem);
+    }
+  }
+
   #members({ items }: YAMLMap.Parsed, depth: number): Member[] {
     const members: Member[] = [];
     let merged: Member[] = [];
@@ -112,6 +132,7 @@ export class TreeBuilder {
     if (isScalar(value) && value.type === Scalar.PLAIN) {
       this.#checkComment(COMMENT_AFTER_NAME, key.range[1], "");
     }
+    if (isScalar(value)) this.#checkIndentedComment(key, value);
     return { name: name.text, line, value: this.build(value, depth) };
   }
 }
