@@ -50,7 +50,7 @@ async function scriptFor(shell: string): Promise<string> {
   return path;
 }
 
-/** What is typed after the program's name, and the last argument that it must become. */
+/** The text typed after the program's name, and the last argument that it must become. */
 const CASES: readonly (readonly [string, string])[] = [
   ["get /my\\ dir/k\t", "/my dir/key"],
   ['get "/my d\tk\t', "/my dir/key"],

@@ -9,13 +9,13 @@ import { waitFor } from "../harness/wait-for.ts";
 import { ContextRunner, READ_ONLY } from "./context-runner.ts";
 
 const create = (): Promise<Cluster> => Cluster.create({ size: 1 });
-const [prod, twin, other] = await Promise.all([create(), create(), create()]);
+const [prod, sameId, other] = await Promise.all([create(), create(), create()]);
 // Clusters that are founded with the same flags have the same ids.
 for (const name of ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"]) {
-  twin.member(0).flags[name] = prod.member(0).flags[name] ?? "";
+  sameId.member(0).flags[name] = prod.member(0).flags[name] ?? "";
 }
-after(() => Promise.all([prod, twin, other].map((cluster) => cluster.dispose())));
-await Promise.all([prod, twin, other].map((cluster) => cluster.startAll()));
+after(() => Promise.all([prod, sameId, other].map((cluster) => cluster.dispose())));
+await Promise.all([prod, sameId, other].map((cluster) => cluster.startAll()));
 
 interface Tunnel {
   readonly endpoint: string;
@@ -123,9 +123,9 @@ test("an unrelated cluster with the same id is not protected", async () => {
   const ctl = new ContextRunner();
   const idOf = async (cluster: Cluster): Promise<string | undefined> =>
     /"cluster_id":\d+/.exec(await ctl.out(`get a -w json ${at(cluster)}`))?.[0];
-  assert.equal(await idOf(twin), await idOf(prod));
+  assert.equal(await idOf(sameId), await idOf(prod));
   await ctl.useProd(at(prod));
-  await ctl.out(`put a 1 ${at(twin)}`);
+  await ctl.out(`put a 1 ${at(sameId)}`);
 });
 
 test("the id is learned when the cluster answers, and counts while it does not", async (t) => {
@@ -167,7 +167,7 @@ test("only writes beside a read-only context cost another connection", async (t)
 
 test("a named context sends nothing to endpoints outside its cluster", async (t) => {
   const ctl = new ContextRunner();
-  const stranger = await tunnelTo(t, twin);
+  const stranger = await tunnelTo(t, sameId);
   await ctl.out(`context add up ${at(prod)} --user=ops:secret`);
   await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);
   const variable = { ETCDCTL_ENDPOINTS: stranger.endpoint };

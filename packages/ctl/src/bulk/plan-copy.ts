@@ -13,7 +13,7 @@ import { isEmpty, readKeysToPlan } from "./read-keys.ts";
 export interface CopyOrder {
   readonly source: string;
   readonly destination: string;
-  /** Whether the names are prefixes of many keys, or one key each. */
+  /** True if the names are prefixes, false if each is one key. */
   readonly isPrefix: boolean;
   readonly isMove: boolean;
   /** Overwrites keys with another value. */
@@ -59,7 +59,7 @@ function renamer(order: CopyOrder): (key: Uint8Array) => Uint8Array {
 interface Pair {
   readonly from: KeyValue;
   readonly target: Uint8Array;
-  /** What is at the destination now. */
+  /** The current version at the destination. */
   readonly there: KeyValue | undefined;
 }
 

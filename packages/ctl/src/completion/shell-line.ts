@@ -12,7 +12,7 @@ export interface ShellLine {
   readonly kept: string;
 }
 
-/** What each kind of quotes treats as an escape. At the end of the line, a backslash has yet to get its character. */
+/** The escapes of each kind of quotes. At the end of the line, a backslash has yet to get its character. */
 const ESCAPES: Readonly<Record<Quote, RegExp | undefined>> = {
   "": /^\\(.|$)/su,
   '"': /^\\([$`"\\\n]|$)/,

@@ -25,7 +25,7 @@ export interface Conflict {
   readonly given: FlagValues;
   /** With those of the environment and the context. */
   readonly flags: FlagValues;
-  /** What the command would connect with. */
+  /** The options that the command would connect with. */
   readonly options: ClientOptions;
 }
 

@@ -82,7 +82,7 @@ export class ContextCluster {
   #id: Promise<bigint | undefined> | undefined;
   #isClosed = false;
 
-  /** Of `flags`, only timeouts and limits are used. */
+  /** Uses only the timeouts and limits of `flags`. */
   constructor(context: Context, flags: FlagValues, host: Host) {
     this.context = context;
     this.#flags = onlyContext(flags, context);

@@ -6,15 +6,15 @@ export class Probe {
   readonly endpoint: string;
   readonly #client: Client;
 
-  /** An impatient probe gives up when a connection is refused, instead of waiting for the member to come back. */
+  /** Without `waitsForMember`, a probe gives up when a connection is refused, instead of waiting for the member to come back. */
   constructor(
     options: ClientOptions,
     endpoint: string,
-    { isPatient = false }: { readonly isPatient?: boolean } = {},
+    { waitsForMember = false }: { readonly waitsForMember?: boolean } = {},
   ) {
     this.endpoint = endpoint;
     const onWait = (cause: unknown): void => {
-      if (cause !== undefined && !isPatient) this.close();
+      if (cause !== undefined && !waitsForMember) this.close();
     };
     this.#client = createClient({ ...options, endpoints: [endpoint], guard: undefined, onWait });
   }

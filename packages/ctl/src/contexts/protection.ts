@@ -74,7 +74,7 @@ export class Protection implements WriteGuard {
   }
 
   async #judge(endpoint: string): Promise<void> {
-    const probe = new Probe(this.#options, endpoint, { isPatient: true });
+    const probe = new Probe(this.#options, endpoint, { waitsForMember: true });
     let identity: Promise<Identity> | undefined;
     const target: Target = { probe, identity: () => (identity ??= this.#identify(probe)) };
     try {

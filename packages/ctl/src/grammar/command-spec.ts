@@ -15,7 +15,7 @@ export interface FlagSpec {
   readonly name: string;
   readonly shorthand?: string;
   readonly kind: FlagKind;
-  /** What a plain number counts. The flag also takes a size or a duration with a unit. */
+  /** The unit of a plain number. The flag also takes a size or a duration with a unit. */
   readonly unit?: "bytes" | "seconds";
   /** The kind's zero value when absent. */
   readonly default?: FlagValue;

@@ -16,7 +16,7 @@ export function inSyntaxOfKind({ kind, unit }: FlagSpec, text: string): string {
   return toSeconds(text);
 }
 
-/** What a flag with units takes, for error messages. Undefined for other flags. */
+/** The syntax of a flag with units, for error messages. Undefined for other flags. */
 export function unitHint({ kind, unit }: FlagSpec): string | undefined {
   if (unit === "bytes") return "give a number of bytes, or a size such as 4MiB";
   if (kind === "duration") return "give a duration such as 90s, 12h or 7d";

@@ -56,7 +56,7 @@ export async function inferScope(name: string, session: Session, host: Host): Pr
   return exact;
 }
 
-/** Whether the range has a key now, in the history, or among those purged by name. Undefined if it may not be read. */
+/** True if the range has a key now, in the history, or among those purged by name. Undefined if it may not be read. */
 function isKnown(range: KeyRange, { client, call }: Session): Promise<boolean | undefined> {
   return call(async (options) => {
     try {

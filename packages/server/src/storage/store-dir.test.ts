@@ -69,7 +69,7 @@ test("a new data directory gets private directories and an empty store", async (
   await again.close();
 });
 
-test("a start that fails after STORE names its twin leaves the twin", async () => {
+test("a start that fails after STORE names its clone leaves the clone", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   const first = await openAccepted(optionsOn(memory));
   await fill(first, "kept", 1);

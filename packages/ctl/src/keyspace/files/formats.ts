@@ -1,12 +1,12 @@
 /** The names that `--format` takes. The command tree loads this module, so it imports no code. */
 import type { Fields } from "./record.ts";
 
-/** What `export` writes. */
+/** The formats of `export`. */
 export const FORMAT_NAMES = ["jsonl", "yaml"] as const;
 export type FormatName = (typeof FORMAT_NAMES)[number];
 
 /**
- * What `import` and `apply` read. The first three fix only the syntax, and the content is still detected. The others
+ * The formats of `import` and `apply`. The first three fix only the syntax, and the content is still detected. The others
  * say what the content means, in JSON or YAML.
  */
 export const INPUT_FORMATS = [

@@ -8,7 +8,7 @@ export const KEYS_MAX = 20_000_000;
 export const KEY_NAME_BYTES_MAX: number = 512 * MIB;
 export const LEASES_MAX = 1_000_000;
 
-/** What is parsed as a whole: one entry, or one nested map. */
+/** The limit for a unit that is parsed as a whole: one entry, or one nested map. */
 export const ENTRY_BYTES_MAX: number = 32 * MIB;
 export const ENTRY_LINES_MAX = 1_000_000;
 export const JSON_VALUES_MAX = 250_000;
@@ -17,7 +17,7 @@ export const YAML_SCALARS_MAX = 50_000;
 export const DEPTH_MAX = 100;
 export const EMPTY_DOCUMENTS_MAX = 10_000;
 
-/** What all aliases of a YAML file may expand to. */
+/** The limit for the expansion of all aliases of a YAML file. */
 export const ALIAS_VALUES_MAX = 1_000_000;
 export const ALIAS_BYTES_MAX: number = 256 * MIB;
 

@@ -24,7 +24,7 @@ export interface PrefixEntry {
   readonly isGiven?: true;
 }
 
-/** What the readers of all formats produce. `isPartial` says that the file omits keys of the range it lists. */
+/** The output of the readers of all formats. `isPartial` says that the file omits keys of the range it lists. */
 export type FileEntry = PlacedRecord | PrefixEntry | { readonly isPartial: true };
 
 export type Fields = Readonly<Record<string, unknown>>;

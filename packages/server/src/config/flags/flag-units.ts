@@ -35,7 +35,7 @@ export function withGoTtl(text: string): string {
   return text.replace(/(?<=,ttl=)[^,]*/, toGoDuration);
 }
 
-/** What a flag with units takes, for error messages. Undefined for other flags. */
+/** The syntax of a flag with units, for error messages. Undefined for other flags. */
 export function unitHint({ kind, normalize }: FlagDefinition): string | undefined {
   if (kind === "duration") return "a duration such as 90s, 12h or 7d";
   if (normalize === toBytes || normalize === toMebibytes) return "a size such as 4GiB or 500MB";

@@ -195,7 +195,7 @@ export class Archive implements VersionKeeper {
     await this.#rewrite(this.#join(small, new TurnSlicer(this.#options.clock, foreground)));
   }
 
-  /** Whether older history would be kept, and `backfill` can begin now. */
+  /** True if older history would be kept, and `backfill` can begin now. */
   get canBackfill(): boolean {
     const isIdle = this.#isReadable && this.#rewriting === undefined && this.#purging === undefined;
     return isIdle && this.reach > 0 && this.#options.limits().retentionMs > 0;

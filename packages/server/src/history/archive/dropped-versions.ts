@@ -110,7 +110,7 @@ export class DroppedVersions implements PlacedVersions {
     }
   }
 
-  /** Whether the segment gets the version. A purged value leaves a gap instead. */
+  /** True if the segment gets the version. A purged value leaves a gap instead. */
   #admit(ofKey: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
     const { keptTo } = this.#options;
     // A version may have been kept already if the process died in the compaction that dropped it.

@@ -54,7 +54,7 @@ export class Purges {
     if (isSingleKey(purge)) this.#remember(purge.start);
   }
 
-  /** Whether the key was purged on its own. Repeating such a purge must not take the name for a prefix. */
+  /** True if the key was purged on its own. Repeating such a purge must not take the name for a prefix. */
   wasPurged(key: string): boolean {
     // Release 0.2.0 keeps no names, but may have left the purge itself.
     const isPending = this.#all.some((purge) => purge.start === key && isSingleKey(purge));

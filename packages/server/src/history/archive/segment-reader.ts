@@ -110,7 +110,7 @@ export class SegmentReader {
     return (await this.#open()).gaps ?? [];
   }
 
-  /** Whether a version of this segment is the deletion that stands in for a damaged record. */
+  /** True if a version of this segment is the deletion that stands in for a damaged record. */
   isPlaceholder({ key, main, version }: PastVersion): boolean {
     if (version > 0) return false;
     this.#gapStarts ??= new Set(

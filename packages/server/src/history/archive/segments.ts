@@ -123,7 +123,7 @@ export class Segments {
     return true;
   }
 
-  /** Whether the limits allow another member's older segment. Otherwise it would be fetched and dropped in turns. */
+  /** True if the limits allow another member's older segment. Otherwise it would be fetched and dropped in turns. */
   async admits({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
     const { files, clock, limits } = this.#options;
     const { retentionMs, bytesMax } = limits();

@@ -33,7 +33,7 @@ export async function countHidden(
   return counts;
 }
 
-/** Whether a purge at `purgedAt` hides a value that one of the keys had at `revision`. */
+/** True if a purge at `purgedAt` hides a value that one of the keys had at `revision`. */
 export function hidesValueAt(
   source: LiveSource,
   keys: Keys,

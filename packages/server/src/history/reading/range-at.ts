@@ -33,7 +33,7 @@ export class RangeAt {
   #left: number;
   /** Where the next part begins; undefined at the end. */
   #next: string | undefined;
-  /** What the reader was told is unknown, and the count of purges when that last held. */
+  /** The unknown ranges that the reader was told, and the count of purges when that last held. */
   #unknown: readonly Keys[] = [];
   #purgeCount = 0;
 

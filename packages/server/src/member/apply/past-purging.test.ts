@@ -1,4 +1,4 @@
-/** What readers of the history see after a purge or damage. */
+/** The history as readers see it after a purge or damage. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bounded } from "../../history/archive/gaps.ts";

@@ -1,5 +1,5 @@
 /**
- * What the JSON and YAML parsers produce. Unlike JavaScript values, it keeps the digits of numbers, repeated names
+ * The output of the JSON and YAML parsers. Unlike JavaScript values, it keeps the digits of numbers, repeated names
  * and lines.
  */
 import { InputError } from "../input-error.ts";
