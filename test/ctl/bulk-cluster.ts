@@ -64,15 +64,13 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
         "-",
         ...args,
       ]),
-    async read(prefix = ""): Promise<{ keys: Keys; revision: number }> {
+    read: async (prefix = ""): Promise<{ keys: Keys; revision: number }> => {
       const { kvs, header } = await client.kv.range(prefixRange(prefix));
       const keys = new Map(kvs.map((kv) => [toText(kv.key), toText(kv.value)]));
       return { keys, revision: header?.revision ?? 0 };
     },
   };
 }
-
-export type BulkCluster = Awaited<ReturnType<typeof startBulkCluster>>;
 
 export function jsonLines(keys: Iterable<readonly [string, string]>, prefix?: string): string {
   const entries = [...keys].map(([key, value]) => ({ key, value }));

@@ -61,15 +61,15 @@ export class Model {
 
   next(): Command {
     const kinds = [
-      this.#import,
-      this.#apply,
-      this.#apply,
-      this.#copy,
-      this.#del,
-      this.#undo,
-      this.#undo,
+      () => this.#import(),
+      () => this.#apply(),
+      () => this.#apply(),
+      () => this.#copy(),
+      () => this.#del(),
+      () => this.#undo(),
+      () => this.#undo(),
     ];
-    return this.pick(kinds).call(this);
+    return this.pick(kinds)();
   }
 
   #file(prefix: string): Keys {
