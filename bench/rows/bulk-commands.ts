@@ -46,9 +46,10 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   );
   const [node = "", ...program] = launcher("kvorumctl");
   const samples = new Map<string, Sample>();
-  const cpu = (): number => cpuSeconds([cluster.member(0).pid]) + endedChildrenCpuSeconds();
+  const memberCpu = (): number => cpuSeconds([cluster.member(0).pid]);
+  const cpu = (): number => memberCpu() + endedChildrenCpuSeconds();
   const ctl = async (title: string, ...args: string[]): Promise<void> => {
-    const before = cpu();
+    const [before, memberBefore] = [cpu(), memberCpu()];
     const global = [`--endpoints=${cluster.endpoints}`, "--command-timeout=120s"];
     const line = [node, "--import", PEAK_REPORTER, ...program, ...global, ...args];
     const options = { env: { PEAK_FILE: peak }, timeoutMs: TIMEOUT_MS };
@@ -62,6 +63,8 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
       value: cpu() - before,
       peakMiB: Number(await readFile(peak, "utf8")) / 1024,
     });
+    if (args[0] !== "history") return;
+    samples.set(`${title}, the member alone`, { value: memberCpu() - memberBefore });
   };
   const revision = async (): Promise<number> =>
     (await client.kv.range({ key: "x" })).header?.revision ?? 0;
@@ -98,7 +101,7 @@ export const bulkCommandsRow: Row = {
       const [few, many] = [await measure(kind, FEW), await measure(kind, MANY)];
       for (const [title, sample] of many) {
         const figure: Figure = figures.get(title) ?? {
-          title: `kvorumctl ${title}, 200,000 keys of 1 KiB: CPU of client and member`,
+          title: `kvorumctl ${title}, 200,000 keys of 1 KiB: CPU time`,
           unit: "s",
           goals: [{ of: "value", atMost: CPU_FACTOR_MAX, comparedWith: "base" }],
           samples: noSamples(),
@@ -107,14 +110,16 @@ export const bulkCommandsRow: Row = {
         };
         figure.samples[kind].push({ value: sample.value });
         figure.base?.[kind].push(few.get(title)!);
+        figures.set(title, figure);
+        if (sample.peakMiB === undefined) continue;
         const memory: Figure = figures.get(`${title} memory`) ?? {
           title: "… peak memory of kvorumctl",
           unit: "MiB",
           goals: [{ of: "value", atMost: Math.floor(MEMORY_MIB_MAX), comparedWith: "unit" }],
           samples: noSamples(),
         };
-        memory.samples[kind].push({ value: sample.peakMiB ?? 0 });
-        figures.set(title, figure).set(`${title} memory`, memory);
+        memory.samples[kind].push({ value: sample.peakMiB });
+        figures.set(`${title} memory`, memory);
       }
     }
     return [...figures.values()];

@@ -111,6 +111,7 @@ test("the name of a key means that key, and its past is hidden on all members at
   assert.deepEqual(await ctl.json("history", "purge", "--prefix", "/db/password", "--dry-run"), {
     dryRun: true,
     exact: false,
+    erase: false,
     versions: 4,
     keys: [
       { key: "/db/password", versions: 3 },
@@ -120,11 +121,14 @@ test("the name of a key means that key, and its past is hidden on all members at
   const first = await ctl.run(["history", "purge", "/db/password"]);
   assert.match(
     first.stdout,
-    /^3 old versions removed.*\n2 old values can still be read through etcd's API/,
+    /^3 old versions removed\nscope.*\n2 old values can still be read through etcd's API/,
   );
   assert.match(first.stderr, /only the key \/db\/password; --prefix includes/);
   // No version of the key is left, and its name still must not turn into a prefix.
-  assert.match(await ctl.out("history", "purge", "/db/password"), /^0 old versions .* the key /);
+  assert.match(
+    await ctl.out("history", "purge", "/db/password"),
+    /^0 old versions removed\nscope: the key /,
+  );
   for (const member of cluster.members) {
     const client = clientOf(member, t);
     const history = (await historyOf(client)).join("\n");
@@ -136,7 +140,10 @@ test("the name of a key means that key, and its past is hidden on all members at
     toText((await root.kv.range({ key: "/db/password", revision })).kvs[0]!.value),
     secret,
   );
-  assert.match(await ctl.out("history", "purge", "/db/pass"), /^1 old version .* begin with /);
+  assert.match(
+    await ctl.out("history", "purge", "/db/pass"),
+    /^1 old version removed\nscope: .* begin with /,
+  );
   assert.equal((await ctl.run(["history", "purge", "--exact", "--prefix", "a"])).code, 128);
 });
 
@@ -176,7 +183,7 @@ test("a user may purge, and root's purge of compacted versions erases them", { s
   const ann = new Ctl("kvorumctl", command, ctl.endpoints);
   assert.match(
     await ann.out("history", "purge", "/ann/key"),
-    /^1 old version.*\nnot erased: .*root/,
+    /^1 old version.*\nscope.*\nnot erased: .*root/,
   );
   const refused = await ann.run(["history", "purge", "/ann/key", "--erase"]);
   assert.deepEqual([refused.code, /role root/.test(refused.stderr)], [1, true]);

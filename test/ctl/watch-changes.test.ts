@@ -97,7 +97,7 @@ test("changes are shown line by line, with their time", async (t) => {
   const args = [program, `--endpoints=${endpoint}`, "watch", "w/a", "--rev=3"];
   const watch = async (...flags: string[]): Promise<string> =>
     (await runCommand(node, [...args, ...flags, "--", "false"])).stdout;
-  const time = isEtcd ? "" : String.raw` {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`;
+  const time = isEtcd ? "" : String.raw` {2}\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}`;
   assert.match(await watch("--time"), new RegExp(`^3${time} {2}changed {2}w/a {2}"one.*2"\n$`));
   assert.equal(
     await watch("--diff"),
