@@ -27,3 +27,25 @@ test("after a cut, a release removes the older records only together with all en
   assert.deepEqual([summary(opened.entries), opened.hardState], [["3:2:data of 3"], hardState]);
   await opened.wal.close();
 });
+
+test("a cut counts as a write under way, and does not grow the segments", async () => {
+  const env = testEnv();
+  const wal = await createWal(env, "wal", metadata, sizes);
+  const rename = env.fs.rename.bind(env.fs);
+  const seen: unknown[] = [];
+  env.fs.rename = (from, to) => {
+    seen.push(wal.underWay?.lastIndex);
+    return rename(from, to);
+  };
+  for (let index = 1; index <= 4; index++) {
+    await wal.append({ entries: [entry(index, 1)] }, sync);
+    await wal.cut();
+  }
+  assert.deepEqual(seen, [1, 2, 3, 4]);
+  const last = (await env.fs.readdir("wal"))
+    .filter((name) => name.endsWith(".wal"))
+    .toSorted()
+    .at(-1);
+  assert.ok((await env.fs.stat(`wal/${last}`)).size <= 2 * sizes.firstSegmentBytes);
+  await wal.close();
+});

@@ -237,7 +237,10 @@ export class Wal {
     const { clock, chain, observe } = this.#parts;
     if (this.#isCutDue) {
       this.#isCutDue = false;
+      // A disk that hangs here holds up all appends, so a leader must notice it.
+      this.#underWay = { lastIndex: group.head.last.index };
       await chain.cut(this.#durable);
+      this.#underWay = undefined;
     }
     if (bytes.length === 0) return;
     const start = clock.monotonicMs();
