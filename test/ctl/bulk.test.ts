@@ -268,7 +268,7 @@ test("an interruption says exactly how far the change got", async () => {
   );
 });
 
-test("a move outlasts the death of the leader", async () => {
+test("a move completes although the leader is killed", async () => {
   await ctl(["import", "-"], jsonLines(numbered("/from/", 10_000)));
   const members = await Promise.all(
     cluster.members.map(async (member) => {

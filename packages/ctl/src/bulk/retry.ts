@@ -1,4 +1,4 @@
-/** Lets a long command outlast a leader election or the loss of one member. */
+/** Retries the calls of a long command during a leader election or the failure of one member. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";

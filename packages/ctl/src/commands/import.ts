@@ -46,7 +46,7 @@ async function withFile(
   return undefined;
 }
 
-/** Whoever gives `--prefix` expects nothing to be written elsewhere. */
+/** Refuses a file with keys outside `--prefix`, because the flag suggests that nothing else is written. */
 async function refuseKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
   if (prefix === undefined) return;
   for await (const records of file.records()) {

@@ -26,8 +26,8 @@ export async function longestHistory(
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };
-  const any = await ask(undefined);
-  if (client.endpoints.length === 1) return any;
+  const first = await ask(undefined);
+  if (client.endpoints.length === 1) return first;
   const enough = new AbortController();
   const timer = setTimeout(() => enough.abort(), WAIT_MS);
   const answers = await Promise.all(
@@ -38,5 +38,5 @@ export async function longestHistory(
     }),
   );
   clearTimeout(timer);
-  return answers.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? any;
+  return answers.flat().toSorted((a, b) => a.reach.revision - b.reach.revision)[0] ?? first;
 }
