@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { type AccessRules, withAccess } from "./access.ts";
 
-/** Status and allowed origin of an answer to a request with these headers. */
+/** Sends a request with these headers and returns the response status and the allowed origin. */
 async function ask(
   rules: Partial<AccessRules>,
   headers: Record<string, string>,
@@ -31,7 +31,7 @@ async function ask(
   }
 }
 
-test("access: only named hosts are served, whatever the port", async () => {
+test("access: serves only whitelisted hosts, ignoring the port", async () => {
   const hosts = ["db.example", "::1"];
   for (const [host, status] of [
     ["db.example:2379", 204],
@@ -45,7 +45,7 @@ test("access: only named hosts are served, whatever the port", async () => {
   assert.equal((await ask({}, { host: "evil.example" }))[0], 204);
 });
 
-test("access: pages of named origins may read responses", async () => {
+test("access: sets CORS headers for allowed origins", async () => {
   const origins = ["http://a.example"];
   assert.deepEqual(await ask({ origins }, { origin: "http://a.example" }), [
     204,

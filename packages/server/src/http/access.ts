@@ -1,7 +1,7 @@
 /**
- * Protects the HTTP ports from web pages. A page loaded from elsewhere must not reach a member through a
- * name that points at it (DNS rebinding), and must not read its responses unless the page's origin is
- * allowed (CORS).
+ * Protects the HTTP ports from browser-based attacks. A web page must not reach a member through a host name
+ * that resolves to it (DNS rebinding), and must not read its responses unless the page's origin is allowed
+ * (CORS).
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { clientOf } from "../rpc/client.ts";
@@ -15,11 +15,11 @@ const CORS_HEADERS = {
 
 export interface AccessRules {
   /**
-   * Host names that requests may address; `*` for any. Checked without TLS only, because certificates
-   * name their hosts.
+   * Allowed values of the Host header; `*` allows any. Checked only without TLS, because a certificate
+   * already restricts the host names.
    */
   readonly hosts: readonly string[];
-  /** Origins of pages that may read responses; `*` for any. */
+  /** Allowed CORS origins; `*` allows any. */
   readonly origins: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export function withAccess(listener: RequestListener, rules: AccessRules): Reque
     const host = hostOf(request);
     if (!allows(rules.hosts, host) && !clientOf(request.socket).isSecure) {
       request.resume();
-      const text = `this server does not answer for host ${JSON.stringify(host)}; see --host-whitelist\n`;
+      const text = `host ${JSON.stringify(host)} is not allowed on this server; see --host-whitelist\n`;
       answerWhole(response, 421, { "content-type": "text/plain; charset=utf-8" }, text);
       return;
     }

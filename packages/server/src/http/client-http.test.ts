@@ -24,7 +24,7 @@ interface State {
   hindrance?: string;
 }
 
-/** The part of a member that health looks at. */
+/** A stub with only the parts of a member that health checks use. */
 function memberIn(state: State): MemberPort {
   const alarms = state.alarm === undefined ? [] : [AlarmMember.create({ alarm: state.alarm })];
   return {
@@ -80,7 +80,7 @@ async function ask(
 
 const HEALTHY = '{"health":"true","reason":""}';
 
-test("/health answers as etcd does", async () => {
+test("/health responds like etcd", async () => {
   const cases: [State, string, number, string][] = [
     [{}, "/health", 200, HEALTHY],
     [{ leaderId: 0n }, "/health", 503, '{"health":"false","reason":"RAFT NO LEADER"}\n'],
@@ -100,7 +100,7 @@ test("/health answers as etcd does", async () => {
   }
 });
 
-test("livez and readyz name the failed checks, and with verbose all checks", async () => {
+test("livez and readyz list failed checks, or all checks with verbose", async () => {
   assert.deepEqual((await ask({}, "/livez")).body, "ok\n");
   const verbose = await ask({}, "/readyz?verbose");
   assert.equal(verbose.status, 200);
@@ -112,7 +112,7 @@ test("livez and readyz name the failed checks, and with verbose all checks", asy
   assert.equal((await ask({ isLearner: true }, "/readyz/non_learner")).status, 503);
 });
 
-test("readyz names what hinders the member without waiting for a read, and livez ignores it", async () => {
+test("readyz reports why the member is not ready without waiting for a read, and livez ignores it", async () => {
   const state = { hindrance: "the disk is slow" };
   const { status, body } = await ask(state, "/readyz?verbose");
   assert.equal(status, 503);
@@ -130,7 +130,7 @@ test("readyz names what hinders the member without waiting for a read, and livez
   }
 });
 
-test("other methods than GET get 405, unknown paths 404", async () => {
+test("methods other than GET get 405, and unknown paths get 404", async () => {
   const posted = await ask({}, "/health", "POST");
   assert.deepEqual([posted.status, posted.allow], [405, "GET"]);
   assert.equal((await ask({}, "/nothing")).status, 404);
@@ -138,7 +138,7 @@ test("other methods than GET get 405, unknown paths 404", async () => {
   assert.match((await ask({}, "/version")).body, /"kvorum":"[\d.]+","kvorumcluster":"0\.1\.0"\}$/);
 });
 
-test("/metrics is compressed on request, and accepts every method", async () => {
+test("/metrics is compressed on request and accepts any method", async () => {
   const ofHealth = /etcd_server_health_success 0/;
   for (const [accepted, encoding] of [
     ["gzip", "gzip"],
@@ -177,7 +177,7 @@ test("metrics count the results of health checks", async () => {
   ]);
 });
 
-test("ports for monitoring serve health and metrics, and nothing else", async () => {
+test("monitoring ports serve only health and metrics", async () => {
   const options = { create: createMonitoringHttp };
   const statuses = new Map<string, number>();
   for (const path of ["/metrics", "/health", "/livez", "/readyz", "/version"]) {

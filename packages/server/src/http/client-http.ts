@@ -10,11 +10,11 @@ import type { HealthCounts } from "./health-counts.ts";
 import { answerWhole } from "../rpc/http1-answer.ts";
 import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts";
 
-/** Serves requests for paths of its own, with any method. */
+/** Handles a set of paths, for any HTTP method. */
 export interface PathOwner {
   owns(path: string): boolean;
   serve(path: string, request: IncomingMessage, response: ServerResponse): void;
-  /** Ends the answers that would go on for as long as the client wants. */
+  /** Closes open-ended responses, such as watches. */
   stop(): void;
 }
 
@@ -26,29 +26,29 @@ export interface Document {
   readonly body: string | Uint8Array;
 }
 
-/** Creates the document for a request. Errors are logged and answered with 500. */
+/** Builds the response to a request. Errors are logged and result in a 500. */
 export type DocumentSource = (query: URLSearchParams) => Document | Promise<Document>;
 
 export interface ClientHttpOptions {
   readonly member: MemberPort;
   /** Cluster version, e.g. `3.7.0`; undefined until decided. */
   readonly clusterVersion: () => string | undefined;
-  /** The lowest release of Kvorum among the members. */
+  /** The lowest Kvorum release among the members. */
   readonly clusterRelease: () => string;
   /** Counts the results of health checks. */
   readonly health: HealthCounts;
-  /** Returns the text of `/metrics`, created for each request. */
+  /** Renders the body of `/metrics`. Called for each request. */
   readonly metrics: () => string;
-  /** Further documents by path. Ports that serve only health and metrics ignore them. */
+  /** Additional endpoints by path. Not served on ports that only serve health and metrics. */
   readonly documents: ReadonlyMap<string, DocumentSource>;
   readonly log: Log;
 }
 
 type Route = (response: ServerResponse, query: URLSearchParams) => Promise<void>;
 
-/** Only this path accepts every method, as Prometheus' own handler does. */
+/** The only path that accepts any HTTP method, like the Prometheus handler. */
 const METRICS = "/metrics";
-/** The asynchronous `gzip` compresses in another thread. */
+/** Compresses on the thread pool, off the event loop. */
 const gzipLater = promisify(gzip);
 
 const TEXT = {
@@ -79,7 +79,7 @@ async function health(
   sendText(response, 503, `${body}\n`);
 }
 
-/** The checks of one type that a path runs. */
+/** The checks that a path runs. `type` is `livez` or `readyz`. */
 interface Selection {
   readonly type: string;
   readonly checks: Checks;
@@ -99,7 +99,7 @@ async function checks(
   else sendText(response, 200, `${query.has("verbose") ? lines : ""}ok\n`);
 }
 
-/** Prometheus asks for gzip, which reduces the text to a tenth. */
+/** Prometheus accepts gzip, which shrinks the body about tenfold. */
 async function sendMetrics(response: ServerResponse, text: string): Promise<void> {
   if (!acceptsGzip(response.req)) return sendDocument(response, TEXT_FORMAT, text);
   const headers = { "content-type": TEXT_FORMAT, "content-encoding": "gzip" };
@@ -138,7 +138,10 @@ function refuse(request: IncomingMessage, response: ServerResponse, known: boole
   sendText(response, 405, "Method Not Allowed\n");
 }
 
-/** Creates the listener for client ports. Each of the owners gets the requests for its own paths. */
+/**
+ * Creates the request listener for client ports. Requests for a path that a `PathHandler` owns go to that
+ * handler.
+ */
 export function createClientHttp(
   options: ClientHttpOptions,
   owners: readonly PathOwner[] = [],
@@ -166,7 +169,7 @@ export function createClientHttp(
   };
 }
 
-/** etcd's older names for the API differ only in the first part of the path. */
+/** Returns the request path, with etcd's legacy `/v3beta/` prefix mapped to `/v3/`. */
 function pathOf({ url = "/" }: IncomingMessage): string {
   return url.split("?", 1)[0]!.replace(/^\/v3beta\//, "/v3/");
 }
@@ -185,7 +188,7 @@ function listenerOf(routes: ReadonlyMap<string, Route>, log: Log): RequestListen
       return refuse(request, response, route !== undefined);
     }
     route(response, new URLSearchParams(search)).catch((error: unknown) => {
-      log.warn("failed to answer an HTTP request", { path, error });
+      log.warn("failed to serve HTTP request", { path, error });
       if (!response.headersSent) sendText(response, 500, "Internal Server Error\n");
     });
   };

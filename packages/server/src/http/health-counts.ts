@@ -1,4 +1,4 @@
-/** Counts the results of health checks, for the metrics only. */
+/** Health check results, counted only for metrics. */
 import { counter, type Family, gauge, labels } from "../metrics/family.ts";
 
 interface CheckCounts {
@@ -13,10 +13,10 @@ interface CheckCounts {
 export class HealthCounts {
   #healthy = 0;
   #unhealthy = 0;
-  /** By path. The number of entries is bounded, because only known checks are counted. */
+  /** Keyed by path. The map is bounded because only known checks are counted. */
   readonly #checks = new Map<string, CheckCounts>();
 
-  /** Counts a response of `/health`. */
+  /** Records the result of a `/health` request. */
   noteHealth(isHealthy: boolean): void {
     if (isHealthy) this.#healthy += 1;
     else this.#unhealthy += 1;
@@ -40,16 +40,24 @@ export class HealthCounts {
   metrics(): Family[] {
     const checks = [...this.#checks.values()];
     return [
-      counter("etcd_server_health_success", "Healthy answers of /health.", this.#healthy),
-      counter("etcd_server_health_failures", "Unhealthy answers of /health.", this.#unhealthy),
+      counter(
+        "etcd_server_health_success",
+        "The total number of successful /health checks.",
+        this.#healthy,
+      ),
+      counter(
+        "etcd_server_health_failures",
+        "The total number of failed /health checks.",
+        this.#unhealthy,
+      ),
       gauge(
         "etcd_server_healthcheck",
-        "1 if a check of /livez or /readyz succeeded the last time, else 0.",
+        "The result of the last run of each /livez and /readyz check: 1 for success, 0 for failure.",
         checks.map(({ type, name, isLastOk }) => [labels({ type, name }), Number(isLastOk)]),
       ),
       counter(
         "etcd_server_healthchecks_total",
-        "Checks of /livez and /readyz, by how they came out.",
+        "The total number of /livez and /readyz checks, by result.",
         checks.flatMap(({ type, name, succeeded, failed }) => [
           [labels({ type, name, status: "success" }), succeeded],
           [labels({ type, name, status: "error" }), failed],

@@ -1,6 +1,6 @@
 /**
- * A member's health in etcd's format: `/health` for load balancers, `/livez` and `/readyz` with single
- * checks for orchestrators. Every check asks the member itself; no result is cached.
+ * Member health in etcd's format: `/health` for load balancers, and `/livez` and `/readyz` with individual
+ * checks for orchestrators. Every check queries the member; results are never cached.
  */
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
 import type { MemberPort } from "../member/ports.ts";
@@ -26,19 +26,25 @@ async function raisedAlarms(member: MemberPort): Promise<string[]> {
   return alarms.map(({ alarm }) => ALARM_NAMES[alarm] ?? "UNKNOWN");
 }
 
-/** Rejects with the error of the read. */
+/** Performs a minimal range request and rejects if it fails. */
 async function read(member: MemberPort, serializable: boolean): Promise<void> {
   const key = Buffer.from("health");
   await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable }));
 }
 
-/** A known hindrance is named at once: a probe does not wait until the read has failed. */
+/**
+ * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read
+ * to fail.
+ */
 async function readCurrent(member: MemberPort): Promise<void> {
   if (member.hindrance !== undefined) throw new Error(member.hindrance);
   await read(member, false);
 }
 
-/** `/health`: healthy if no alarm is raised except excluded ones, there is a leader, and a read succeeds. */
+/**
+ * `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, and a read
+ * succeeds.
+ */
 export async function checkHealth(
   member: MemberPort,
   options: { readonly serializable: boolean; readonly excludedAlarms: readonly string[] },
@@ -55,7 +61,7 @@ export async function checkHealth(
   return HEALTHY;
 }
 
-/** One named check; rejects with the reason if it fails. */
+/** A single check. Rejects with the reason if it fails. */
 export type Check = (member: MemberPort) => Promise<void>;
 
 export type Checks = Readonly<Record<string, Check>>;
@@ -80,11 +86,11 @@ export const READYZ: Checks = {
 
 export interface CheckReport {
   readonly ok: boolean;
-  /** A line for each check, in order: `[+]name ok` or `[-]name failed: why`. */
+  /** One line per check, in order: `[+]name ok` or `[-]name failed: reason`. */
   readonly lines: string;
 }
 
-/** `note` is called with the result of each check. */
+/** Runs the checks in order and calls `onResult` with the result of each. */
 export async function runChecks(
   member: MemberPort,
   checks: Checks,

@@ -1,7 +1,4 @@
-/**
- * `/debug/pprof`: profiles of processor time and memory in the format of pprof, for its tools and
- * collectors.
- */
+/** `/debug/pprof`: CPU and heap profiles in pprof format. */
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { Profile } from "@kvorum/proto";
@@ -71,11 +68,11 @@ async function pprofDocument(measured: Measured): Promise<Document> {
   return { type: "application/octet-stream", body };
 }
 
-/** Gives each name a number, from 1 on. */
+/** Assigns consecutive ids to strings, starting at 1. */
 class Numbering {
   readonly #numbers = new Map<string, number>();
 
-  /** Returns the number of a name. `isNew` is called with it if the name has just got it. */
+  /** Returns the id of `name`. Calls `onNew` if the id was just assigned. */
   of(name: string, isNew: (number: number) => void = () => undefined): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;

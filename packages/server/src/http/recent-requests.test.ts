@@ -14,7 +14,7 @@ function lines(requests: RecentRequests, query: string): string[] {
 
 const methodsOf = (shown: string[]): string[] => shown.map((line) => line.split("/")[2] ?? "");
 
-test("debug: slow and failed calls are still listed after many others", () => {
+test("debug: slow and failed RPCs remain listed after many other RPCs", () => {
   const requests = new RecentRequests(new ManualClock());
   const done = (method: string, tookMs: number, code = 0): void => {
     const one = call(method);
@@ -33,7 +33,7 @@ test("debug: slow and failed calls are still listed after many others", () => {
   assert.match(lines(requests, "")[1]!, /KV -1\[active\]=0 0\[>=0s\]=10 .* 8\[errors\]=1$/);
 });
 
-test("debug: running calls are shown with their duration so far", () => {
+test("debug: in-flight RPCs are listed with their elapsed time", () => {
   const clock = new ManualClock();
   const requests = new RecentRequests(clock);
   const watch = call("Watch");

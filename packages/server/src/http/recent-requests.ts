@@ -1,6 +1,6 @@
 /**
- * `/debug/requests`: the calls under way and the most recent ones, by service and duration. Only client
- * and method are kept, never the content of requests, which may be a password.
+ * `/debug/requests`: in-flight and recent RPCs, by service and latency. Only the client address and the
+ * method are recorded, never the request body, which may contain a password.
  */
 import { grpcCodeName } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
@@ -10,8 +10,8 @@ import type { Call } from "../rpc/service.ts";
 import type { Document } from "./client-http.ts";
 
 /**
- * Calls that took at least so long are kept together, so that slow calls are not displaced by many fast
- * ones.
+ * Lower bounds of the latency buckets. Each bucket has its own history, so that many fast RPCs do not evict
+ * the slow ones.
  */
 const CLASSES_MS = [0, 50, 100, 200, 500, 1_000, 10_000, 100_000];
 const KEPT_OF_CLASS = 10;
@@ -19,21 +19,21 @@ const ACTIVE_SHOWN = 20;
 
 interface NotedCall {
   readonly call: Pick<Call, "path" | "peer">;
-  /** Undefined while the call is running. */
+  /** Undefined while the RPC is in flight. */
   readonly code: number | undefined;
   readonly tookMs: number;
   readonly startedAtMs: number;
 }
 
-/** The calls of one service. */
+/** The RPCs of one service. */
 interface Family {
-  /** The running calls, with their start on the monotonic clock. */
+  /** In-flight RPCs, with their monotonic start times. */
   readonly active: Map<Call, number>;
-  /** The most recent calls for each of `CLASSES_MS`, followed by the failed ones. */
+  /** The most recent RPCs for each of `BUCKETS_MS`, followed by the failed ones. */
   readonly finished: NotedCall[][];
 }
 
-/** Numbers as in etcd's page: -1 for running calls, then the classes, then failures. */
+/** Bucket indexes as on etcd's page: -1 for in-flight RPCs, then the latency buckets, then errors. */
 const ACTIVE = -1;
 const FAILED = CLASSES_MS.length;
 const CLASS_NAMES = [...CLASSES_MS.map((ms) => `>=${ms / 1000}s`), "errors"];
@@ -54,7 +54,7 @@ export class RecentRequests implements Interceptor {
     const { active, finished } = this.#familyOf(call);
     active.delete(call);
     const { path, peer } = call;
-    // Don't keep the call itself: it refers to its request.
+    // Do not retain the call itself, because it references the request.
     const noted = {
       call: { path, peer },
       code,
@@ -69,7 +69,7 @@ export class RecentRequests implements Interceptor {
     }
   }
 
-  /** Lists the calls of a service (`fam`) and class (`b`), newest first; without `fam`, the number of calls. */
+  /** Lists the RPCs of a service (`fam`) and bucket (`b`), newest first. Without `fam`, lists the counts. */
   read(query: URLSearchParams): Document {
     const family = this.#families.get(query.get("fam") ?? "");
     const lines = family === undefined ? this.#overview() : this.#calls(family, query.get("b"));
@@ -89,7 +89,7 @@ export class RecentRequests implements Interceptor {
   #overview(): string[] {
     const families = [...this.#families].sort(([a], [b]) => (a < b ? -1 : 1));
     return [
-      `The number of calls kept for each service. ?fam=SERVICE&b=CLASS lists them, active ones with b=${ACTIVE}.`,
+      `Recorded RPCs per service. List them with ?fam=SERVICE&b=BUCKET; use b=${ACTIVE} for active RPCs.`,
       ...families.map(([name, { active, finished }]) => {
         const counts = finished.map(
           ({ length }, index) => `${index}[${CLASS_NAMES[index]}]=${length}`,

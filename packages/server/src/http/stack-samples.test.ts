@@ -13,7 +13,7 @@ const told = (samples: StackSample[]): [string, readonly number[]][] =>
     values,
   ]);
 
-test("profiles: processor time is attributed to the stacks that used it, idle time to none", () => {
+test("profiles: CPU time is attributed to the stacks that used it, and idle time is omitted", () => {
   const node = (id: number, name: string, hitCount: number, children: number[] = []) => {
     return { id, callFrame: frame(name), hitCount, children };
   };

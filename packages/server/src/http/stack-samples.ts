@@ -1,11 +1,11 @@
-/** Converts V8's profiles to stacks with their measured values. */
+/** Converts V8 profiles to stack samples. */
 import type { CpuProfile, HeapProfile } from "../env/profiler.ts";
 
 /** A function on a stack. */
 export interface Frame {
   readonly functionName: string;
   readonly url: string;
-  /** First line of the function's definition, from 0. */
+  /** Zero-based line number of the function definition. */
   readonly lineNumber: number;
 }
 
@@ -15,14 +15,14 @@ export interface StackSample {
   readonly values: readonly number[];
 }
 
-/** V8's names for idle time and for the root above all stacks. */
+/** V8's synthetic frames for idle time and for the root of the call tree. */
 const NOT_WORK: ReadonlySet<string> = new Set(["(idle)", "(root)"]);
 
-/** Counts for each stack how often it was seen, and the nanoseconds spent in it. */
+/** Returns the hit count and the CPU time in nanoseconds for each stack. */
 export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile): StackSample[] {
   const microseconds = new Map<number, number>();
   for (const [index, id] of samples.entries()) {
-    // A stack lasts until the next sample.
+    // A sample accounts for the time until the next sample.
     const lasted = Math.max(timeDeltas[index + 1] ?? 0, 0);
     microseconds.set(id, (microseconds.get(id) ?? 0) + lasted);
   }
@@ -44,7 +44,7 @@ export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile)
     }));
 }
 
-/** Counts for each stack the bytes in use that it has allocated. */
+/** Returns the in-use bytes allocated by each stack. */
 export function heapSamples({ head }: HeapProfile): StackSample[] {
   const found: StackSample[] = [];
   const visit = (node: HeapProfile["head"], callers: readonly Frame[]): void => {

@@ -11,7 +11,7 @@ import { RpcError, StatusCode } from "../rpc/status.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { Gateway } from "./gateway.ts";
 
-test("a client that disconnects in the middle of its request cancels the call, which is not an error", async () => {
+test("a client that disconnects mid-request cancels the call without causing an error", async () => {
   const errors: unknown[] = [];
   const ended = createDeferred<number>();
   let { promise, resolve } = ended;

@@ -1,6 +1,6 @@
 /**
- * The API as JSON over HTTP, under the paths of etcd's gateway. Requests go to the same handlers and
- * interceptors as gRPC calls. Streaming methods respond with one line for each message.
+ * The API as JSON over HTTP, on the paths of etcd's gRPC gateway. Requests go through the same handlers and
+ * interceptors as gRPC calls. Streaming methods respond with one message per line.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Auth } from "@kvorum/proto";
@@ -27,7 +27,7 @@ import { type AnyMethod, methodAt } from "./routes.ts";
 
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
-/** JSON needs more bytes than a gRPC message: base64 for bytes, and field names. */
+/** JSON is larger than the equivalent gRPC message because of base64 and field names. */
 const EXPANSION = 2;
 
 export interface GatewayOptions {
@@ -38,9 +38,9 @@ export interface GatewayOptions {
   readonly stopStatus: RpcError;
   readonly clock: Clock;
   readonly reads?: ReadAdmission;
-  /** Largest request, as the size of its gRPC message. */
+  /** Maximum request size, measured as the equivalent gRPC message. */
   readonly receiveBytesMax: number;
-  /** True if client certificates currently identify gRPC clients. */
+  /** Reports whether gRPC clients are currently authenticated by client certificate. */
   readonly usesCertificates: () => boolean;
 }
 
@@ -49,7 +49,7 @@ const CERTIFICATE_IGNORED = new RpcError(
   "CommonName of client sending a request against gateway will be ignored and not used as expected",
 );
 
-/** One request that is being served. */
+/** The state of one in-flight request. */
 interface Exchange {
   readonly request: IncomingMessage;
   readonly call: HttpCall;
@@ -67,7 +67,7 @@ export class Gateway {
     this.#registrations = new Map(options.methods.map((one) => [one.method.path, one]));
   }
 
-  /** True if the gateway answers requests for the path, even if only with an error. */
+  /** Reports whether the gateway handles `path`, even if only by returning an error. */
   owns(path: string): boolean {
     return path.startsWith("/v3/");
   }
@@ -88,7 +88,7 @@ export class Gateway {
     this.#run(registration, this.#open(registration, method, request, response));
   }
 
-  /** Ends the open-ended calls. */
+  /** Aborts all open-ended calls. */
   stop(): void {
     const { stopStatus } = this.#options;
     for (const call of [...this.#calls]) if (call.isOpenEnded) call.abort(stopStatus);
@@ -136,7 +136,7 @@ export class Gateway {
       else await this.#stream(registration, exchange);
     };
     work().catch((error: unknown) => {
-      // The client has disconnected in the middle of its request.
+      // The client disconnected before it finished sending the request.
       if (error === request.errored) call.onCanceled();
       if (!call.isOpen) return;
       const status = this.#toStatus(error);
@@ -176,12 +176,13 @@ export class Gateway {
   async #readOne(exchange: Exchange): Promise<unknown> {
     const pieces: Buffer[] = [];
     for await (const json of this.#pieces(exchange)) pieces.push(json);
-    // etcd silently ignores further messages.
-    if (pieces.length > 1) throw new ValueError("the call takes one message, and more follows it");
+    // etcd silently ignores extra messages; this gateway rejects them.
+    if (pieces.length > 1)
+      throw new ValueError("the method accepts one message, but the request body contains more");
     return parse(exchange.method, pieces[0] ?? Buffer.from("{}"), exchange.call);
   }
 
-  /** The messages of a body, and the rest if it is more than white space. */
+  /** Yields each message in the body, then any trailing bytes other than whitespace. */
   async *#pieces({ request }: Exchange): AsyncGenerator<Buffer> {
     const splitter = new JsonSplitter();
     for await (const chunk of request) {
@@ -200,13 +201,16 @@ export class Gateway {
   }
 }
 
-/** True if the client may expect its certificate to identify it: it neither sends a token nor asks for one. */
+/**
+ * Reports whether the client appears to rely on its certificate for authentication: it has one, and neither
+ * sends a token nor requests one.
+ */
 function reliesOnCertificate({ socket, headers }: IncomingMessage, method: AnyMethod): boolean {
   if (headers.authorization !== undefined || method.path === Auth.authenticate.path) return false;
   return clientOf(socket).certificateName !== undefined;
 }
 
-/** Parses a request of the call and passes it to the call's `onRequest`. */
+/** Parses a request message and passes it to the call's `onRequest` hook. */
 function parse(method: AnyMethod, json: Buffer, call: HttpCall): unknown {
   const request = readRequest(method.requestType, json);
   call.onRequest?.(request);

@@ -51,7 +51,7 @@ function setUp(headers: Record<string, string>) {
   return { call, sink, clock, response, ended };
 }
 
-test("a call whose deadline passes notifies its handler and its client", () => {
+test("an expired deadline notifies both the handler and the client", () => {
   const { call, clock, response, ended } = setUp({ "grpc-timeout": "1S" });
   let canceled = 0;
   call.onCancel(() => (canceled += 1));
@@ -62,7 +62,7 @@ test("a call whose deadline passes notifies its handler and its client", () => {
   assert.deepEqual([response.writableEnded, ended], [true, [4]]);
 });
 
-test("a sink keeps only one drain listener, however often its handler waits", () => {
+test("a sink registers only one drain listener, no matter how often the handler waits", () => {
   const { sink, response } = setUp({});
   const called: number[] = [];
   for (let i = 0; i < 50; i++) sink.onDrain(() => called.push(i));

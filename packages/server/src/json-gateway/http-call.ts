@@ -1,4 +1,4 @@
-/** Presents an HTTP request as a gRPC call to handlers and interceptors. */
+/** Adapts an HTTP request to the gRPC call interface that handlers and interceptors use. */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
@@ -10,14 +10,14 @@ import type { RpcError } from "../rpc/status.ts";
 import { parseTimeoutMs } from "../rpc/timeout.ts";
 
 const METADATA = "grpc-metadata-";
-/** A response is kept as records, in wire form, and decoded. */
+/** A response is held in memory three times: as records, in wire format, and decoded. */
 const COPIES = 3;
 
 export interface HttpCallOptions extends CallSurroundings {
   readonly registration: MethodRegistration;
   readonly request: IncomingMessage;
   readonly delivery: Delivery;
-  /** Called when the call is ended from outside its handler. */
+  /** Called when the call is aborted from outside its handler. */
   readonly onAbort: (status: RpcError) => void;
 }
 
@@ -31,7 +31,7 @@ export class HttpCall extends CallLife {
   protected readonly context: HttpCallOptions;
   protected readonly startedMs: number;
   readonly #deadline: Timer | undefined;
-  /** Node detaches a request from its socket when its body is abandoned. */
+  /** Saved because Node detaches the socket from a request whose body is abandoned. */
   readonly #socket: Socket;
 
   constructor(options: HttpCallOptions) {
@@ -90,7 +90,7 @@ export class HttpCall extends CallLife {
     super.reserve(bytes * COPIES, certainBytes * COPIES);
   }
 
-  /** Called before a message of so many bytes in wire form is written. */
+  /** Called with the wire size of each message before the message is written. */
   sending(bytes: number): void {
     if (this.isOpen) this.reservation?.sending(bytes * COPIES);
   }

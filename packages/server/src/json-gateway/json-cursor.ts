@@ -1,4 +1,4 @@
-/** Iterates over the tokens of JSON that `checkJson` has accepted, without building values. */
+/** Iterates over the tokens of JSON that `checkJson` has validated, without building values. */
 import { isUtf8 } from "node:buffer";
 import { ValueError } from "../lib/value-error.ts";
 import {
@@ -14,7 +14,7 @@ import {
   QUOTE,
 } from "./json-syntax.ts";
 
-/** A bracket, or a complete text, number or word. */
+/** A bracket, a string (`text`), a number, or a literal such as `true` (`word`). */
 export interface Token {
   readonly kind: "{" | "}" | "[" | "]" | "text" | "number" | "word" | "end";
   readonly start: number;
@@ -27,7 +27,7 @@ const BRACKETS: ReadonlyMap<number, Token["kind"]> = new Map([
   [OPEN_LIST, "["],
   [CLOSE_LIST, "]"],
 ]);
-/** Half of a surrogate pair, which UTF-8 cannot encode. */
+/** Matches a lone surrogate, which UTF-8 cannot encode. */
 const HALF_CHARACTER = /\p{Surrogate}/u;
 const SHOWN_BYTES_MAX = 256;
 
@@ -43,7 +43,7 @@ export class JsonCursor {
     this.#start = this.#at;
   }
 
-  /** Skips white space, commas and colons. */
+  /** Skips whitespace, commas and colons. */
   #pass(): void {
     for (let byte = this.#bytes[this.#at]; ; byte = this.#bytes[++this.#at]) {
       if (!isSpace(byte) && byte !== COMMA && byte !== COLON) return;
@@ -74,7 +74,7 @@ export class JsonCursor {
     return { kind: byte < 0x3a ? "number" : "word", start, end: this.#endOfWord(start) };
   }
 
-  /** Finds the quote that ends a text: one with an even number of backslashes before it. */
+  /** Finds the closing quote of a string: the first one preceded by an even number of backslashes. */
   #endOfText(from: number): number {
     for (let quote = this.#bytes.indexOf(QUOTE, from); ; ) {
       let before = quote;
@@ -92,7 +92,7 @@ export class JsonCursor {
     return at;
   }
 
-  /** Skips a value. Texts in it must still be valid. */
+  /** Skips a value. Strings inside it are still validated. */
   skip(): void {
     let depth = 0;
     do {
@@ -103,7 +103,7 @@ export class JsonCursor {
     } while (depth > 0);
   }
 
-  /** Decodes the content of a text. */
+  /** Decodes a string token. */
   textOf(token: Token): string {
     const bytes = this.#bytes.subarray(token.start + 1, token.end - 1);
     if (!isUtf8(bytes)) throw this.syntaxError(token, "invalid UTF-8 in string");
@@ -114,7 +114,7 @@ export class JsonCursor {
     throw this.syntaxError(token, `invalid escape code in string ${this.rawOf(token)}`);
   }
 
-  /** The token as written; a long one is cut off. */
+  /** Returns the source text of a token, truncated if it is long. */
   rawOf({ start, end }: Token): string {
     const text = this.#bytes.toString("utf8", start, Math.min(end, start + SHOWN_BYTES_MAX));
     return end - start > SHOWN_BYTES_MAX ? `${text}…` : text;
@@ -128,7 +128,7 @@ export class JsonCursor {
     return new ValueError(`proto: ${this.#position(token)}: ${reason}`);
   }
 
-  /** Lines and characters count from 1, starting at the value's first character. */
+  /** Lines and columns are 1-based and relative to the first character of the value. */
   #position({ start }: Token): string {
     const before = this.#bytes.subarray(this.#start, start);
     let line = 1;

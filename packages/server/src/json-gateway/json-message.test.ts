@@ -13,7 +13,7 @@ import { toJson } from "./json-message.ts";
 import { readRequest } from "./json-request.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 
-/** Generates any value that a message of the type can have, nested up to `depth`. */
+/** Generates arbitrary messages of the given type, nested up to `depth`. */
 function messageOf(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown> {
   const fields = type.fields().map(({ localName, ...field }) => {
     const one: fc.Arbitrary<unknown> = {
@@ -56,7 +56,7 @@ function oneOfEach(type: MessageType<unknown>, message: Record<string, unknown>)
 
 for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, InternalRaftRequest]) {
   const any = type as MessageType<unknown>;
-  test(`json: a ${type.typeName} survives encoding and decoding`, () => {
+  test(`json: a ${type.typeName} round-trips through encoding and decoding`, () => {
     fc.assert(
       fc.property(messageOf(any), (message) => {
         const json = Buffer.from(JSON.stringify(toJson(any, message)));
@@ -67,7 +67,7 @@ for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, Interna
   });
 }
 
-test("json: objects are found in a stream, however it is split", () => {
+test("json: objects are extracted from a stream regardless of chunk boundaries", () => {
   const object = fc.dictionary(
     fc.string(),
     fc.oneof(fc.string(), fc.array(fc.string()), fc.integer()),

@@ -1,12 +1,12 @@
 /**
- * Writes messages in the JSON form of protocol buffers, like etcd's gateway: field names as in the
- * .proto files, 64-bit integers as texts, bytes in base64, and no fields with default values.
+ * Encodes messages as protobuf JSON like etcd's gateway: field names as in the .proto files, 64-bit integers
+ * as strings, bytes as base64, and fields with default values omitted.
  */
 import type { FieldInfo, MessageType } from "@kvorum/proto";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Cached, because `fields()` builds a schema at each call, and a range has one message for each key. */
+/** Cached because `fields()` builds a new schema on every call, and a range response has one message per key. */
 const schemas = new Map<MessageType<unknown>, readonly FieldInfo[]>();
 
 export function schemaOf(type: MessageType<unknown>): readonly FieldInfo[] {
@@ -28,7 +28,7 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   return json;
 }
 
-/** The text of `toJson` in pieces, with at most one key-value pair in each. */
+/** Yields the serialized form of `toJson` in chunks of at most one key-value pair each. */
 export function* jsonPieces(type: MessageType<unknown>, message: unknown): Generator<string> {
   const schema = schemaOf(type);
   if (schema.every(({ kind }) => kind !== "message")) {

@@ -26,7 +26,7 @@ function refusal<T>(type: MessageType<T>, json: string | Buffer): string {
   }
 }
 
-/** Texts in JSON, and the bytes that they decode to. Each result is etcd's. */
+/** JSON strings and the bytes they decode to. The expected values come from etcd. */
 const BYTES: readonly (readonly [json: string, bytes: string | undefined])[] = [
   ["aGVsbG8=", "hello"],
   ["aGVsbG8", "hello"],
@@ -36,7 +36,7 @@ const BYTES: readonly (readonly [json: string, bytes: string | undefined])[] = [
   ["YWJj\\r\\nYWJj\\r\\n", "abcabc"],
   ["YWJj\\nYQ==\\n\\n\\n", "abca"],
   ["YWJj\\nYQ", "abca"],
-  // With line breaks, padding is allowed only if the whole length is a multiple of four.
+  // With line breaks, padding is allowed only if the total length is a multiple of four.
   ["YWJj\\nYQ==", undefined],
   ["hello", undefined],
   ["YQ=", undefined],
@@ -47,7 +47,7 @@ const BYTES: readonly (readonly [json: string, bytes: string | undefined])[] = [
   ["YQ==YQ==", undefined],
 ];
 
-test("json: bytes are base64 of one alphabet, or refused", () => {
+test("json: bytes must be base64 in a single alphabet", () => {
   for (const [json, bytes] of BYTES) {
     const text = `{"value":"${json}"}`;
     if (bytes === undefined) {
@@ -59,7 +59,7 @@ test("json: bytes are base64 of one alphabet, or refused", () => {
   }
 });
 
-test("json: integers may be written in any notation with an integer value, and keep all their digits", () => {
+test("json: integers may use any notation with an integral value and lose no precision", () => {
   const lease = (json: string): unknown => read(LeaseGrantRequest, `{"ID":${json}}`).ID;
   assert.equal(lease("9223372036854775807"), 2n ** 63n - 1n);
   assert.equal(lease('"-9223372036854775808"'), -(2n ** 63n));
@@ -78,7 +78,7 @@ test("json: integers may be written in any notation with an integer value, and k
   }
 });
 
-test("json: a message has each field and each oneof only once", () => {
+test("json: duplicate fields and oneofs are rejected", () => {
   const twice = '{"key":"YQ==", "prev_kv":true,\n "prevKv":true}';
   assert.equal(refusal(PutRequest, twice), 'proto: (line 2:2): duplicate field "prevKv"');
   const both = '{"success":[{"request_put":{},"requestRange":{}}]}';
@@ -90,7 +90,7 @@ test("json: a message has each field and each oneof only once", () => {
   assert.ok(read(TxnRequest, one).success[0]!.requestRange !== undefined);
 });
 
-test("json: an unknown enum name counts as not given, but is refused in a comparison", () => {
+test("json: an unknown enum name is treated as unset, but is rejected in a comparison", () => {
   assert.equal(read(RangeRequest, '{"sort_order":"SIDEWAYS"}').sortOrder, 0);
   assert.equal(read(RangeRequest, '{"sort_order":"toString"}').sortOrder, 0);
   assert.deepEqual(read(WatchCreateRequest, '{"filters":["NO","NODELETE"]}').filters, [1]);
@@ -99,7 +99,7 @@ test("json: an unknown enum name counts as not given, but is refused in a compar
   assert.match(refusal(TxnRequest, compare), /invalid value for enum field result: "greater"/);
 });
 
-test("json: texts must be valid Unicode, also in unknown fields", () => {
+test("json: strings must be valid Unicode, even in unknown fields", () => {
   assert.equal(read(AuthUserAddRequest, '{"name":"\\ud83d\\ude00"}').name, "\u{1f600}");
   for (const name of ["name", "unknown"]) {
     assert.match(refusal(AuthUserAddRequest, `{"${name}":"a\\ud800"}`), /invalid escape code/);
@@ -108,7 +108,7 @@ test("json: texts must be valid Unicode, also in unknown fields", () => {
   }
 });
 
-test("json: malformed JSON is refused with Go's error texts", () => {
+test("json: malformed JSON is rejected with Go's error messages", () => {
   const refused = {
     "{": "unexpected EOF",
     '{"a":tru}': "invalid character '}' in literal true (expecting 'e')",
@@ -124,7 +124,7 @@ test("json: malformed JSON is refused with Go's error texts", () => {
   }
 });
 
-test("json: nesting is limited, less strictly in unknown fields", () => {
+test("json: nesting depth is limited, with a higher limit in unknown fields", () => {
   const lists = (depth: number): string => `{"unknown":${"[".repeat(depth)}${"]".repeat(depth)}}`;
   assert.equal(read(PutRequest, lists(9_999)).key.length, 0);
   assert.equal(refusal(PutRequest, lists(10_000)), "exceeded max depth");

@@ -1,6 +1,6 @@
 /**
- * Reads requests in the JSON form of protocol buffers like etcd's gateway: by the rules of Go's
- * `protojson`, with its error texts. Unknown fields are ignored.
+ * Decodes protobuf JSON requests like etcd's gateway, following the rules and error messages of Go's
+ * `protojson`. Unknown fields are ignored.
  */
 import { Compare, type FieldInfo, MESSAGE_DEPTH_MAX, type MessageType } from "@kvorum/proto";
 import { ValueError } from "../lib/value-error.ts";
@@ -12,14 +12,14 @@ import { checkJson } from "./json-syntax.ts";
 type AnyType = MessageType<unknown>;
 
 /**
- * As in etcd, an unknown name of an enum value counts as not given. These messages refuse it instead:
- * the comparison would become a different one, and its transaction could write by mistake.
+ * As in etcd, an unknown enum name is normally treated as unset. These messages reject it instead, because
+ * the default would change the comparison and the transaction could write by mistake.
  */
 const DECISIVE: ReadonlySet<AnyType> = new Set([Compare as AnyType]);
 
 const fieldsByName = new Map<AnyType, ReadonlyMap<string, FieldInfo>>();
 
-/** Fields by their names in the .proto file and in JSON. */
+/** Returns the fields indexed by both their .proto name and their JSON name. */
 function fieldsOf(type: AnyType): ReadonlyMap<string, FieldInfo> {
   const known = fieldsByName.get(type);
   if (known !== undefined) return known;
@@ -36,7 +36,7 @@ function jsonNameOf({ name }: FieldInfo): string {
   return name.replaceAll(/_+(.?)/g, (_all, next: string) => next.toUpperCase());
 }
 
-/** Throws `ValueError`, with the position, if the bytes are not JSON or not a message of the type. */
+/** Throws a `ValueError` with the position if the bytes are not valid JSON or do not match the message type. */
 export function readRequest(type: AnyType, json: Buffer): unknown {
   checkJson(json);
   return new RequestReader(new JsonCursor(json)).message(type, 0);
@@ -107,7 +107,7 @@ class RequestReader {
     return values;
   }
 
-  /** Returns undefined for a value that counts as not given. */
+  /** Returns undefined for a value that is treated as unset. */
   #value(type: AnyType, field: FieldInfo, depth: number): unknown {
     if (field.kind === "message") return this.message(field.messageType!, depth + 1);
     const token = this.#json.next();
@@ -139,7 +139,7 @@ class RequestReader {
     }
   }
 
-  /** Reads an integer, written as a number or as a text. */
+  /** Reads an integer written as either a number or a string. */
   #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
     const text = token.kind === "text" ? this.#json.textOf(token) : this.#json.rawOf(token);
     const integer = parseInteger(text, kind);

@@ -1,9 +1,6 @@
-/**
- * Parses single values of messages in JSON, by the rules of Go's `protojson`. Invalid values give
- * undefined.
- */
+/** Parses scalar JSON values following the rules of Go's `protojson`. Invalid values yield undefined. */
 
-/** Node.js silently skips invalid characters. They show in the result, which is then too short. */
+/** Node.js silently skips invalid characters, so they are detected by a result that is too short. */
 function decodeDigits(digits: string): Buffer | undefined {
   const bytes = Buffer.from(digits, "base64");
   const isWhole = digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
@@ -11,9 +8,9 @@ function decodeDigits(digits: string): Buffer | undefined {
 }
 
 /**
- * Decodes base64 in either of its two alphabets, but not a mixture. Line breaks are ignored, with one
- * exception taken from Go: padding is required if the length including them is a multiple of four, and
- * refused otherwise.
+ * Decodes standard or URL-safe base64, but not a mix of the two. Line breaks are ignored, with one quirk
+ * copied from Go: padding is required if the length including line breaks is a multiple of four, and rejected
+ * otherwise.
  */
 export function parseBase64(text: string): Buffer | undefined {
   const has = (character: string): boolean => text.includes(character);
@@ -41,7 +38,7 @@ function parseWhole(text: string): bigint | undefined {
   return /^0+$/.test(digits.slice(shift)) ? BigInt(sign + digits.slice(0, shift)) : undefined;
 }
 
-/** Smallest and largest value of each kind. */
+/** Minimum and maximum value of each integer type. */
 const BOUNDS: Readonly<Record<string, readonly [bigint, bigint]>> = {
   int32: [-(2n ** 31n), 2n ** 31n - 1n],
   uint32: [0n, 2n ** 32n - 1n],

@@ -11,18 +11,21 @@ import type { AnyMethod } from "./routes.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
 
-/** A longer message is converted while it is sent: its text at once would block the event loop and fill the heap. */
+/**
+ * Larger messages are serialized incrementally while they are sent. Serializing one at once would block the
+ * event loop and fill the heap.
+ */
 const WHOLE_BYTES_MAX = 1024 * 1024;
 
 export interface JsonSinkOptions {
   readonly clock: Pick<Clock, "defer">;
-  /** Called before an encoded message is written, with its length. */
+  /** Called with the length of each encoded message before it is written. */
   readonly onMessage: (bytes: number) => void;
   /** Called before the response ends. */
   readonly onEnd: (status: RpcError | undefined) => void;
 }
 
-/** Sends the response to one request: a single message, or a stream with one message in each line. */
+/** Writes the response to one request: a single message, or a stream with one message per line. */
 export class JsonSink implements ResponseSink<unknown> {
   readonly delivery: Http1Delivery;
   readonly #response: ServerResponse;
@@ -70,7 +73,7 @@ export class JsonSink implements ResponseSink<unknown> {
     this.#response.end();
   }
 
-  /** Sends the response of a unary call, given in its wire form. */
+  /** Sends the response to a unary call. `message` is in wire format. */
   answer(message: Uint8Array | LongMessage): void {
     const { responseType } = this.#method;
     const decoded = responseType.decode(bytesOf(message));

@@ -1,5 +1,5 @@
 const QUOTE = 0x22;
-/** Inside a text only these matter: a quote ends it, and a backslash escapes the next character. */
+/** The characters that matter inside a string: a quote ends it, and a backslash escapes the next character. */
 const NOTABLE = /["\\]/g;
 const OPENING = new Set([0x7b, 0x5b]);
 const CLOSING = new Set([0x7d, 0x5d]);
@@ -12,7 +12,7 @@ export class JsonSplitter {
   #isInText = false;
   #isEscaped = false;
 
-  /** Size of the incomplete object. */
+  /** The number of buffered bytes of the incomplete object. */
   get waitingBytes(): number {
     return this.#bytes;
   }
@@ -38,7 +38,7 @@ export class JsonSplitter {
     return objects;
   }
 
-  /** Returns and forgets the bytes after the last complete object. */
+  /** Removes and returns the bytes after the last complete object. */
   rest(): Buffer {
     const [only = Buffer.alloc(0), ...others] = this.#waiting;
     const bytes = others.length === 0 ? only : Buffer.concat(this.#waiting);
@@ -47,7 +47,7 @@ export class JsonSplitter {
     return bytes;
   }
 
-  /** Skips to the end of the current text, if there is one, or of the chunk. */
+  /** If inside a string, skips to the end of the string or of the chunk. */
   #passText(characters: string, from: number): number {
     let at = from;
     while (this.#isInText && at < characters.length) {
@@ -61,7 +61,7 @@ export class JsonSplitter {
     return at;
   }
 
-  /** True if the byte, which is outside of texts, ends an object. */
+  /** Consumes a byte outside a string. Returns true if it completes an object. */
   #endsWith(byte: number): boolean {
     if (byte === QUOTE) this.#isInText = true;
     else if (OPENING.has(byte)) this.#depth += 1;

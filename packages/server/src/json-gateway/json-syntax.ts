@@ -1,6 +1,6 @@
 /**
- * Checks the grammar of JSON, with the error texts of Go's `encoding/json`, which reads requests first
- * in etcd.
+ * Validates JSON syntax with the error messages of Go's `encoding/json`, which is the first parser that a
+ * request goes through in etcd.
  */
 import { ValueError } from "../lib/value-error.ts";
 
@@ -19,7 +19,7 @@ const DEPTH_MAX = 10_000;
 
 const ESCAPED = new Set(Buffer.from('bfnrt\\/"'));
 const HEX_DIGITS = new Set(Buffer.from("0123456789abcdefABCDEF"));
-/** Characters with a meaning inside a text: quotes, backslashes and control characters. */
+/** The characters that are special inside a string: quotes, backslashes and control characters. */
 const NOTABLE = /[^ !#-[\]-\u00ff]/g;
 const WORDS: ReadonlyMap<number, string> = new Map(
   ["true", "false", "null"].map((word) => [word.charCodeAt(0), word]),
@@ -39,7 +39,7 @@ const SHOWN: ReadonlyMap<number, string> = new Map(
   .set(0x27, String.raw`\'`)
   .set(BACKSLASH, String.raw`\\`);
 
-/** Formats a byte like Go, which takes it for a Latin-1 character. */
+/** Formats a byte like Go, which treats it as a Latin-1 character. */
 function shown(byte: number): string {
   const hex = byte.toString(16);
   if (byte < SPACE || byte === 0x7f) return SHOWN.get(byte) ?? `\\x${hex.padStart(2, "0")}`;
@@ -47,15 +47,15 @@ function shown(byte: number): string {
   return SHOWN.get(byte) ?? String.fromCharCode(byte);
 }
 
-/** Throws `ValueError` unless the bytes are a single JSON value, with optional white space around it. */
+/** Throws `ValueError` unless the bytes are a single JSON value, optionally surrounded by whitespace. */
 export function checkJson(bytes: Buffer): void {
   new SyntaxCheck(bytes).run();
 }
 
-/** Keeps the nesting in a list instead of recursive calls, so that no request can exhaust the stack. */
+/** Tracks nesting on an explicit stack instead of recursing, so that a request cannot overflow the call stack. */
 class SyntaxCheck {
   readonly #bytes: Buffer;
-  /** One character for each byte: regular expressions search it fast. */
+  /** The input as Latin-1 (one character per byte), for fast scanning with regular expressions. */
   readonly #characters: string;
   readonly #open: number[] = [];
   #at = 0;
@@ -71,7 +71,7 @@ class SyntaxCheck {
     if (this.#peek() !== undefined) throw this.#unexpected("after top-level value");
   }
 
-  /** Skips white space and returns the next byte. */
+  /** Skips whitespace and returns the next byte. */
   #peek(): number | undefined {
     while (isSpace(this.#bytes[this.#at])) this.#at++;
     return this.#bytes[this.#at];
@@ -83,7 +83,7 @@ class SyntaxCheck {
     return new ValueError(`invalid character '${shown(byte)}' ${where}`);
   }
 
-  /** Reads a scalar, or opens objects and lists up to the first value in them. */
+  /** Reads a scalar, or descends into objects and arrays until it reaches their first value. */
   #value(): void {
     for (;;) {
       const byte = this.#peek();
@@ -91,7 +91,7 @@ class SyntaxCheck {
       this.#at++;
       if (this.#open.push(byte) > DEPTH_MAX) throw new ValueError("exceeded max depth");
       const next = this.#peek();
-      // `#hasNextValue` closes an empty object or list.
+      // `#hasNextValue` closes an empty object or array.
       if (next === (byte === OPEN_LIST ? CLOSE_LIST : CLOSE_OBJECT)) return;
       if (byte === OPEN_OBJECT) this.#name();
     }
@@ -105,7 +105,7 @@ class SyntaxCheck {
     else this.#word(word);
   }
 
-  /** Closes the objects and lists that end here. Returns true if a comma and another value follow. */
+  /** Closes the objects and arrays that end here. Returns true if a comma and another value follow. */
   #hasNextValue(): boolean {
     for (let within = this.#open.at(-1); within !== undefined; within = this.#open.at(-1)) {
       const isList = within === OPEN_LIST;

@@ -1,20 +1,17 @@
-/** Opens requests to members, in plain text or over TLS as their URLs say. */
+/** Opens HTTP requests to members, in plaintext or over TLS depending on the URL scheme. */
 import { type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions } from "node:tls";
 import { isSecureUrl, isSocketUrl, parseUrl } from "../lib/member-url.ts";
 
-/**
- * Returns Node's options for a secure connection. Called for each connection, because certificates are
- * renewed.
- */
+/** Returns Node's TLS options. Called for each connection, so that renewed certificates take effect. */
 export type SecureOptions = () => ConnectionOptions;
 
 export class Dialer {
   readonly #secureOptions: SecureOptions;
   readonly #localAddress: string | undefined;
 
-  /** `localAddress`: the address of this machine that connections come from. Default: the system chooses. */
+  /** `localAddress` is the source address of outgoing connections. By default the OS chooses it. */
   constructor(secureOptions: SecureOptions = () => ({}), localAddress?: string) {
     this.#secureOptions = secureOptions;
     this.#localAddress = localAddress;

@@ -7,7 +7,7 @@ function framed(payloads: Uint8Array[]): Buffer {
   return Buffer.concat(payloads.flatMap((bytes) => [frameHeader(bytes.length), bytes]));
 }
 
-test("any chunking of the same bytes gives the same frames, heartbeats left out", () => {
+test("any chunking of the same bytes yields the same frames, excluding heartbeats", () => {
   const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 10 });
   const cuts = fc.array(fc.nat(500), { maxLength: 20 });
   fc.assert(
@@ -28,6 +28,6 @@ test("any chunking of the same bytes gives the same frames, heartbeats left out"
   );
 });
 
-test("a length beyond the limit is refused before any memory is taken for it", () => {
+test("a length over the limit is rejected before any memory is allocated for it", () => {
   assert.throws(() => new FrameReader().push(Buffer.from([0xff, 0xff, 0xff, 0xff])), RangeError);
 });

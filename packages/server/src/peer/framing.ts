@@ -1,17 +1,16 @@
 /**
- * Frames on a peer stream: a 32-bit little-endian length, then that many bytes of one encoded Raft
- * message. Length 0 is a heartbeat of the link itself, so that an idle stream can be told from a
- * dead one.
+ * Framing of a peer stream: a 32-bit little-endian length followed by one encoded Raft message. A zero length
+ * is a link heartbeat, which distinguishes an idle stream from a dead one.
  */
 
-/** A longer frame means the peer speaks something else; the stream is closed. */
+/** A longer frame means that the peer is not speaking this protocol, and the stream is closed. */
 const FRAME_BYTES_MAX: number = 512 * 1024 * 1024;
 
 const HEADER_BYTES = 4;
 
 export const LINK_HEARTBEAT: Uint8Array = new Uint8Array(HEADER_BYTES);
 
-/** The immediate answer to a heartbeat. In this direction a stream carries only heartbeats and such answers. */
+/** Acknowledges a link heartbeat. The reverse direction of a stream carries only heartbeats and acks. */
 export const LINK_ANSWER: Buffer = Buffer.of(1);
 
 export function frameHeader(length: number): Uint8Array {
@@ -20,16 +19,16 @@ export function frameHeader(length: number): Uint8Array {
   return header;
 }
 
-/** Cuts a byte stream into frames, whatever the chunking. Heartbeats are only counted. */
+/** Splits a byte stream into frames, regardless of chunk boundaries. Heartbeats are counted but not returned. */
 export class FrameReader {
   /** Number of heartbeats received so far. */
   heartbeats = 0;
   #pending: Buffer[] = [];
   #pendingBytes = 0;
-  /** Bytes of the frame being read, header included; undefined until its header is whole. */
+  /** Size of the current frame including its header; undefined until the header is complete. */
   #wanted: number | undefined;
 
-  /** The frames that `chunk` completes, in order. Throws RangeError on an impossible length. */
+  /** Returns the frames that `chunk` completes, in order. Throws RangeError if a length exceeds the limit. */
   push(chunk: Buffer): Buffer[] {
     this.#pending.push(chunk);
     this.#pendingBytes += chunk.length;
@@ -56,7 +55,8 @@ export class FrameReader {
   #frameLength(): number | undefined {
     if (this.#pendingBytes < HEADER_BYTES) return undefined;
     const length = this.#joined().readUInt32LE(0);
-    if (length > FRAME_BYTES_MAX) throw new RangeError(`peer frame of ${length} bytes`);
+    if (length > FRAME_BYTES_MAX)
+      throw new RangeError(`peer frame of ${length} bytes exceeds the limit`);
     return HEADER_BYTES + length;
   }
 

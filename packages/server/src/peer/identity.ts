@@ -1,4 +1,4 @@
-/** Our identity, which every connection to a peer states first. */
+/** This member's identity, sent at the start of every peer connection. */
 import type { IncomingHttpHeaders } from "node:http";
 import { HEADERS } from "./protocol.ts";
 
@@ -6,8 +6,8 @@ export interface PeerIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   /**
-   * Distinguishes the cluster from one that the same members have founded anew, which has the same cluster
-   * id. Undefined while unknown; some clusters never have an origin id.
+   * Distinguishes this cluster from one that was bootstrapped again with the same members and therefore has
+   * the same cluster id. Returns undefined while unknown; some clusters never have an origin id.
    */
   readonly originId?: () => bigint | undefined;
 }
@@ -16,14 +16,14 @@ export function formatHex(id: bigint): string {
   return id.toString(16);
 }
 
-/** Undefined for anything but one to sixteen hexadecimal digits. */
+/** Returns undefined unless `text` is one to sixteen hexadecimal digits. */
 export function parseHex(text: string | string[] | undefined): bigint | undefined {
   return typeof text === "string" && /^[0-9a-f]{1,16}$/i.test(text)
     ? BigInt(`0x${text}`)
     : undefined;
 }
 
-/** The headers that name our cluster in a request or an answer. */
+/** Returns the headers that identify our cluster in a request or response. */
 export function clusterHeaders({ clusterId, originId }: PeerIdentity): Record<string, string> {
   const origin = originId?.();
   return {
@@ -32,7 +32,7 @@ export function clusterHeaders({ clusterId, originId }: PeerIdentity): Record<st
   };
 }
 
-/** True if the sender of these headers names another cluster than ours. A sender that names none is not foreign. */
+/** Reports whether the headers identify a different cluster. Returns false if they identify no cluster. */
 export function isForeign(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
   const clusterId = parseHex(headers[HEADERS.clusterId]);
   if (clusterId !== undefined && clusterId !== own.clusterId) return true;

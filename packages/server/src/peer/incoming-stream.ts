@@ -1,4 +1,4 @@
-/** One peer's messages to us, on a connection that the peer dialled. */
+/** Receives one peer's Raft messages on a connection that the peer dialed. */
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "../env/env.ts";
 import { decodeMessage } from "../raft/codec.ts";
@@ -9,18 +9,18 @@ import { Silence } from "./silence.ts";
 
 export interface IncomingStreamOptions {
   readonly clock: Clock;
-  /** A peer that is silent for longer is considered gone. */
+  /** The stream is considered dead if nothing is received for this long. */
   readonly silenceMs: number;
-  /** The messages of one read, in the order sent. */
+  /** Called with the messages from one socket read, in the order they were sent. */
   readonly onMessages: (messages: Message[]) => void;
-  /** The stream has ended; the reason is empty when the peer just closed it. */
+  /** Called when the stream closes. `reason` is empty if the peer closed it cleanly. */
   readonly onEnd: (reason: string) => void;
 }
 
 /**
- * Reads `socket` until it ends, falls silent, or sends a malformed message. Sends a heartbeat every second,
- * so that the peer knows that the connection works even while a long message is on its way to us. Answers
- * each heartbeat of the peer at once, so that the peer can measure the round trip.
+ * Reads `socket` until it closes, times out, or delivers a malformed message. Sends a heartbeat every second,
+ * so that the peer knows the connection is alive even while it is sending us a large message. Acknowledges
+ * each of the peer's heartbeats immediately, so that the peer can measure the round-trip time.
  */
 export function readIncomingStream(
   socket: Socket,
@@ -39,7 +39,7 @@ export function readIncomingStream(
       const messages = frames.map(decodeMessage);
       if (messages.length > 0) handlers.onMessages(messages);
     } catch (error) {
-      // After malformed bytes nobody knows where the next frame starts, so the stream has to end.
+      // The next frame boundary is unknown after malformed input, so the stream must be closed.
       reason = `malformed peer message: ${String(error)}`;
       socket.destroy();
     }
@@ -52,7 +52,7 @@ export function readIncomingStream(
   let timer: Timer | undefined;
   const beat = (): void => {
     if (silence.isTooLong()) {
-      reason = "stream fell silent";
+      reason = "stream read timed out";
       socket.destroy();
       return;
     }

@@ -1,13 +1,13 @@
 /**
- * The streams that peers have opened to us, by member id. A peer need not be known here yet: one that joins
- * may dial before the entry that adds it has been applied here.
+ * The streams that peers have opened to us, by member id. The peer may still be unknown: a joining member can
+ * dial before this member has applied the entry that adds it.
  */
 import type { Socket } from "node:net";
 import type { Clock } from "../env/env.ts";
 import type { NodeId } from "../raft/messages.ts";
 
 interface Streams {
-  /** Contains two sockets for a moment when the peer dials again. */
+  /** Briefly holds two sockets when the peer redials. */
   readonly sockets: Set<Socket>;
   readonly sinceMs: number;
 }
@@ -34,7 +34,10 @@ export class IncomingStreams {
     if (streams?.sockets.size === 0) this.#streams.delete(id);
   }
 
-  /** Monotonic ms since which the peer has had a stream without a break; undefined if it has none. */
+  /**
+   * Returns the monotonic time in ms since which the peer has been continuously connected, or undefined if it
+   * has no stream.
+   */
   activeSince(id: NodeId): number | undefined {
     return this.#streams.get(id)?.sinceMs;
   }

@@ -1,8 +1,8 @@
 /**
- * Sends our messages to one peer, over a connection that we dial, keep, and dial again when it breaks.
+ * Sends Raft messages to one peer over a long-lived connection, and redials when it breaks.
  *
- * Delivery is at most once and in order while a connection lasts. Messages that cannot be queued are
- * dropped and reported: Raft makes delivery reliable, not this file.
+ * Delivery is at most once, and in order within a connection. Messages that cannot be queued are dropped and
+ * reported; Raft is responsible for retransmission.
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
@@ -29,7 +29,7 @@ import { Silence } from "./silence.ts";
 import type { Traffic } from "./traffic.ts";
 
 const REDIAL_DELAY_MS = 100;
-/** A peer that has refused us accepts us only after somebody has changed something, so we ask less often. */
+/** A rejection persists until the configuration changes, so redial less often after one. */
 const REFUSED_REDIAL_DELAY_MS = 1_000;
 const FINAL_STATUSES: ReadonlySet<number> = new Set([
   STATUS_REMOVED,
@@ -40,27 +40,27 @@ const FINAL_STATUSES: ReadonlySet<number> = new Set([
 export interface OutgoingStreamOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
-  /** URLs at which the peer can reach us, in case it does not know us yet. */
+  /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly ownUrls: readonly string[];
   /** Our `--leader-priority`. */
   readonly leaderPriority: number;
   readonly peerId: bigint;
   readonly traffic: Traffic;
   readonly clock: Clock;
-  /** A peer that does not answer for longer is considered gone. */
+  /** The stream is considered dead if nothing is received for this long. */
   readonly silenceMs: number;
-  /** The connection broke or cannot be made; called once per outage. */
+  /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: () => void;
-  /** The peer says that this member was removed from the cluster. */
+  /** Called when the peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
-  /** The peer belongs to this other cluster. */
+  /** Called with the peer's cluster id if the peer belongs to a different cluster. */
   readonly onForeign: (clusterId: bigint) => void;
 }
 
-/** Why a peer has refused our stream. */
+/** Describes why a peer rejected our stream. */
 function reasonOf({ statusCode, headers }: IncomingMessage): string {
-  if (statusCode !== STATUS_TOO_OLD) return `peer refused the stream with status ${statusCode}`;
+  if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const needed = String(headers[HEADERS.neededVersion]);
   return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${needed} or newer: upgrade it`;
 }
@@ -68,17 +68,17 @@ function reasonOf({ statusCode, headers }: IncomingMessage): string {
 export class OutgoingStream {
   readonly #options: OutgoingStreamOptions;
   #urls: readonly string[];
-  /** Number of attempts; each one tries the next URL. */
+  /** The number of dial attempts. Each attempt uses the next URL. */
   #attempt = 0;
   #dialing: ClientRequest | undefined;
   #socket: Socket | undefined;
   #timer: Timer | undefined;
-  /** When the oldest unanswered heartbeat was sent. */
+  /** When the oldest unacknowledged heartbeat was sent. */
   #askedMs: number | undefined;
   #silence: Silence | undefined;
   /**
-   * True if the peer was told the origin of our cluster, which may become known only after the stream was
-   * opened.
+   * True if our cluster's origin id has been sent to the peer. The id may become known only after the stream
+   * was opened.
    */
   #isOriginTold = false;
   #down = false;
@@ -93,14 +93,11 @@ export class OutgoingStream {
   setUrls(urls: readonly string[]): void {
     this.#urls = urls;
     this.#attempt = 0;
-    this.#dialing?.destroy(new Error("peer has other URLs now"));
+    this.#dialing?.destroy(new Error("peer URLs changed"));
     this.#socket?.destroy();
   }
 
-  /**
-   * Returns false if the messages were dropped, because there is no connection or too many bytes are
-   * unsent.
-   */
+  /** Returns false if the messages were dropped because there is no connection or the send buffer is full. */
   send(messages: readonly Message[]): boolean {
     const socket = this.#socket;
     if (socket === undefined || socket.writableLength > STREAM_BUFFERED_BYTES_MAX) return false;
@@ -159,7 +156,7 @@ export class OutgoingStream {
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
     if (clusterId !== undefined && isForeign(response.headers, identity)) onForeign(clusterId);
-    // A wrong URL may lead to any server. Only a member of our own cluster knows who was removed.
+    // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isFinal = FINAL_STATUSES.has(statusCode);
     this.#redial(reasonOf(response), isFinal ? REFUSED_REDIAL_DELAY_MS : REDIAL_DELAY_MS);
@@ -201,8 +198,8 @@ export class OutgoingStream {
   }
 
   /**
-   * Tells the peer our cluster's origin if that became known only after the stream was opened. If the peer
-   * belongs to another cluster, it refuses the request, and the stream is closed.
+   * Sends our cluster's origin id if it became known after the stream was opened. A peer from a different
+   * cluster rejects the request, and the stream is then closed.
    */
   #tellOrigin(url: string): void {
     const { dialer, identity, peerId: to } = this.#options;

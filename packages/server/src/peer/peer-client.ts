@@ -1,11 +1,11 @@
-/** Requests to one peer over HTTP: small bodies both ways, and one streamed upload. */
+/** HTTP requests to one peer: small request and response bodies, and streamed uploads. */
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import { errorCode, toError } from "../lib/error-code.ts";
 import type { Dialer } from "./dialer.ts";
 import { clusterHeaders, formatHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS } from "./protocol.ts";
 
-/** No member sends a longer answer. */
+/** No member sends a larger response. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface PeerReply {
@@ -20,20 +20,20 @@ export interface PeerCall {
   readonly path: string;
   readonly timeoutMs: number;
   readonly body?: Uint8Array;
-  /** The intended member; any other member at the URL refuses the request. */
+  /** The intended recipient. Any other member at the URL rejects the request. */
   readonly to?: bigint;
   /** Aborts the call. */
   readonly signal?: AbortSignal;
-  /** Omitted while we do not belong to a cluster yet. */
+  /** Omitted if this member does not belong to a cluster yet. */
   readonly identity?: PeerIdentity;
 }
 
-/** A reused connection broke during a request. The peer has most likely not seen the request. */
+/** A reused connection broke during a request. The peer most likely never received the request. */
 export class StaleConnectionError extends Error {
   override readonly name = "StaleConnectionError";
 }
 
-/** Opens a request. Without an agent it gets a connection of its own. */
+/** Opens a request. Without an agent, the request uses a dedicated connection. */
 function open(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   const headers: Record<string, string> = {};
   if (call.identity !== undefined) {
@@ -44,7 +44,9 @@ function open(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   const { method, timeoutMs: timeout, signal } = call;
   const options = { method, headers, timeout, agent: agent ?? false, ...(signal && { signal }) };
   const request = call.dialer.request(baseUrl, call.path, options);
-  request.once("timeout", () => request.destroy(new Error(`no answer in ${call.timeoutMs} ms`)));
+  request.once("timeout", () =>
+    request.destroy(new Error(`no response within ${call.timeoutMs} ms`)),
+  );
   return request;
 }
 
@@ -74,15 +76,15 @@ async function collectBody(response: IncomingMessage): Promise<Buffer> {
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > RESPONSE_BYTES_MAX) throw new RangeError("peer answer too long");
+    if (bytes > RESPONSE_BYTES_MAX) throw new RangeError("peer response too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
 /**
- * Sends one request and resolves with its answer. Rejects if the peer cannot be reached or does not answer
- * in time; with `StaleConnectionError` if a new connection may be enough to succeed.
+ * Sends one request and resolves with the response. Rejects if the peer is unreachable or does not respond in
+ * time. A `StaleConnectionError` means that a retry on a new connection may succeed.
  */
 export function callPeer(baseUrl: string, call: PeerCall, agent?: Agent): Promise<PeerReply> {
   const request = open(baseUrl, call, agent);
@@ -92,8 +94,8 @@ export function callPeer(baseUrl: string, call: PeerCall, agent?: Agent): Promis
 }
 
 /**
- * Uploads `chunks`. Each chunk is requested only after the previous one has been sent. `timeoutMs` limits a
- * silence, not the whole upload.
+ * Uploads `chunks`, pulling each chunk only after the previous one has been sent. `timeoutMs` is an idle
+ * timeout, not a limit on the whole upload.
  */
 export async function uploadToPeer(
   baseUrl: string,
@@ -102,7 +104,7 @@ export async function uploadToPeer(
 ): Promise<PeerReply> {
   const request = open(baseUrl, call);
   const answer = reply(request).then((answered) => {
-    // Refused: the rest need not be sent.
+    // The peer rejected the upload, so stop sending.
     if (answered.status !== 200) request.destroy();
     return answered;
   });
@@ -111,7 +113,7 @@ export async function uploadToPeer(
   return settled.value;
 }
 
-/** Ends the request in any case. */
+/** Sends all chunks and ends the request, or destroys it on error. */
 async function sendAll(request: ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
     for await (const chunk of chunks) await sent(request, chunk);
@@ -121,10 +123,10 @@ async function sendAll(request: ClientRequest, chunks: AsyncIterable<Uint8Array>
   }
 }
 
-/** Resolves when the socket has sent the chunk and does not use its memory any more. */
+/** Resolves once the socket has sent the chunk and its memory can be reused. */
 function sent(request: ClientRequest, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    const onClose = (): void => reject(new Error("the upload was broken off"));
+    const onClose = (): void => reject(new Error("upload aborted"));
     if (request.destroyed) return onClose();
     request.once("close", onClose);
     request.write(chunk, (error) => {

@@ -14,13 +14,13 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
-/** Number of requests that can be under way at a time. */
+/** The maximum number of in-flight requests. */
 const FULL = 32;
 
 interface Pair {
   readonly one: PeerFixture;
   readonly two: PeerFixture;
-  /** In front of the port of `two`. */
+  /** Proxies the peer port of `two`. */
   readonly relay: Relay;
 }
 
@@ -42,7 +42,7 @@ function renewMany(pair: Pair, count: number): Promise<number>[] {
   return Array.from({ length: count }, (_none, i) => peerOf(pair).leaseRenew(BigInt(i)));
 }
 
-test("many requests share few connections, each gets its own answer", async () => {
+test("many requests share a few connections, and each gets its own response", async () => {
   const two = await pair();
   for (let i = 0; i < 50; i++) assert.equal(await peerOf(two).leaseRenew(BigInt(i)), i);
   // One of the connections carries the Raft stream.
@@ -59,12 +59,12 @@ test("no request fails because an idle connection was closed", async () => {
   const two = await pair();
   await Promise.all(renewMany(two, FULL));
   two.relay.cut();
-  // These requests are sent before this side can notice that the connections have ended.
+  // These requests are sent before this side can notice that the connections were closed.
   const answers = await Promise.all(renewMany(two, FULL));
   assert.equal(answers.length, FULL);
 });
 
-test("a request that cannot be repeated has a connection of its own", async () => {
+test("a non-idempotent request uses a dedicated connection", async () => {
   const two = await pair();
   await peerOf(two).leaseRenew(1n);
   const { accepted } = two.relay;
@@ -72,7 +72,7 @@ test("a request that cannot be repeated has a connection of its own", async () =
   assert.equal(two.relay.accepted, accepted + 1);
 });
 
-/** Why each of these requests failed. */
+/** Returns the failure reason of each request. */
 async function failures(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const settled = await Promise.allSettled(requests);
   return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "answered"));
@@ -85,7 +85,7 @@ const leavers: Record<string, (pair: Pair) => unknown> = {
 };
 
 for (const [name, leave] of Object.entries(leavers)) {
-  test(`when ${name}, requests to its old URL end at once`, async () => {
+  test(`when ${name}, requests to its old URL fail immediately`, async () => {
     const two = await pair();
     await peerOf(two).leaseRenew(1n);
     two.relay.swallows = true;
@@ -97,7 +97,7 @@ for (const [name, leave] of Object.entries(leavers)) {
   });
 }
 
-test("a request waits for its turn no longer than for an answer, and is refused after the end", async () => {
+test("a queued request is subject to the request timeout, and requests fail after close", async () => {
   const two = await startPeer({ id: 2n });
   const relay = await Relay.to(two.port);
   relay.swallows = true;
@@ -113,7 +113,7 @@ test("a request waits for its turn no longer than for an answer, and is refused 
   await assert.rejects(connections.call(two.url, call), /closed/);
 });
 
-test("a kept connection that does not complete its next request is closed", async () => {
+test("a keep-alive connection that does not complete its next request is closed", async () => {
   const clock = new ManualClock();
   const two = await startPeer({ id: 2n, clock });
   const socket = connect(two.port, "127.0.0.1");
@@ -123,7 +123,7 @@ test("a kept connection that does not complete its next request is closed", asyn
   let answer = "";
   socket.on("data", (bytes) => (answer += bytes.toString()));
   socket.write(`GET ${PATHS.version} HTTP/1.1\r\nx: `);
-  // A header that never ends.
+  // Send a header that never ends.
   while (!socket.destroyed) {
     socket.write("x");
     clock.advance(HEAD_TIMEOUT_MS / 10);
@@ -132,7 +132,7 @@ test("a kept connection that does not complete its next request is closed", asyn
   assert.equal(answer, "", "not for the length of what it says");
 });
 
-test("a connection has one request at a time", async () => {
+test("a connection serves one request at a time", async () => {
   const two = await startPeer({ id: 2n });
   const request = `GET ${PATHS.version} HTTP/1.1\r\nHost: x\r\n\r\n`;
   const answers = await converse(two.port, request + request).catch(() => "reset");

@@ -1,6 +1,6 @@
 /**
- * The connections for small requests to one peer. They stay open between requests, because a new connection
- * for each would cost more than the request and use up the ports of both machines.
+ * A connection pool for small requests to one peer. Connections are kept alive, because opening one per
+ * request would cost more than the request itself and exhaust the ports on both hosts.
  */
 import { Agent, type AgentOptions } from "node:http";
 import { Agent as SecureAgent } from "node:https";
@@ -10,9 +10,9 @@ import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
 import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from "./peer-client.ts";
 import { IDLE_CONNECTION_MS } from "./protocol.ts";
 
-/** Limit of requests under way; further ones wait until one of these is answered. */
+/** Maximum number of in-flight requests. Additional requests are queued. */
 const UNDER_WAY_MAX = 32;
-/** Limit of waiting requests; further ones are refused. */
+/** Maximum number of queued requests. Additional requests are rejected. */
 const WAITING_MAX = 10_000;
 
 const KEPT: AgentOptions = {
@@ -22,7 +22,7 @@ const KEPT: AgentOptions = {
 };
 
 interface Waiting extends InLine {
-  /** Ends the wait: without an error if it is this request's turn, with an error if it has waited too long. */
+  /** Called without an error when a slot becomes free, or with an error on timeout. */
   readonly settle: (error?: Error) => void;
 }
 
@@ -40,8 +40,8 @@ export class PeerConnections {
   }
 
   /**
-   * Sends one request, like `callPeer`. `timeoutMs` limits the wait for a turn, and then again the wait for
-   * the answer. The request may reach the peer twice, so it must be repeatable.
+   * Sends one request, like `callPeer`. `timeoutMs` applies separately to the wait for a free slot and to the
+   * wait for the response. The peer may receive the request twice, so it must be idempotent.
    */
   async call(baseUrl: string, call: PeerCall): Promise<PeerReply> {
     await this.#turn(call.timeoutMs);
@@ -52,7 +52,7 @@ export class PeerConnections {
     }
   }
 
-  /** Ends the requests under way. Waiting requests then get their turn and are refused. */
+  /** Aborts in-flight requests. Queued requests then acquire a slot and fail. */
   close(): void {
     this.#isClosed = true;
     this.#plain.destroy();
@@ -66,8 +66,8 @@ export class PeerConnections {
       return await callPeer(baseUrl, call, agent);
     } catch (error) {
       if (!(error instanceof StaleConnectionError) || this.#isClosed) throw error;
-      // The peer closed the connection just when we reused it. The other kept connections may be closed
-      // too.
+      // The peer closed the connection just as we reused it. Other pooled connections may be closed too, so
+      // retry on a new one.
       return callPeer(baseUrl, call);
     }
   }
@@ -78,7 +78,7 @@ export class PeerConnections {
   }
 
   #wait(timeoutMs: number): Promise<void> {
-    if (this.#waiting.size >= WAITING_MAX) throw new Error("too many requests wait for the peer");
+    if (this.#waiting.size >= WAITING_MAX) throw new Error("too many requests queued for the peer");
     return new Promise((resolve, reject) => {
       const settle = (error?: Error): void => {
         timer.cancel();
@@ -87,14 +87,14 @@ export class PeerConnections {
         else reject(error);
       };
       const timer = this.#clock.setTimer(timeoutMs, () => {
-        settle(new Error(`no turn in ${timeoutMs} ms`));
+        settle(new Error(`no connection to the peer became free within ${timeoutMs} ms`));
       });
       const waiting: Waiting = { place: 0, settle };
       this.#waiting.push(waiting);
     });
   }
 
-  /** Passes the turn to the request that has waited longest. */
+  /** Passes the slot to the oldest queued request. */
   #endTurn(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#underWay--;

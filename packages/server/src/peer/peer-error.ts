@@ -1,9 +1,9 @@
-/** How an error crosses the peer port: gRPC code and text in a JSON body. */
+/** Errors are sent between peers as a JSON body with a gRPC code and a message. */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
 
 const STATUS_OK = 200;
-/** The peer is of a release that does not know the path. */
+/** The peer runs a release that does not have this path. */
 const STATUS_NOT_FOUND = 404;
 
 export function encodePeerError(error: unknown): string {
@@ -11,12 +11,15 @@ export function encodePeerError(error: unknown): string {
   return JSON.stringify({ code, message: error instanceof Error ? error.message : String(error) });
 }
 
-/** Returns the body of a successful answer; throws the EtcdError that a failed one contains. */
+/** Returns the body of a successful response, or throws the EtcdError in a failed one. */
 export function bodyOrThrow(reply: PeerReply): Buffer {
   if (reply.status === STATUS_OK) return reply.body;
   const text = reply.body.toString();
   const code = reply.status === STATUS_NOT_FOUND ? GrpcCode.Unimplemented : GrpcCode.Unknown;
-  throw decodePeerError(text) ?? new EtcdError(code, `peer answered ${reply.status}: ${text}`);
+  throw (
+    decodePeerError(text) ??
+    new EtcdError(code, `peer responded with status ${reply.status}: ${text}`)
+  );
 }
 
 function decodePeerError(text: string): EtcdError | undefined {
