@@ -56,7 +56,7 @@ const header = (revision: number): ResponseHeader => ({
   raftTerm: 7,
 });
 
-test("headers keep the member's revision, and get the rest filled in", () =>
+test("response headers keep the member's revision and have their other fields filled in", () =>
   withApi(
     {
       put: () =>
@@ -73,7 +73,7 @@ test("headers keep the member's revision, and get the rest filled in", () =>
     },
   ));
 
-test("answers about the cluster have a header without revision", () => {
+test("Cluster service response headers have no revision", () => {
   const one = Member.create({ ID: 5n, peerURLs: ["http://a:1"] });
   return withApi(
     {
@@ -116,7 +116,7 @@ test("peer URLs of a new member must parse", () =>
     }
   }));
 
-test("defragment and move leader have no header", () =>
+test("Defragment and MoveLeader responses have no header", () =>
   withApi(
     { defragment: () => Promise.resolve(), moveLeader: () => Promise.resolve() },
     async (api) => {
@@ -125,13 +125,13 @@ test("defragment and move leader have no header", () =>
     },
   ));
 
-test("only the leader can hand over its leadership", () =>
+test("only the leader can transfer leadership", () =>
   withApi({ leaderId: 1n }, async (api) => {
     const failure = await api.failure(Maintenance.moveLeader, { targetID: 1n });
     assert.deepEqual(failure, { code: 9, text: "etcdserver: not leader" });
   }));
 
-test("errors of the member keep code and text, thrown or rejected", () =>
+test("member errors keep their code and message, whether thrown or rejected", () =>
   withApi(
     {
       range: () => {
@@ -159,7 +159,7 @@ test("errors of the member keep code and text, thrown or rejected", () =>
     },
   ));
 
-test("a broken invariant is reported", () =>
+test("an invariant violation is reported", () =>
   withApi(
     {
       put: () => Promise.reject(new InvariantError("1 is not 2")),
@@ -170,7 +170,7 @@ test("a broken invariant is reported", () =>
     },
   ));
 
-test("a client that requires a leader is refused while there is none", () =>
+test("a request that requires a leader is rejected while there is no leader", () =>
   withApi({ leaderId: 0n, range: () => RangeResponse.create() }, async (api) => {
     const noLeader = { code: 14, text: "etcdserver: no leader" };
     assert.deepEqual(await api.failure(KV.range, { key }, { hasleader: "true" }), noLeader);
@@ -216,7 +216,7 @@ test("slow unary requests are logged", () =>
     { slowRequestMs: -1 },
   ));
 
-test("the log counts the operations that a slow transaction has run, and none of a failed one", () => {
+test("the request log counts the executed operations of a slow transaction, and zero for a failed one", () => {
   let succeeded: boolean | undefined = true;
   const txn = (): Promise<TxnResponse> =>
     succeeded === undefined
@@ -245,7 +245,7 @@ test("the log counts the operations that a slow transaction has run, and none of
   );
 });
 
-test("a streamed range has its header in the last message, with the revision read", () =>
+test("a streamed range carries its header, with the read revision, in the last message", () =>
   withApi(
     {
       rangeStream: async function* () {
@@ -262,7 +262,7 @@ test("a streamed range has its header in the last message, with the revision rea
     },
   ));
 
-test("keep-alives of a stream are handled concurrently and answered in order, with TTL 0 for an unknown lease", () => {
+test("keep-alives on a stream run concurrently and get responses in order, with TTL 0 for an unknown lease", () => {
   const first = new Reply<number>();
   const asked: bigint[] = [];
   const last = createDeferred<void>();
@@ -299,14 +299,14 @@ test("keep-alives of a stream are handled concurrently and answered in order, wi
   );
 });
 
-test("a keep-alive that fails for any other reason ends its stream", () =>
+test("any other keep-alive error closes the stream", () =>
   withApi({ leaseRenew: () => Promise.reject(EtcdError.from(EtcdErrors.timeout)) }, async (api) => {
     const stream = api.stream(Lease.leaseKeepAlive);
     stream.send(LeaseKeepAliveRequest.create({ ID: 1n }));
     assert.deepEqual(await stream.ended, { code: 14, text: "etcdserver: request timed out" });
   }));
 
-test("an unknown lease has TTL -1, and no error", () =>
+test("an unknown lease returns TTL -1 instead of an error", () =>
   withApi(
     {
       leaseTimeToLive: () => Promise.reject(EtcdError.from(EtcdErrors.leaseNotFound)),
@@ -321,7 +321,7 @@ test("an unknown lease has TTL -1, and no error", () =>
   ));
 
 for (const bodyBytes of [0, 1, 128 * 1024, 128 * 1024 + 1, 400_000]) {
-  test(`a snapshot of ${bodyBytes} bytes comes in blobs of 128 KiB and a digest`, () => {
+  test(`a snapshot of ${bodyBytes} bytes is sent as 128 KiB blobs followed by a digest`, () => {
     const file = Buffer.alloc(bodyBytes + 32, 1).fill(2, bodyBytes);
     let isReleased = false;
     return withApi(
@@ -366,7 +366,7 @@ for (const bodyBytes of [0, 1, 128 * 1024, 128 * 1024 + 1, 400_000]) {
   });
 }
 
-test("a snapshot that nobody reads waits, and is released when its client goes", async () => {
+test("an unread snapshot stream blocks, and is released when the client disconnects", async () => {
   let sent = 0;
   let release: () => void = () => undefined;
   const released = new Promise<void>((resolve) => {
@@ -403,7 +403,7 @@ test("a snapshot that nobody reads waits, and is released when its client goes",
   );
 });
 
-test("downgrades are validated, refused, and can always be canceled", () =>
+test("a downgrade is validated and rejected, and canceling one always succeeds", () =>
   withApi({}, async (api) => {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeRequest_DowngradeAction;
     const table: [number, string, number, string][] = [
@@ -432,7 +432,7 @@ test("downgrades are validated, refused, and can always be canceled", () =>
     assert.deepEqual(canceled.header, header(42));
   }));
 
-test("a call is made on behalf of the client that its metadata names, once the member has recognized it", async () => {
+test("a call runs with the credentials in its metadata, after the member has verified them", async () => {
   const asked: (Credentials | string)[] = [];
   const as = (credentials: Credentials): ScriptedMember => {
     asked.push(credentials);
@@ -456,7 +456,7 @@ test("a call is made on behalf of the client that its metadata names, once the m
   assert.deepEqual(asked, expected);
 });
 
-test("the health service knows the server as a whole", () =>
+test("the health service reports overall server health", () =>
   withApi({}, async (api) => {
     assert.equal((await api.call(Health.check, {})).status, 1);
     assert.deepEqual(await api.failure(Health.check, { service: "x" }), {

@@ -1,4 +1,4 @@
-/** The complete gRPC API of a member, in the form that a server takes. */
+/** Assembles a member's gRPC API: the methods, interceptors and error mapping for an RPC server. */
 import { type AboutMember, EtcdErrors } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import type { InvariantError } from "../lib/assert.ts";
@@ -26,12 +26,12 @@ export interface ApiOptions {
   readonly member: MemberPort;
   readonly clock: Clock;
   readonly log: Log;
-  /** A unary request that takes longer is logged as a warning. */
+  /** Unary requests slower than this are logged as warnings. */
   readonly slowRequestMs: number;
-  /** Details of the member, for clients that ask for them in a `Status` call. */
+  /** Returns extra member details for clients that request them in a `Status` call. */
   readonly about: () => AboutMember;
   readonly newcomers: Newcomers;
-  /** Called for a broken invariant that surfaced in a handler; must end the process. */
+  /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onBroken: (error: InvariantError) => void;
 }
 
@@ -39,14 +39,11 @@ export interface Api {
   readonly methods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
   readonly errorToStatus: (error: unknown) => RpcError;
-  /** The status with which open streams end when the server stops. */
+  /** The status used to close open streams when the server stops. */
   readonly stopStatus: RpcError;
 }
 
-/**
- * A request message may exceed `--max-request-bytes` by this much, to leave room for what gRPC and Raft
- * add.
- */
+/** A request message may exceed `--max-request-bytes` by this much, to allow for gRPC and Raft overhead. */
 export const REQUEST_OVERHEAD_BYTES: number = 512 * 1024;
 
 export function createApi(options: ApiOptions): Api {

@@ -13,7 +13,7 @@ export class Headers {
     this.#member = member;
   }
 
-  /** Fills the header, and creates it if missing. A revision of 0 becomes the store's current one. */
+  /** Fills in the header, creating it if missing. A revision of 0 is replaced with the current revision. */
   readonly complete = <Response extends WithHeader>(response: Response): Response => {
     const header = (response.header ??= ResponseHeader.create());
     if (header.revision === 0) header.revision = this.#member.currentRevision;
@@ -21,13 +21,13 @@ export class Headers {
     return response;
   };
 
-  /** Fills an existing header, and keeps its revision. */
+  /** Fills in the header if there is one, leaving its revision unchanged. */
   completeExisting<Response extends WithHeader>(response: Response): Response {
     if (response.header !== undefined) this.#fill(response.header);
     return response;
   }
 
-  /** Creates a header. Responses about the cluster carry no revision, which is 0. */
+  /** Creates a header. Cluster service responses pass revision 0. */
   create(revision: number): ResponseHeader {
     const header = ResponseHeader.create({ revision });
     this.#fill(header);

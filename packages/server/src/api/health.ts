@@ -7,10 +7,10 @@ import {
 } from "@kvorum/proto";
 import { type MethodRegistration, serverStream, unary } from "../rpc/service.ts";
 
-/** The service name that stands for the whole server. */
+/** The service name that denotes overall server health. */
 const WHOLE_SERVER = "";
 
-/** The standard health service. A server that answers is healthy. */
+/** The standard gRPC health service. The server is reported healthy whenever it can respond. */
 export function healthMethods(): MethodRegistration[] {
   return [
     unary(Health.check, ({ service }) => {

@@ -5,7 +5,7 @@ import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { historyMethods } from "./history.ts";
 import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
 
-/** Purges the history of a cluster in which another member is of this release. */
+/** Purges history in a cluster where another member runs the given release. */
 async function purge(release: string): Promise<unknown> {
   const purged = () => Promise.resolve(PurgeResponse.create());
   const history = { ...scriptMember({}).history, purge: purged };
@@ -16,7 +16,7 @@ async function purge(release: string): Promise<unknown> {
   return handler(PurgeRequest.create(), { client: {} } as Call);
 }
 
-test("nothing is purged while a member would ignore it, and could bring it back", async () => {
+test("a purge is rejected while any member would ignore it and could restore the purged data", async () => {
   await assert.rejects(purge("0.1.0"), /runs Kvorum 0\.1\.0, which knows no history: upgrade/);
   assert.ok(await purge("0.2.0"));
 });

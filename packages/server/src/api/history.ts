@@ -7,7 +7,7 @@ import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
 import { refuseBefore } from "./release-gate.ts";
 import { untilWritable } from "./until-writable.ts";
 
-/** The service `kvorumpb.History`, which etcd does not have. */
+/** The `kvorumpb.History` service, a Kvorum extension. */
 export function historyMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
@@ -28,14 +28,14 @@ export function historyMethods(member: MemberPort): MethodRegistration[] {
       member,
       History.purge,
       async (own, request) => {
-        // After its upgrade, a member that has missed the purge would keep what it was to remove.
+        // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
         await refuseBefore("historyPurge", "history", own);
         return own.history.purge(request);
       },
       complete,
     ),
     serverStreamFor(member, History.erase, async (own, request, { call, sink }) => {
-      // One short response for each member needs no flow control.
+      // There is only one short response per member, so flow control is unnecessary.
       for await (const response of own.history.erase(request)) {
         if (call.isCanceled) return;
         sink.write(complete(response));

@@ -5,18 +5,18 @@ import type { Interceptor } from "../rpc/interceptor.ts";
 import type { Call } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 
-/** Metadata of a client that requires a leader: `hasleader: true`. */
+/** The metadata key that a client sets to `true` to require a leader. */
 const REQUIRE_LEADER = "hasleader";
 const CLIENT_API_VERSION = "client-api-version";
 
-/** The methods that a learner serves. It serves only serializable ranges, which the Range handler checks. */
+/** The methods a learner serves. The Range handler further restricts it to serializable reads. */
 const LEARNER_METHODS: ReadonlySet<string> = new Set([
   "/etcdserverpb.Maintenance/Status",
   "/etcdserverpb.Maintenance/Snapshot",
   "/etcdserverpb.KV/Range",
 ]);
 
-/** Learners do not vote and may be far behind, so they refuse nearly all requests. */
+/** Rejects most requests on a learner, which does not vote and may lag far behind. */
 export function learnerGuard(member: MemberPort): Interceptor {
   return {
     begin(call) {
@@ -29,13 +29,13 @@ export function learnerGuard(member: MemberPort): Interceptor {
 
 const ASCII = /^[\u0020-\u007e]*$/;
 
-/** Refuses a client version that is not UTF-8, because it is hostile input and would end up in metrics. */
+/** Rejects a client version that is not valid UTF-8, because this untrusted input ends up in metrics. */
 export const clientVersionGuard: Interceptor = {
   begin(call) {
     const version = call.get(CLIENT_API_VERSION);
     if (version === undefined || ASCII.test(version)) return;
     try {
-      // Metadata reaches us with one character for each byte.
+      // Metadata arrives as latin1, one character per byte.
       new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(version, "latin1"));
     } catch (error) {
       throw EtcdError.from(EtcdErrors.invalidClientApiVersion, { cause: error });
@@ -44,9 +44,9 @@ export const clientVersionGuard: Interceptor = {
 };
 
 /**
- * Serves clients that require a leader. Their calls are refused while there is none. Their streams, and
- * their calls that wait for other clients, are ended only after a longer time without a leader, because
- * ending a stream costs its client much more than a refused call.
+ * Enforces `hasleader: true`. New calls are rejected while there is no leader. Open streams and blocking
+ * calls (such as Lock) are aborted only after a longer leaderless period, because a closed stream costs the
+ * client far more than a rejected call.
  */
 export function leaderGuard(member: MemberPort): Interceptor {
   const waiting = new Set<Call>();

@@ -7,7 +7,7 @@ import { invitationMethods } from "./invitations.ts";
 import { NO_NEWCOMERS as newcomers } from "./testing/api-client.ts";
 import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
 
-/** Asks to join a cluster in which another member is of this release. */
+/** Sends a join request to a cluster where another member runs the given release. */
 async function join(release: string, isConnected: boolean): Promise<bigint> {
   const invitations = {
     create: () => Promise.reject(new Error("not expected")),
@@ -21,7 +21,7 @@ async function join(release: string, isConnected: boolean): Promise<bigint> {
   return (await handler(JoinRequest.create(), {} as Call)).memberId;
 }
 
-test("nobody joins by an invitation while a member would ignore it", async () => {
+test("joining by invitation is rejected while any member would ignore the entry", async () => {
   const refused = (text: RegExp) => (error: unknown) => {
     assert.ok(error instanceof EtcdError);
     assert.match(error.message, text);

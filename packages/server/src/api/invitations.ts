@@ -12,18 +12,18 @@ import { Headers } from "./header.ts";
 import { unaryFor } from "./on-behalf.ts";
 import { refuseBefore } from "./release-gate.ts";
 
-/** The daemon gives new members what they need of its own settings and certificates. */
+/** The settings and certificates that the daemon provides to joining members. */
 export interface Newcomers {
   /** True if neither clients nor members need a certificate. */
   readonly isOpen: boolean;
-  /** The certificate of the authority that signs for new members, in PEM; empty if there is none. */
+  /** The PEM certificate of the CA that signs joining members' certificates, or empty if there is none. */
   readonly authority: string;
   readonly issue: IssuePass;
-  /** Flags that a new member must get from its operator. */
+  /** Flags that the operator must set on a joining member. */
   readonly neededFlags: readonly string[];
-  /** Flags that all members should have alike. */
+  /** Flags that should be identical on all members. */
   readonly settings: readonly Setting[];
-  /** Files that the new member needs, with a certificate for its key. */
+  /** Returns the files the joining member needs, including a certificate for its key. */
   files(request: JoinRequest): Promise<SettingFile[]>;
 }
 
@@ -32,7 +32,7 @@ export interface InvitationMethodsOptions {
   readonly clock: Clock;
 }
 
-/** The service `kvorumpb.Invitations`, which etcd does not have. */
+/** The `kvorumpb.Invitations` service, a Kvorum extension. */
 export function invitationMethods(
   member: MemberPort,
   { newcomers, clock }: InvitationMethodsOptions,
@@ -58,12 +58,12 @@ export function invitationMethods(
       },
       complete,
     ),
-    // The new member has no user yet: its invitation speaks for it.
+    // The joining member has no user yet; the invitation is its credential.
     unary(
       Invitations.join,
       async (request) => {
         await refuseTooEarly();
-        // Before the cluster changes, because it may fail.
+        // This can fail, so do it before changing the membership.
         const files = await newcomers.files(request);
         const response = await member.invitations.join(request, newcomers.isOpen);
         return { ...response, settings: [...newcomers.settings], files };

@@ -1,4 +1,4 @@
-/** One LeaseKeepAlive RPC. Each of its requests, a beat, renews a lease. */
+/** One LeaseKeepAlive stream. Each request on it renews a lease. */
 import {
   EtcdError,
   EtcdErrors,
@@ -11,20 +11,20 @@ import type { MemberPort } from "../member/ports.ts";
 import type { RequestReceiver, ResponseSink } from "../rpc/service.ts";
 import type { Headers } from "./header.ts";
 
-/** The TTL that tells a client that there is no such lease. */
+/** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = 0;
-/** Limit of concurrent beats on one stream. A client may keep thousands of leases alive on one stream. */
+/** Maximum concurrent renewals per stream. A client may keep thousands of leases alive on one stream. */
 const BEATS_MAX = 64;
 
 type Sink = ResponseSink<LeaseKeepAliveResponse>;
 
-/** Handles beats concurrently, and answers them in order. */
+/** Processes renewals concurrently and responds in request order. */
 export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   readonly concurrency: number = BEATS_MAX;
   readonly #member: MemberPort;
   readonly #headers: Headers;
   readonly #sink: Sink;
-  /** Beats without an answer, the oldest first. */
+  /** Renewals that have not been responded to, oldest first. */
   readonly #beats: Beat[] = [];
 
   constructor(member: MemberPort, headers: Headers, sink: Sink) {
@@ -34,8 +34,8 @@ export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   }
 
   /**
-   * Creates the header before it renews the lease. The header's revision must not be newer than one at
-   * which the lease, renewed or not, is known to have existed.
+   * Creates the header before renewing, so that its revision is no later than one at which the lease is known
+   * to have existed.
    */
   onMessage({ ID }: LeaseKeepAliveRequest): Reply<void> {
     const header = this.#headers.create(this.#member.currentRevision);
@@ -59,13 +59,13 @@ export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
     }
   }
 
-  /** Answers the oldest beats as far as they are ready. */
+  /** Sends responses for completed renewals at the head of the queue. */
   answer(): void {
     while (this.#beats[0]?.isReady === true) this.#beats.shift()!.answer(this.#sink);
   }
 }
 
-/** One keep-alive request. Resolves when it has been answered. */
+/** One keep-alive request. Resolves once its response has been written. */
 class Beat extends Reply<void> implements ReplyListener<number> {
   readonly #header: ResponseHeader;
   readonly #id: bigint;

@@ -29,7 +29,7 @@ function encodeRange(response: RangeResponse): Uint8Array | LongMessage {
   return isLong(response) ? response.encode() : RangeResponse.encode(response);
 }
 
-/** Tag of the one field of `RangeStreamResponse`. */
+/** Protobuf tag of the only field of `RangeStreamResponse`. */
 const RANGE_RESPONSE_TAG = 0x0a;
 
 function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
@@ -42,7 +42,7 @@ function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
   return new EnclosedMessage(head.subarray(0, writeVarint(head, 1, message.length)), message);
 }
 
-/** The KV service. The member checks requests before it does anything else. */
+/** The KV service. Requests are validated by the member. */
 export function kvMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
@@ -63,7 +63,7 @@ export function kvMethods(member: MemberPort): MethodRegistration[] {
   ];
 }
 
-/** A serializable read is answered in the same turn. */
+/** A serializable read can return synchronously. */
 function range(
   member: MemberPort,
   request: RangeRequest,
@@ -75,7 +75,7 @@ function range(
   return member.range(request, memory);
 }
 
-/** Only the last chunk has a header; its revision is the one that was read. */
+/** Only the last chunk has a header, which carries the read revision. */
 async function streamRange(
   chunks: AsyncIterable<RangeResponse>,
   headers: Headers,

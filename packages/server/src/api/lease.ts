@@ -11,7 +11,7 @@ import { Headers } from "./header.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
 import { credentialsOf, unaryFor } from "./on-behalf.ts";
 
-/** The TTL that tells a client that there is no such lease. */
+/** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = -1;
 
 export function leaseMethods(member: MemberPort): MethodRegistration[] {

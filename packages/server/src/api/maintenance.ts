@@ -79,8 +79,8 @@ async function defragment(member: MemberPort, log: Log): Promise<DefragmentRespo
 }
 
 /**
- * Prepares a cluster for an older minor release of etcd. All releases of Kvorum speak the same one, so only canceling
- * can succeed.
+ * In etcd, Downgrade prepares the cluster for an older minor release. All Kvorum releases implement the same
+ * etcd version, so only CANCEL can succeed.
  */
 function downgrade(member: MemberPort, request: DowngradeRequest): DowngradeResponse {
   member.checkRoot();
@@ -91,6 +91,6 @@ function downgrade(member: MemberPort, request: DowngradeRequest): DowngradeResp
   }
   throw new RpcError(
     StatusCode.Unimplemented,
-    "kvorum needs no downgrade: start each member with the former release",
+    "kvorum needs no downgrade: restart each member with the previous release",
   );
 }

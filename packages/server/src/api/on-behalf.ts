@@ -1,6 +1,6 @@
 /**
- * Methods whose handlers get the member with the permissions of the calling client. While authentication is
- * off, all requests of a connection get the same member, at little cost.
+ * Method wrappers whose handlers receive a member scoped to the caller's credentials. While authentication is
+ * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
 import type { Later } from "../lib/reply.ts";
 import type { Credentials, MemberPort } from "../member/ports.ts";
@@ -15,7 +15,7 @@ import {
 } from "../rpc/service.ts";
 
 const BEARER = "Bearer ";
-/** Metadata that a gateway sends. Its certificate is not that of the client it acts for. */
+/** Metadata set by the gRPC gateway. The gateway's certificate does not identify the client behind it. */
 const GATEWAY = "grpcgateway-accept";
 
 export type ClientHandler<Request, Response> = (
@@ -29,7 +29,7 @@ export interface ResponseStream<Response> {
   readonly sink: ResponseSink<Response>;
 }
 
-/** Like `unary`, on behalf of the client. */
+/** Like `unary`, but runs the handler with the caller's credentials. */
 export function unaryFor<Request, Response>(
   member: MemberPort,
   method: UnaryMethod<Request, Response>,
@@ -46,7 +46,7 @@ export function unaryFor<Request, Response>(
   return unary(method, handle, complete);
 }
 
-/** Like `serverStream`, on behalf of the client. */
+/** Like `serverStream`, but runs the handler with the caller's credentials. */
 export function serverStreamFor<Request, Response>(
   member: MemberPort,
   method: RpcMethod<Request, Response>,
@@ -59,7 +59,7 @@ export function serverStreamFor<Request, Response>(
   });
 }
 
-/** `token`, which is etcd's own name, takes precedence over `authorization`. */
+/** etcd's `token` metadata key takes precedence over `authorization`. */
 export function credentialsOf(call: Call): Credentials {
   const token = call.get("token") ?? call.get("authorization");
   if (token === undefined) {

@@ -9,8 +9,8 @@ import {
 } from "../member/ports.ts";
 
 /**
- * Refuses a request that another member would ignore in the log, now or when it is back. `what` names the
- * feature that such a member lacks.
+ * Rejects a request if any member, connected or not, runs a release that would ignore its log entry.
+ * `feature` names the missing feature in the error.
  */
 export async function refuseBefore(
   kind: NewRequestKind,
@@ -26,10 +26,10 @@ export async function refuseBefore(
 function reasonOf(member: MemberRelease, first: string, what: string): string {
   const { id, name, release, isConnected } = member;
   const who = `member ${quote(name)} (${id.toString(16)})`;
-  const old = `Kvorum ${release}, which knows no ${what}`;
+  const old = `Kvorum ${release}, which does not support ${what}`;
   if (isConnected) return `${who} runs ${old}: upgrade it first`;
   return (
-    `${who} is down, and as far as the cluster knows, it is of ${old}: ` +
+    `${who} is down and was last seen running ${old}: ` +
     `start it with ${first} or newer, or remove it`
   );
 }

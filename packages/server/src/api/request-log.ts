@@ -17,13 +17,14 @@ import { requestText } from "./request-text.ts";
 export interface RequestLogOptions {
   readonly clock: Pick<Clock, "wallMs">;
   readonly log: Log;
-  /** A unary request that takes longer is logged as a warning. */
+  /** Unary requests slower than this are logged as warnings. */
   readonly slowMs: number;
 }
 
 /**
- * Logs `request stats` of slow unary requests, and of every one at debug level, with etcd's fields. When a member has
- * more work than it can do, all requests are slow. Then it logs only some, because each line costs as much as a put.
+ * Logs `request stats`, with etcd's fields, for slow unary requests, and for all unary requests at debug
+ * level. Warnings are sampled, because every request is slow on an overloaded member and a log line costs as
+ * much as a put.
  */
 export function requestLog({ clock, log, slowMs }: RequestLogOptions): Interceptor {
   const sampler = new Sampler();
@@ -49,7 +50,7 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
 
 interface Counts {
   readonly request: number;
-  /** Bytes. Default: the size of the whole request. */
+  /** In bytes. Defaults to the size of the whole request. */
   readonly requestSize?: number;
   readonly response: number;
 }
@@ -59,7 +60,7 @@ interface Kind {
   readonly count: (request: unknown, response: unknown) => Counts;
 }
 
-/** The response is undefined for a call that has failed. */
+/** The response is undefined if the call failed. */
 function kind<Request, Response>(
   method: MethodDefinition<Request, Response>,
   count: (request: Request, response: Response | undefined) => Counts,
@@ -67,7 +68,7 @@ function kind<Request, Response>(
   return [method.path, { type: method.requestType, count } as Kind];
 }
 
-/** How etcd counts the contents of requests and responses. It does not count those of other methods. */
+/** The methods for which etcd counts request and response contents, and how it counts them. */
 const KINDS: ReadonlyMap<string, Kind> = new Map([
   kind(KV.range, (_request, response) => ({ request: 0, response: response?.count ?? 0 })),
   kind(KV.put, () => ({ request: 1, response: 0 })),
@@ -75,7 +76,7 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   kind(KV.txn, countTxn),
 ]);
 
-/** Counts the operations that have run. */
+/** Counts the operations in the branch that was executed. */
 function countTxn({ failure, success }: TxnRequest, response: TxnResponse | undefined): Counts {
   const run = response === undefined ? [] : response.succeeded ? success : failure;
   const requestSize = run.reduce((bytes, op) => bytes + RequestOp.encode(op).length, 0);

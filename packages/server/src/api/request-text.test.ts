@@ -10,7 +10,7 @@ import {
 } from "@kvorum/proto";
 import { requestText } from "./request-text.ts";
 
-test("requests are shown without default fields and without values", () => {
+test("formatted requests omit default fields and values", () => {
   const key = Buffer.from("a");
   const value = Buffer.from("secret");
   const txn = TxnRequest.create({
@@ -28,7 +28,7 @@ test("requests are shown without default fields and without values", () => {
   );
 });
 
-test("keys are shown as text where possible, and in one line", () => {
+test("keys are formatted on one line, as text where possible", () => {
   const show = (key: Buffer): string => requestText(RangeRequest, RangeRequest.create({ key }));
   assert.equal(show(Buffer.from('é"\\\n\0')), 'key:"é\\"\\\\\\n\\x00"');
   assert.equal(show(Buffer.of(0x61, 0xff, 0xe9)), 'key:"a\\xff\\xe9"');

@@ -2,8 +2,8 @@ import type { FieldInfo, MessageType } from "@kvorum/proto";
 import { quoteBytes } from "../lib/quote-bytes.ts";
 
 /**
- * Formats a message in protobuf's text form, for the log. It shows only the sizes of values, because people
- * who read logs may not be allowed to read the data.
+ * Formats a message in protobuf text format for logging. Values are replaced by their sizes, because log
+ * readers may not be authorized to read the data.
  */
 export function requestText<T>(type: MessageType<T>, message: T): string {
   const values = message as Readonly<Record<string, unknown>>;

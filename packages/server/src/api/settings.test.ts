@@ -5,7 +5,7 @@ import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { settingsMethods } from "./settings.ts";
 import { releasesWith, scriptMember } from "./testing/scripted-member.ts";
 
-/** Changes a cluster in which another member is of this release. */
+/** Changes a setting in a cluster where another member runs the given release. */
 async function change(release: string): Promise<unknown> {
   const settings = {
     change: () => Promise.resolve(SettingsChangeResponse.create()),
@@ -18,7 +18,7 @@ async function change(release: string): Promise<unknown> {
   return handler(SettingsChangeRequest.create(), { client: {} } as Call);
 }
 
-test("nothing is set for a cluster while a member would ignore it", async () => {
+test("a cluster setting change is rejected while any member would ignore it", async () => {
   await assert.rejects(change("0.1.0"), (error) => {
     assert.ok(error instanceof EtcdError);
     assert.match(error.message, /^member "m3" .* runs Kvorum 0\.1\.0, .*: upgrade it first$/);

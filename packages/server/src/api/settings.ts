@@ -5,7 +5,7 @@ import { Headers } from "./header.ts";
 import { unaryFor } from "./on-behalf.ts";
 import { refuseBefore } from "./release-gate.ts";
 
-/** The service `kvorumpb.Settings`, which etcd does not have. */
+/** The `kvorumpb.Settings` service, a Kvorum extension. */
 export function settingsMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = new Headers(member);
   return [
@@ -13,7 +13,7 @@ export function settingsMethods(member: MemberPort): MethodRegistration[] {
       member,
       Settings.change,
       async (own, request) => {
-        await refuseBefore("settingsChange", "settings of the cluster", own);
+        await refuseBefore("settingsChange", "cluster settings", own);
         return own.settings.change(request);
       },
       complete,

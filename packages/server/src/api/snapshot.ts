@@ -1,4 +1,4 @@
-/** Streams a backup: blobs, each with the number of remaining bytes, and the digest as the last message. */
+/** Streams a backup as blobs, each with the number of bytes remaining, followed by a final digest message. */
 import { SnapshotResponse } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
@@ -10,36 +10,36 @@ import { admitBackup } from "./long-calls.ts";
 import type { ResponseStream } from "./on-behalf.ts";
 import { untilWritable } from "./until-writable.ts";
 
-/** etcd sends 32 KiB. Larger blobs are faster, because a message costs the client more than its content. */
+/** etcd sends 32 KiB. Larger blobs are faster, because per-message overhead dominates on the client. */
 const BLOB_BYTES = 128 * 1024;
-/** Blobs are queued this far ahead of the socket, because a busy event loop rarely comes back for more. */
+/** How many bytes to queue ahead of the socket, since a busy event loop refills the queue infrequently. */
 const AHEAD_BYTES = 1024 * 1024;
 const DIGEST_BYTES = 32;
-/** Tag of the field `blob`; its length follows. */
+/** Protobuf tag of the `blob` field. */
 const BLOB_TAG = 0x1a;
 
-/** Request metadata of a client that accepts a backup without damaged records. */
+/** Request metadata by which a client accepts a backup that omits corrupt records. */
 const PARTIAL_HEADER = "kvorum-partial";
-/** Response metadata that names the omitted records, in UTF-8. */
+/** Response metadata that lists the omitted records, in UTF-8. */
 const LEFT_OUT_HEADER = "kvorum-left-out-bin";
 
 type Stream = ResponseStream<SnapshotResponse>;
 
-/** A part of the file that goes into one message. */
+/** The part of the file that is sent in one message. */
 interface Blob {
   readonly parts: readonly Buffer[];
   readonly bytes: number;
-  /** Chunks that are not needed any more once this blob has been sent. */
+  /** Chunks that can be released once this blob has been sent. */
   readonly ended: readonly Buffer[];
 }
 
-/** Cuts chunks of any size into blobs of a fixed size; `flush` emits the rest. */
+/** Splits chunks of any size into fixed-size blobs. `flush` emits the remainder. */
 class BlobCutter {
   #parts: Buffer[] = [];
   #bytes = 0;
   #ended: Buffer[] = [];
 
-  /** Takes the first `length` bytes of a chunk, and passes each complete blob to `emit`. */
+  /** Consumes the first `length` bytes of a chunk and passes each complete blob to `emit`. */
   push(chunk: Buffer, length: number, emit: (blob: Blob) => void): void {
     for (let at = 0; at < length; ) {
       const end = Math.min(at + BLOB_BYTES - this.#bytes, length);
@@ -61,7 +61,7 @@ class BlobCutter {
   }
 }
 
-/** Creates the response with a blob, which is sent without a copy. `onSent` is called afterwards. */
+/** Builds a response that sends the blob without copying it. `onSent` is called once it has been sent. */
 function blobMessage(
   { parts, bytes }: Blob,
   fields: Pick<SnapshotResponse, "remainingBytes" | "version">,
@@ -78,7 +78,7 @@ export async function sendSnapshot(member: MemberPort, log: Log, stream: Stream)
   await admitBackup(stream.call);
   const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
   if (backup.leftOut !== "") {
-    log.warn("database snapshot without damaged records", { "left-out": backup.leftOut });
+    log.warn("database snapshot omits corrupt records", { "left-out": backup.leftOut });
     stream.call.setHeader(LEFT_OUT_HEADER, Buffer.from(backup.leftOut));
   }
   const fields = { "total-bytes": backup.totalBytes, "storage-version": backup.version };
@@ -114,6 +114,9 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
     if (sink.isWritable) sentWhenWritable = sent;
     if (call.isCanceled) return;
   }
-  assert(received === backup.totalBytes, `a backup of ${backup.totalBytes} bytes had ${received}`);
+  assert(
+    received === backup.totalBytes,
+    `backup declared ${backup.totalBytes} bytes but produced ${received}`,
+  );
   sink.write(SnapshotResponse.create({ blob: Buffer.concat(digest), version }));
 }

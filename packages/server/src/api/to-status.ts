@@ -1,4 +1,4 @@
-/** Converts errors of the member to statuses of calls. No other code does this. */
+/** The only place where member errors are converted to gRPC statuses. */
 import { EtcdError } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { InvariantError } from "../lib/assert.ts";
@@ -6,13 +6,13 @@ import { RpcError } from "../rpc/status.ts";
 
 export interface ToStatusOptions {
   readonly log: Log;
-  /** Called for a broken invariant that surfaced in a handler; must end the process. */
+  /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onBroken: (error: InvariantError) => void;
 }
 
 /**
- * Creates the conversion. An `EtcdError` keeps its code and text. Any other error that is not a status is
- * unexpected: it is logged with its stack, and the client gets the code Unknown and the bare text.
+ * Creates the converter. An `EtcdError` keeps its code and message. Any other error except an `RpcError` is
+ * unexpected: it is logged with its stack, and the client receives code Unknown with only the message.
  */
 export function createToStatus(options: ToStatusOptions): (error: unknown) => RpcError {
   return (error) => {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
 import { TurnShare } from "./turn-share.ts";
 
-/** A share whose clock advances by half a millisecond with each reading. */
+/** A budget whose clock advances by half a millisecond on each read. */
 function slowShare(): { share: TurnShare; turn: () => void } {
   let nowMs = 0;
   let deferred: (() => void)[] = [];
@@ -20,7 +20,7 @@ function slowShare(): { share: TurnShare; turn: () => void } {
   return { share: new TurnShare(clock), turn };
 }
 
-test("requests go on until the share of the turn is spent, then all wait for the next one", async () => {
+test("requests run until the budget is spent, then all wait for the next event-loop iteration", async () => {
   const { share, turn } = slowShare();
   assert.equal(share.spend(), undefined);
   assert.equal(share.spend(), undefined);
@@ -31,7 +31,7 @@ test("requests go on until the share of the turn is spent, then all wait for the
   assert.equal(share.spend(), undefined);
 });
 
-test("a turn begins with its first request, however long ago the last one was", () => {
+test("the budget starts at the first request of an iteration, regardless of idle time before it", () => {
   const { share, turn } = slowShare();
   for (let i = 0; i < 5; i++) {
     assert.equal(share.spend(), undefined);

@@ -4,8 +4,8 @@ import { createDeferred, type Deferred } from "../lib/deferred.ts";
 const SHARE_MS = 1;
 
 /**
- * Limits the time that requests of one kind may take in one turn of the event loop, for all streams
- * together. Each request is short, but a client may send a hundred thousand at once.
+ * Limits how long one kind of request may run per event-loop iteration, across all streams. Each request is
+ * cheap, but a client may send a hundred thousand at once.
  */
 export class TurnShare {
   readonly #clock: Clock;
@@ -17,7 +17,7 @@ export class TurnShare {
     this.#clock = clock;
   }
 
-  /** Call it after each request, and await its result before the next one. */
+  /** Call after each request, and await the result before handling the next one. */
   spend(): Promise<void> | undefined {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isOpen) {

@@ -1,11 +1,11 @@
 import { createDeferred } from "../lib/deferred.ts";
 import type { Call, ResponseSink } from "../rpc/service.ts";
 
-/** Resolves when the sink takes more, or when the call is canceled. Replaces the sink's drain listener. */
+/** Resolves when the sink is writable or the call is canceled. Replaces the sink's drain listener. */
 export async function untilWritable(call: Call, sink: ResponseSink<never>): Promise<void> {
   const { promise, resolve } = createDeferred<void>();
   const { signal } = call;
-  // The abort listener is removed after each wait, because a call may have to wait many times.
+  // Remove the abort listener after each wait, because a call may wait many times.
   const stop = (): void => resolve();
   signal.addEventListener("abort", stop);
   sink.onDrain(resolve);

@@ -1,6 +1,6 @@
 /**
- * Checks requests without regard to the state of the cluster. Requests on keys are not checked here but by
- * the member itself, with the same rules at the top level and inside transactions.
+ * Stateless request validation. KV requests are validated by the member instead, which applies the same rules
+ * at the top level and inside transactions.
  */
 import {
   DowngradeRequest_DowngradeAction,
@@ -11,7 +11,7 @@ import {
 import { parseUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 
-/** Returns the peer URLs of a member to be added, in the order in which etcd keeps them. Throws `EtcdError`. */
+/** Validates a new member's peer URLs and returns them sorted, as etcd stores them. Throws `EtcdError`. */
 export function checkedPeerUrls(urls: readonly string[]): string[] {
   if (urls.length === 0) throw EtcdError.from(EtcdErrors.memberBadUrls);
   try {
@@ -38,7 +38,8 @@ function parseMinor(text: string): MinorVersion | undefined {
 }
 
 /**
- * Checks a downgrade request against the cluster's version: only one minor down. Throws `EtcdError`.
+ * Validates a downgrade request: the target must be one minor version below the cluster's. Throws
+ * `EtcdError`.
  */
 export function checkDowngrade(request: DowngradeRequest, clusterVersion: string): void {
   const { action, version } = request;

@@ -51,7 +51,7 @@ async function open(
   }
 }
 
-test("a created watcher is announced with its id and the current revision", () =>
+test("the created response carries the watch ID and the current revision", () =>
   open(async ({ watch, port }) => {
     create(watch, { startRevision: 5, prevKv: true });
     const created = await watch.next();
@@ -68,7 +68,7 @@ test("a created watcher is announced with its id and the current revision", () =
     assert.equal(port.created[0]?.prevKv, true);
   }));
 
-test("requests wait for the next turn when those before have taken their share of this one", () => {
+test("requests wait for the next event-loop iteration once the time budget is spent", () => {
   let nowMs = 0;
   const deferred: (() => void)[] = [];
   const clock = {
@@ -94,7 +94,7 @@ for (const reason of [
   "mvcc: duplicate watch ID provided on the WatchStream",
   "etcdserver: mvcc: required revision has been compacted",
 ]) {
-  test(`a refused watcher is created and canceled at once: ${reason}`, () =>
+  test(`a rejected watcher gets a response that is both created and canceled: ${reason}`, () =>
     open(async ({ watch, port }) => {
       port.refusal = Object.assign(new Error(reason), { name: "WatchCreateError" });
       create(watch);
@@ -110,7 +110,7 @@ for (const reason of [
     }));
 }
 
-test("cancelling a watcher is confirmed, cancelling an unknown one is ignored", () =>
+test("canceling a watcher is confirmed, and canceling an unknown one is ignored", () =>
   open(async ({ watch, port }) => {
     create(watch);
     await watch.next();
@@ -124,7 +124,7 @@ test("cancelling a watcher is confirmed, cancelling an unknown one is ignored", 
     );
   }));
 
-test("the member answers a progress request, and an unknown request is ignored", () =>
+test("the member responds to a progress request, and an unknown request is ignored", () =>
   open(async ({ watch, port }) => {
     watch.send({});
     watch.send({ progressRequest: {} });
@@ -132,7 +132,7 @@ test("the member answers a progress request, and an unknown request is ignored",
     assert.equal(port.progressRequests, 1);
   }));
 
-test("encoded responses are sent as they are", () =>
+test("pre-encoded responses are sent unchanged", () =>
   open(async ({ watch, port }) => {
     const encoded = WatchResponse.encode(WatchResponse.create({ watchId: 3 }));
     assert.equal(port.sink.send(WatchResponse.create({ watchId: 4 }), encoded), true);
@@ -141,7 +141,7 @@ test("encoded responses are sent as they are", () =>
     assert.equal((await watch.next()).watchId, 5);
   }));
 
-test("a full sink tells the member to wait, and a drained one to go on", () =>
+test("a full sink pauses the member's stream, and a drained one resumes it", () =>
   open(
     async ({ watch, port }) => {
       const cancelReason = "x".repeat(6000);
@@ -155,7 +155,7 @@ test("a full sink tells the member to wait, and a drained one to go on", () =>
     { sinkBytesMax: 5000 },
   ));
 
-test("the end of requests does not end the stream", () =>
+test("a client half-close does not close the stream", () =>
   open(async ({ watch, port }) => {
     create(watch);
     await watch.next();
@@ -165,7 +165,7 @@ test("the end of requests does not end the stream", () =>
     assert.equal(port.isClosed, false);
   }));
 
-test("a client that goes closes the member's stream", () =>
+test("a client disconnect closes the member's stream", () =>
   open(async ({ watch, port }) => {
     const closed = new Promise<void>((resolve) => {
       port.onClose = resolve;
@@ -175,7 +175,7 @@ test("a client that goes closes the member's stream", () =>
     assert.equal(port.isClosed, true);
   }));
 
-test("an unexpected error ends the stream as Unknown and is logged", () =>
+test("an unexpected error is logged and closes the stream with code Unknown", () =>
   open(async ({ watch, port, api }) => {
     port.refusal = new TypeError("x is not a function");
     create(watch);
@@ -184,7 +184,7 @@ test("an unexpected error ends the stream as Unknown and is logged", () =>
     assert.equal(port.isClosed, true);
   }));
 
-test("a stream that requires a leader ends when the leader is lost", () =>
+test("a stream that requires a leader is closed when the leader is lost", () =>
   open(
     async ({ watch, port, member }) => {
       create(watch);
@@ -196,7 +196,7 @@ test("a stream that requires a leader ends when the leader is lost", () =>
     { metadata: { hasleader: "true" } },
   ));
 
-test("a stream that requires no leader survives its loss", () =>
+test("a stream that does not require a leader survives leader loss", () =>
   open(async ({ watch, member, port }) => {
     member.loseLeader();
     create(watch);
@@ -204,7 +204,7 @@ test("a stream that requires no leader survives its loss", () =>
     assert.equal(port.isClosed, false);
   }));
 
-test("a stopping server ends open streams with its status", () =>
+test("a stopping server closes open streams with its stop status", () =>
   open(async ({ watch, api }) => {
     const stopped = api.server.stop(0);
     assert.deepEqual(await watch.ended, { code: 14, text: "etcdserver: server stopped" });

@@ -1,7 +1,6 @@
 /**
- * The Watch service: many watchers on one stream. The member manages the watchers, the order of their
- * events and back-pressure. This file handles the requests that create and cancel watchers, and answers
- * them.
+ * The Watch service, which multiplexes watchers on one stream. This file handles create and cancel requests.
+ * The member manages the watchers, event ordering and backpressure.
  */
 import {
   EtcdError,
@@ -25,7 +24,7 @@ import { Headers } from "./header.ts";
 import { credentialsOf } from "./on-behalf.ts";
 import { TurnShare } from "./turn-share.ts";
 
-/** Watch id of responses that belong to no particular watcher. */
+/** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;
 
 export function watchMethods(member: MemberPort, clock: Clock): MethodRegistration[] {
@@ -33,7 +32,7 @@ export function watchMethods(member: MemberPort, clock: Clock): MethodRegistrati
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
 
-/** The parts that all sessions share. */
+/** State shared by all sessions. */
 interface Shared {
   readonly member: MemberPort;
   readonly headers: Headers;
@@ -45,7 +44,7 @@ interface Stream {
   readonly sink: ResponseSink<WatchResponse>;
 }
 
-/** Returns why a watcher could not be created. Throws errors that are not such a reason. */
+/** Returns the cancel reason for a watcher that could not be created. Rethrows unexpected errors. */
 function reasonOf(error: unknown): string {
   if (error instanceof EtcdError) return error.toRpcString();
   if (error instanceof Error && error.name === "WatchCreateError") return error.message;
@@ -79,8 +78,8 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   }
 
   /**
-   * Responses to requests are sent even if the sink is full, so a client that does not read them must wait
-   * with further requests.
+   * Responses to requests are written even if the sink is full, so further requests are blocked until the
+   * client reads them.
    */
   onMessage(request: WatchRequest): void | Promise<void> {
     const recognized = this.#member.recognized();
@@ -95,7 +94,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     return this.#drained.promise;
   }
 
-  /** The client may end its requests and still receive events. */
+  /** The client may half-close the stream and keep receiving events. */
   onEnd(): void {
     return undefined;
   }
@@ -116,7 +115,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     }
   }
 
-  /** Unknown ids are ignored: the watcher may just have been canceled by the member. */
+  /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
   #cancel({ watchId }: WatchCancelRequest): void {
     if (this.#watchers.cancel(watchId)) this.#answer({ watchId, canceled: true });
   }

@@ -1,6 +1,6 @@
 /**
- * The bucket `auth`, in etcd's form: whether authentication is on, and the revision of users and roles. The
- * buckets `authUsers` and `authRoles` map names to authpb.User and authpb.Role.
+ * The `auth` bucket, in etcd's format: the enabled flag and the auth revision. The `authUsers` and
+ * `authRoles` buckets map names to authpb.User and authpb.Role.
  */
 import { getUint64, putUint64 } from "../lib/bytes.ts";
 
@@ -11,7 +11,7 @@ export interface AuthRecord {
 
 export interface AuthState {
   readonly enabled: boolean;
-  /** Counts changes of users, roles and of this record. */
+  /** The auth revision, which counts changes to users, roles and this record. */
   readonly revision: number;
 }
 

@@ -6,7 +6,7 @@ import { MemoryEngines } from "../storage/memory.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { AuthStore } from "./auth-store.ts";
 
-test("a name that is too long for a backup is refused", async () => {
+test("a name that is too long for a backup is rejected", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
   const auth = await AuthStore.load(await openBackend(await new MemoryEngines(fs).open("store")));

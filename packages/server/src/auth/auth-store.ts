@@ -1,7 +1,7 @@
 /**
- * Users, roles, and whether authentication is on: replicated state, which changes only when entries are
- * applied. Its decisions depend on nothing else, so every member decides alike. A refused change or caller
- * gets an `EtcdError`, and the state stays as it was.
+ * Users, roles and the auth-enabled flag. This is replicated state that changes only when entries are
+ * applied, and decisions depend on nothing else, so all members decide identically. A rejected change or
+ * caller throws an `EtcdError` and leaves the state unchanged.
  */
 import {
   EtcdError,
@@ -21,10 +21,10 @@ import { type AuthState, decodeAuth, encodeAuth } from "./auth-records.ts";
 import { type Caller, isMember } from "./caller.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
-/** The user and the role that may do everything. */
+/** The name of the root user and the root role, which have all permissions. */
 export const ROOT = "root";
 
-/** Limit for the names of users and roles. They are keys in a backup, and bbolt allows no longer keys. */
+/** Maximum length of user and role names. They become keys in a backup, and this is bbolt's key size limit. */
 const NAME_BYTES_MAX = 32_768;
 
 const ALL_KEYS: Permission = {
@@ -35,7 +35,7 @@ const ALL_KEYS: Permission = {
 
 export type KeyRight = "read" | "write";
 
-/** The permissions of one user, collected from its roles. */
+/** A user's permissions, merged across its roles. */
 interface Rights {
   readonly isRoot: boolean;
   readonly read: GrantedKeys;
@@ -46,7 +46,7 @@ export class AuthStore {
   readonly #backend: Backend;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** Collected permissions by user; every change clears them. */
+  /** Cache of merged permissions by user. Cleared on every change. */
   readonly #rights = new Map<string, Rights>();
   #state: AuthState;
 
@@ -70,7 +70,7 @@ export class AuthStore {
     return this.#state.enabled;
   }
 
-  /** Counts changes, from 1 on. */
+  /** The auth revision. Starts at 1 and increases with each change. */
   get revision(): number {
     return this.#state.revision;
   }
@@ -83,7 +83,7 @@ export class AuthStore {
     return this.#roles.size;
   }
 
-  /** In byte order, as all lists of names. */
+  /** Sorted in byte order, like all name lists. */
   get userNames(): string[] {
     return inOrder(this.#users.keys());
   }
@@ -110,12 +110,12 @@ export class AuthStore {
     this.isRoot(caller);
   }
 
-  /** Throws if the caller does not have the role `root`. */
+  /** Throws if the caller does not have the root role. */
   checkRoot(caller: Caller): void {
     if (!this.isRoot(caller)) throw EtcdError.from(EtcdErrors.permissionDenied);
   }
 
-  /** Throws if the caller may not read, or write, every key of the range. */
+  /** Throws unless the caller has the given access to every key in the range. */
   checkKeys(caller: Caller, right: KeyRight, range: KeyRange): void {
     if (this.isRoot(caller) || this.#rightsOf(caller)[right].covers(range)) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
@@ -131,8 +131,8 @@ export class AuthStore {
   }
 
   /**
-   * True if the caller may do everything. While authentication is off, every caller may. Throws if the
-   * caller is unknown.
+   * Reports whether the caller has all permissions, which is true of every caller while authentication is
+   * disabled. Throws if the caller is unknown.
    */
   isRoot(caller: Caller): boolean {
     return !this.isEnabled || isMember(caller) || this.#rightsOf(caller).isRoot;
@@ -143,7 +143,7 @@ export class AuthStore {
     return this.#users.get(user)?.roles.includes(role) === true;
   }
 
-  /** Idempotent. It keeps the revision, because users and roles do not change. */
+  /** Idempotent. Does not bump the revision, because users and roles do not change. */
   enable(): void {
     if (this.isEnabled) return;
     const root = found(this.#users.get(ROOT), EtcdErrors.rootUserNotExist);
@@ -156,7 +156,7 @@ export class AuthStore {
     if (this.isEnabled) this.#save({ enabled: false, revision: this.revision + 1 });
   }
 
-  /** `password` is its bcrypt hash; empty for a user without one. */
+  /** `password` is a bcrypt hash, or empty for a user without a password. */
   addUser(name: string, password: Uint8Array, noPassword: boolean): void {
     if (name === "") throw EtcdError.from(EtcdErrors.userEmpty);
     checkLength(name);
@@ -172,13 +172,13 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** A user that was created without a password stays without one. */
+  /** A user created without a password remains passwordless. */
   changePassword(name: string, password: Uint8Array): void {
     const user = this.user(name);
     this.#putUser({ ...user, password: hasNoPassword(user) ? user.password : password });
   }
 
-  /** Idempotent. The role `root` need not exist. */
+  /** Idempotent. The root role need not exist. */
   grantRole(name: string, role: string): void {
     const user = this.user(name);
     if (role !== ROOT) this.permissionsOf(role);
@@ -203,7 +203,7 @@ export class AuthStore {
     this.#putRole({ name: Buffer.from(name), keyPermission: [] });
   }
 
-  /** Also takes the role from every user who has it. */
+  /** Also revokes the role from every user that has it. */
   deleteRole(name: string): void {
     if (this.isEnabled && name === ROOT) throw EtcdError.from(EtcdErrors.invalidAuthManagement);
     this.permissionsOf(name);
@@ -216,7 +216,7 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** A permission for the same range is replaced. */
+  /** Replaces any existing permission for the same range. */
   grantPermission(name: string, permission: Permission | undefined): void {
     if (permission === undefined) throw EtcdError.from(EtcdErrors.permissionNotGiven);
     if (!isValidRange(permission)) throw EtcdError.from(EtcdErrors.invalidAuthManagement);
@@ -266,10 +266,7 @@ export class AuthStore {
     this.#changed();
   }
 
-  /**
-   * Keeps a copy. The fields of a request refer to the memory of the whole message, which would stay in
-   * memory.
-   */
+  /** Stores a copy, because request fields would otherwise pin the whole message buffer. */
   #writeUser(user: User): void {
     const name = nameOf(user.name);
     const record = User.encode(user);
@@ -296,7 +293,7 @@ export class AuthStore {
   }
 }
 
-/** True if the user can sign in only with a certificate. */
+/** True if the user can authenticate only with a certificate. */
 export function hasNoPassword({ options }: User): boolean {
   return options?.noPassword === true;
 }

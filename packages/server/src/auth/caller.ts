@@ -1,4 +1,4 @@
-/** The connection that a request came over, for the history of the keys. It gives no permission. */
+/** Identifies the connection a request arrived on, for key history. It grants no permissions. */
 export interface ClientName {
   /** IP address; empty if unknown. */
   readonly address: string;
@@ -6,27 +6,24 @@ export interface ClientName {
   readonly name: string;
 }
 
-/** The origin of a request, as known to the member that received it. */
+/** The identity behind a request, as known to the member that received it. */
 export interface Caller {
   /** Empty for a client that has not authenticated. */
   readonly user: string;
-  /**
-   * Revision of users and roles at which the user was recognized; 0 for a client that has not
-   * authenticated.
-   */
+  /** The auth revision at which the user was authenticated, or 0 for an unauthenticated client. */
   readonly authRevision: number;
-  /** Undefined for members, and for a client of which nothing is known. */
+  /** Undefined for members and for unidentified clients. */
   readonly client?: ClientName | undefined;
 }
 
 export const ANONYMOUS: Caller = { user: "", authRevision: 0 };
 
-/** The members themselves, for requests that they make on their own. No client is ever recognized as this. */
+/** The identity for requests that members issue internally. No client can authenticate as this caller. */
 export const MEMBER: Caller = { user: "root", authRevision: 0 };
 
 /**
- * Returns the caller. Call it for each check, because a client's permissions can change while its request
- * waits. Throws an `EtcdError` if the client is not known any more.
+ * Returns the current caller. Call it for every check, because permissions can change while a request waits.
+ * Throws an `EtcdError` if the client's credentials have become invalid.
  */
 export type Who = () => Caller;
 

@@ -5,7 +5,7 @@ import { type KeyRange, toKeyRange } from "../mvcc/key-range.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
 const ALPHABET = ["a", "b", "c"] as const;
-/** Every key of up to two letters, and one above them all. */
+/** All keys of up to two letters, plus one that sorts after them. */
 const KEYS = ["", ...ALPHABET, ...ALPHABET.flatMap((a) => ALPHABET.map((b) => a + b)), "d"];
 
 const key = fc.constantFrom(...KEYS.slice(1));
@@ -13,12 +13,12 @@ const range: fc.Arbitrary<KeyRange> = fc
   .tuple(key, fc.oneof(fc.constantFrom("", "\0"), key))
   .map(([start, end]) => toKeyRange(Buffer.from(start), Buffer.from(end)));
 
-/** Keys between those above count too: `points` has one directly after each key. */
+/** Keys between those also matter, so `points` includes the immediate successor of each key. */
 const holds = ({ start, end }: KeyRange, at: string): boolean =>
   start <= at && (end === undefined || at < end);
 const points = KEYS.flatMap((one) => [one, `${one}\0`]);
 
-test("a range is covered when each of its keys is granted, by whichever range", () => {
+test("a range is covered if each of its keys is in some granted range", () => {
   fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range, (granted, asked) => {
       const wanted = points.filter((at) => holds(asked, at));
@@ -30,7 +30,7 @@ test("a range is covered when each of its keys is granted, by whichever range", 
   );
 });
 
-test("a permission for all keys from one on does not cover earlier keys", () => {
+test("a from-key permission does not cover earlier keys", () => {
   const granted = new GrantedKeys([toKeyRange(Buffer.from("b"), Buffer.from([0]))]);
   assert.ok(granted.covers(toKeyRange(Buffer.from("b"), Buffer.from([0]))));
   assert.ok(!granted.covers(toKeyRange(Buffer.from("a"), Buffer.from([0]))));

@@ -6,16 +6,16 @@ interface Span {
   readonly end: string | undefined;
 }
 
-/** The union of ranges of keys, such as those of all roles of a user. */
+/** A union of key ranges, such as those granted by all of a user's roles. */
 export class GrantedKeys {
-  /** In order; they neither overlap nor touch. */
+  /** Sorted, with no overlapping or adjacent spans. */
   readonly #spans: readonly Span[];
 
   constructor(ranges: readonly KeyRange[]) {
     this.#spans = merged(ranges);
   }
 
-  /** True if every key of the range is granted. An empty range requires the key that it starts at. */
+  /** True if every key in the range is granted. An empty range requires its start key. */
   covers({ start, end }: KeyRange): boolean {
     const span = this.#spanAt(start);
     if (span === undefined) return false;
@@ -27,7 +27,7 @@ export class GrantedKeys {
     return this.#spanAt(key) !== undefined;
   }
 
-  /** The one span that holds the key, if any. */
+  /** Returns the span that contains the key, if any. */
   #spanAt(key: string): Span | undefined {
     let low = 0;
     let high = this.#spans.length;

@@ -1,32 +1,32 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 
-/** bcrypt, outside the event loop, because it occupies a CPU for nearly a tenth of a second. */
+/** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
 export interface PasswordHashing {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string): Promise<boolean>;
 }
 
 /**
- * bcrypt ignores further bytes. Its Node.js package also miscounts from 255 bytes on: it takes the length
- * modulo 256.
+ * bcrypt ignores bytes beyond this limit. Its Node.js package also takes the length modulo 256, which gives
+ * wrong results from 255 bytes up.
  */
 const PASSWORD_BYTES_MAX = 72;
 const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
 const GRPC_UNKNOWN = 2;
 
-/** Passwords that may wait for one user; further ones are refused. */
+/** Maximum queued password operations per user. Further requests are rejected. */
 const WAITING_MAX = 128;
-/** New passwords wait in a line of their own. */
+/** Queue key for hashing new passwords. */
 const NEW = Symbol("new passwords");
 
 /**
- * Handles one password at a time, so that somebody who guesses passwords cannot occupy all CPUs. Users take
- * turns, so that guesses for one user do not delay the others for long.
+ * Processes one password at a time, so that password guessing cannot occupy all CPUs. Users are served
+ * round-robin, so that guesses against one user do not starve the others.
  */
 export class Passwords {
   readonly #hashing: PasswordHashing;
-  /** Waiting passwords by user. The user whose turn is next comes first; no line is empty. */
+  /** Pending operations by user, in round-robin order. No queue is empty. */
   readonly #lines = new Map<string | symbol, Deferred<void>[]>();
   #isBusy = false;
 
@@ -34,7 +34,7 @@ export class Passwords {
     this.#hashing = hashing;
   }
 
-  /** Refuses a password that bcrypt would hash only in part. */
+  /** Rejects a password that bcrypt would truncate. */
   async hash(password: string): Promise<string> {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new EtcdError(GRPC_UNKNOWN, TOO_LONG);
@@ -43,8 +43,8 @@ export class Passwords {
   }
 
   /**
-   * `user` is empty for all unknown users. Old versions of etcd have hashed passwords beyond bcrypt's
-   * limit. So a longer password is not refused, but cut at the limit or just after it.
+   * `user` is empty for all unknown users. Old etcd versions hashed passwords longer than bcrypt's limit, so
+   * a longer password is truncated at or just past the limit instead of being rejected.
    */
   async matches(user: string, password: string, hash: string): Promise<boolean> {
     const counting = password.slice(0, PASSWORD_BYTES_MAX + 1);

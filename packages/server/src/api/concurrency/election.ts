@@ -20,7 +20,7 @@ import { findLeader, type LeaderSighting, observeLeader } from "./leaders.ts";
 import { type Held, Queue } from "./queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 
-/** The Election service. `campaign` answers with a key, and its owner leads as long as the key exists. */
+/** The Election service. `campaign` returns a key whose owner is the leader for as long as the key exists. */
 export function electionMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
@@ -63,7 +63,7 @@ function campaign(
     .then(toCampaignResponse);
 }
 
-/** As in etcd, the header is that of the request that entered the election. */
+/** As in etcd, the header comes from the transaction that entered the election. */
 function toCampaignResponse({ name, key, lease, entry }: Held): CampaignResponse {
   const leader = { name, key, rev: entry.createRevision, lease };
   return CampaignResponse.create({ header: entry.header, leader });
@@ -73,7 +73,7 @@ function toLeaderResponse(headers: Headers, { revision, kv }: LeaderSighting): L
   return LeaderResponse.create({ header: headers.create(revision), kv });
 }
 
-/** If the request names no lease, the key keeps its present one. */
+/** If the request specifies no lease, the key keeps its current lease. */
 async function proclaim(
   member: KvPort,
   leader: LeaderKey | undefined,
@@ -86,7 +86,7 @@ async function proclaim(
   return ProclaimResponse.create({ header });
 }
 
-/** Resigning without leading is not an error. */
+/** Resigning is not an error for a caller that is not the leader. */
 async function resign(member: KvPort, leader: LeaderKey | undefined): Promise<ResignResponse> {
   const { key, rev } = checked(leader);
   const { header } = await member.txn(leaveQueue(key, rev));
@@ -98,7 +98,7 @@ function checked(leader: LeaderKey | undefined): LeaderKey {
   return leader;
 }
 
-/** Runs until the call is ended, or until a read fails. */
+/** Runs until the call is canceled or a read fails. */
 async function observe(
   leaders: AsyncIterable<LeaderSighting>,
   headers: Headers,

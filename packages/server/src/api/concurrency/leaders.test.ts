@@ -21,7 +21,7 @@ async function take(
   return taken;
 }
 
-test("every leader and every value is seen in order, however late they are read", async () => {
+test("every leader and value is observed in order, even by a slow reader", async () => {
   const { member, watch } = await openLocalMember();
   const { signal } = new AbortController();
   const leaders = observeLeader(member, name, signal);
@@ -42,7 +42,7 @@ test("every leader and every value is seen in order, however late they are read"
   assert.equal(watch.watchable.counts.streams, 0);
 });
 
-test("leaders that are compacted before they are read are skipped, except the newest", async () => {
+test("leaders compacted before they are read are skipped, except the latest", async () => {
   const { member, watch } = await openLocalMember();
   const leaders = observeLeader(member, name, new AbortController().signal);
   watch.t.put("e/1", "a");
@@ -56,7 +56,7 @@ test("leaders that are compacted before they are read are skipped, except the ne
   await leaders.return();
 });
 
-test("observing ends with its call, whatever it waits for", async () => {
+test("observing stops when the call is canceled, at any stage", async () => {
   const { member, watch } = await openLocalMember();
   const controller = new AbortController();
   const leaders = observeLeader(member, name, controller.signal);

@@ -11,23 +11,23 @@ import {
 import type { KvPort, MemberPort } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
-/** Stands for the newest revision. */
+/** The revision argument that selects the latest revision. */
 const NOW = 0;
 
-/** A leader's key, and the store's revision when it was seen. */
+/** A leader's key and the store revision at which it was observed. */
 export interface LeaderSighting {
   readonly revision: number;
   readonly kv: KeyValue;
 }
 
-/** The state of the queue at some revision. */
+/** The head of the queue at a given revision. */
 interface Look {
   readonly at: number;
   readonly revision: number;
   readonly leader: KeyValue | undefined;
 }
 
-/** The leader of an election; undefined when nobody campaigns. Throws the errors of reads. */
+/** Returns the election's leader, or undefined if there are no candidates. Propagates read errors. */
 export async function findLeader(
   member: KvPort,
   name: Uint8Array,
@@ -37,9 +37,9 @@ export async function findLeader(
 }
 
 /**
- * Yields the current leader's key, and then every value of every leader in order, until an abort. The
- * successor of a leader is looked up at the revision at which that leader left. Only revisions that are
- * compacted before they could be sent are skipped. Throws the errors of reads.
+ * Yields the current leader's key, then every value of every leader in order, until aborted. The next leader
+ * is looked up at the revision at which the previous one's key was deleted. Revisions are skipped only if
+ * they are compacted before they can be sent. Propagates read errors.
  */
 export async function* observeLeader(
   member: MemberPort,
@@ -55,10 +55,7 @@ export async function* observeLeader(
   }
 }
 
-/**
- * Past revisions are read from this member's own state. If the revision is compacted, the newest one is
- * read instead.
- */
+/** Historical revisions use a serializable read. Falls back to the latest revision if `at` is compacted. */
 async function lookAt(member: KvPort, prefix: Uint8Array, at: number): Promise<Look> {
   const requestRange = { ...queueHead(prefix), revision: at, serializable: at !== NOW };
   const success = [RequestOp.create({ requestRange })];
@@ -73,7 +70,7 @@ async function lookAt(member: KvPort, prefix: Uint8Array, at: number): Promise<L
   }
 }
 
-/** Yields the leader's further values. Returns the revision at which there may be another leader. */
+/** Yields updates to the leader's value. Returns the revision at which the leader may have changed. */
 async function* reign(
   member: MemberPort,
   prefix: Uint8Array,

@@ -14,7 +14,7 @@ import { unaryFor } from "../on-behalf.ts";
 import { Queue } from "./queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
-/** The Lock service. `lock` answers with a key, and its owner holds the lock as long as the key exists. */
+/** The Lock service. `lock` returns a key whose owner holds the lock for as long as the key exists. */
 export function lockMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = new Headers(member);
   return [

@@ -40,7 +40,7 @@ test("one call at a time is at the head, in order of arrival", async () => {
   }
 });
 
-test("a waiting call that is aborted leaves the queue, and the next one goes on waiting", async () => {
+test("an aborted waiter leaves the queue, and the next one keeps waiting", async () => {
   const local = await openLocalMember(1n, 2n, 3n);
   const [first, second, third] = [1n, 2n, 3n].map((lease) => new Contender(local, lease));
   await first!.held;
@@ -55,7 +55,7 @@ test("a waiting call that is aborted leaves the queue, and the next one goes on 
   assert.equal(local.watch.watchable.counts.streams, 0);
 });
 
-test("a call whose lease ends fails at once, not only when its turn comes", async () => {
+test("a waiter whose lease expires fails immediately, before reaching the head", async () => {
   const local = await openLocalMember(1n, 2n);
   await new Contender(local, 1n).held;
   const second = new Contender(local, 2n);
@@ -65,7 +65,7 @@ test("a call whose lease ends fails at once, not only when its turn comes", asyn
   assert.deepEqual(local.keys(), ["q/1"]);
 });
 
-test("a lease that the server granted for a call ends if the call is aborted", async () => {
+test("a server-granted lease is revoked if the call is aborted", async () => {
   const local = await openLocalMember(1n);
   await new Contender(local, 1n).held;
   const second = new Contender(local, 0n);
@@ -77,7 +77,7 @@ test("a lease that the server granted for a call ends if the call is aborted", a
   assert.deepEqual(local.keys(), ["q/1"]);
 });
 
-test("a call that is aborted before its answer leaves no key, unless the key was held before", async () => {
+test("a call aborted before its response leaves no key, unless the key was already held", async () => {
   const local = await openLocalMember(1n);
   const late = new Contender(local, 1n);
   late.abort();
@@ -90,7 +90,7 @@ test("a call that is aborted before its answer leaves no key, unless the key was
   assert.deepEqual(local.keys(), ["q/1"]);
 });
 
-test("a repeated call with another value changes the value and keeps its place", async () => {
+test("a repeated call with a different value updates the value and keeps its position", async () => {
   const local = await openLocalMember(1n);
   const { entry } = await new Contender(local, 1n, "one").held;
   const again = await new Contender(local, 1n, "two").held;
@@ -98,7 +98,7 @@ test("a repeated call with another value changes the value and keeps its place",
   assert.equal(Buffer.from(local.watch.t.range("q/1").kvs[0]!.value).toString(), "two");
 });
 
-test("a call that shares its key with an aborted call goes on waiting", async () => {
+test("a call that shares its key with an aborted call keeps waiting", async () => {
   const local = await openLocalMember(1n, 2n);
   await new Contender(local, 1n).held;
   const given = new Contender(local, 2n);
@@ -113,11 +113,11 @@ test("a call that shares its key with an aborted call goes on waiting", async ()
   await again.held;
 });
 
-test("a compaction does not end the wait", async () => {
+test("a compaction does not interrupt the wait", async () => {
   const local = await openLocalMember(1n, 2n);
   await new Contender(local, 1n).held;
   const txn = local.member.txn.bind(local.member);
-  // The compaction falls between a read of the queue and the watch that follows it.
+  // The compaction happens between a read of the queue and the watch that follows it.
   let looks = 0;
   local.member.txn = async (request) => {
     const response = await txn(request);

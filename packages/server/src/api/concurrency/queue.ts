@@ -1,10 +1,10 @@
 /**
- * The queue in which calls of the Lock and Election services wait for each other, and for clients that
- * queue on their own. Each waiter has a key in the queue and watches the key before it. The order of the
- * queue is kept in the store alone; this process keeps nothing but the calls.
+ * The wait queue behind the Lock and Election services, shared with clients that implement the same recipe
+ * themselves. Each waiter has a key in the queue and watches its predecessor. The queue order lives only in
+ * the store; this process tracks only the pending calls.
  *
- * A call that fails (its client went away, its time was up, the server stops) deletes its key, so that
- * nobody waits for it.
+ * A call that fails (client disconnect, deadline, server shutdown) deletes its key so that it does not block
+ * other waiters.
  */
 import {
   enterQueue,
@@ -29,14 +29,14 @@ import type { Later } from "../../lib/reply.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
-/** TTL of a lease that the server grants for a call without one. Only the client can keep it alive. */
+/** TTL of the lease granted for a call that has none. Only the client can keep it alive. */
 const LEASE_TTL_SECONDS = 60;
 
 export interface PlaceRequest {
   readonly name: Uint8Array;
-  /** 0 if the server is to grant one. */
+  /** 0 to have the server grant a lease. */
   readonly lease: bigint;
-  /** The value of the key; undefined if it does not matter. */
+  /** The key's value, or undefined if the value is irrelevant. */
   readonly value?: Uint8Array | undefined;
 }
 
@@ -46,7 +46,7 @@ export interface Held {
   readonly key: Uint8Array;
   readonly lease: bigint;
   readonly entry: QueueEntry;
-  /** Header of the response that showed the key at the head. */
+  /** Header of the response in which the key was at the head. */
   readonly header: ResponseHeader | undefined;
 }
 
@@ -60,22 +60,19 @@ export class Queue {
   readonly #member: MemberPort;
   readonly #lost: EtcdStatus;
 
-  /**
-   * `lost` is the error for a call whose key is deleted before its turn, for example because its lease has
-   * expired.
-   */
+  /** `lostError` is thrown if a call's key is deleted before it reaches the head, for example on lease expiry. */
   constructor(member: MemberPort, lost: EtcdStatus) {
     this.#member = member;
     this.#lost = lost;
   }
 
   /**
-   * Resolves when the lease's key is the oldest of the queue. A key that is already there keeps its place.
-   * Rejects with an `EtcdError`, also after an abort. The lease then has no key in the queue, unless the
-   * key was at the head before or could not be deleted.
+   * Resolves when the lease's key is the oldest in the queue. An existing key keeps its position. Rejects
+   * with an `EtcdError`, including on abort. The key is then removed from the queue, unless it was already at
+   * the head before the call or the deletion fails.
    */
   hold({ name, lease, value }: PlaceRequest, signal: AbortSignal): Promise<Held> {
-    // Copy the bytes: they refer to the memory of the whole request, and the wait may be long.
+    // Copy the bytes, because they would pin the whole request buffer during a potentially long wait.
     const own = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
     return lease === 0n ? this.#takeWithLease(own, signal) : this.#take(own, signal);
   }
@@ -104,8 +101,8 @@ export class Queue {
       return { name, key, lease, entry, header };
     } catch (error) {
       await settled(this.#member.txn(leaveQueue(key, entry.createRevision)));
-      // The key belonged to an earlier call, which has deleted it. Clients that give up may call again at
-      // once, so this call enters the queue anew.
+      // The key belonged to an earlier call, which has since deleted it. Clients may retry immediately after
+      // canceling, so enqueue this call again.
       const wasOthers = entry.before !== undefined && this.#isLost(error);
       if (wasOthers && !signal.aborted) return this.#take(wanted, signal);
       throw error;
@@ -116,7 +113,7 @@ export class Queue {
     return error instanceof EtcdError && error.is(this.#lost);
   }
 
-  /** Corrects the value of a key that was already there with another one. */
+  /** Updates the value of a preexisting key if it differs. */
   async #correct({ key, lease }: Place, entry: QueueEntry, value: Uint8Array): Promise<void> {
     if (entry.before === undefined || Buffer.compare(entry.before.value, value) === 0) return;
     const request = sayInQueue(key, entry.createRevision, { value, lease });
@@ -129,7 +126,7 @@ export class Queue {
     entry: QueueEntry,
     signal: AbortSignal,
   ): Promise<ResponseHeader | undefined> {
-    // The key was at the head before this call, and stays there even if the call is aborted.
+    // The key was already at the head before this call, so it stays even if the call is aborted.
     if (entry.isHead && entry.before !== undefined) return entry.header;
     const header = entry.isHead ? entry.header : await this.#untilHead(place, entry, signal);
     if (signal.aborted) throw EtcdError.from(EtcdErrors.contextCanceled);
@@ -137,8 +134,8 @@ export class Queue {
   }
 
   /**
-   * Each read is linearizable. Otherwise a member that is cut off could see its key at the head of the
-   * queue long after the others have deleted it.
+   * Reads are linearizable. Otherwise a partitioned member could see its key at the head of the queue long
+   * after the rest of the cluster had deleted it.
    */
   async #untilHead(
     { prefix, key }: Place,
@@ -171,7 +168,7 @@ export class Queue {
   }
 }
 
-/** Ignores a failure, because the keys are deleted when their lease expires. */
+/** Ignores cleanup failures, because the keys are deleted anyway when their lease expires. */
 async function settled(cleaning: Later<unknown>): Promise<void> {
   try {
     await cleaning;

@@ -20,14 +20,14 @@ async function serve(
   }
 }
 
-/** Resolves once a call that waits has its key and watches the one before it. */
+/** Resolves once a blocked call has created its key and is watching its predecessor. */
 async function waits(local: LocalMember): Promise<void> {
   while (local.watch.watchable.counts.watchers < 2) {
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
-test("a lock is answered with its key and a complete header, and unlocked by the key", () =>
+test("Lock returns its key and a complete header, and Unlock releases it by key", () =>
   serve(async (api, local) => {
     const { key, header } = await api.call(Lock.lock, { name, lease: 1n });
     assert.equal(Buffer.from(key).toString(), "n/1");
@@ -41,13 +41,13 @@ test("a lock is answered with its key and a complete header, and unlocked by the
     assert.deepEqual(local.keys(), []);
   }, 1n));
 
-test("a stopping server ends waiting calls at once, and their keys are deleted", () =>
+test("a stopping server cancels waiting calls immediately and deletes their keys", () =>
   serve(
     async (api, local) => {
       await api.call(Lock.lock, { name, lease: 1n });
       const waiting = api.failure(Lock.lock, { name, lease: 2n });
       await waits(local);
-      // Longer than any test: the server could not stop in time if the waiting call did not end.
+      // The grace period exceeds the test timeout, so this passes only if the waiting call is canceled.
       const stopped = api.server.stop(600_000);
       assert.deepEqual(await waiting, { code: 14, text: "etcdserver: server stopped" });
       await stopped;
@@ -58,7 +58,7 @@ test("a stopping server ends waiting calls at once, and their keys are deleted",
     2n,
   ));
 
-test("a call that requires a leader does not go on waiting when the leader is lost", () =>
+test("a call that requires a leader stops waiting when the leader is lost", () =>
   serve(
     async (api, local) => {
       await api.call(Election.campaign, { name, lease: 1n });
@@ -71,7 +71,7 @@ test("a call that requires a leader does not go on waiting when the leader is lo
     2n,
   ));
 
-test("a candidate whose key is gone when its turn comes does not lead", () =>
+test("a candidate whose key was deleted while waiting does not become leader", () =>
   serve(
     async (api, local) => {
       await api.call(Election.campaign, { name, lease: 1n });
@@ -84,7 +84,7 @@ test("a candidate whose key is gone when its turn comes does not lead", () =>
     2n,
   ));
 
-test("a leader that does not name its lease keeps it", () =>
+test("Proclaim without a lease keeps the leader's existing lease", () =>
   serve(async (api, local) => {
     const { leader } = await api.call(Election.campaign, { name, lease: 1n });
     assert.ok(leader !== undefined);

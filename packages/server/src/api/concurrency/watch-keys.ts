@@ -3,9 +3,9 @@ import { createDeferred } from "../../lib/deferred.ts";
 import type { WatchPort } from "../../member/ports.ts";
 
 /**
- * Yields the events of some keys, one response at a time. The member sends the next response only after the
- * last one was handled, so nothing accumulates here. Ends at an abort, or when the required history is
- * compacted.
+ * Yields events for the given watchers, one response at a time. The member sends the next response only after
+ * the previous one is consumed, so nothing is buffered here. Returns on abort or if the required revision has
+ * been compacted.
  */
 export async function* watchKeys(
   member: WatchPort,

@@ -5,8 +5,8 @@ import { RpcError, StatusCode } from "../../rpc/status.ts";
 import type { ClientHandler } from "../on-behalf.ts";
 
 /**
- * Makes a handler report errors as etcd's Lock and Election services do. These services are clients of etcd's
- * other services: they pass on the texts of errors, but not their codes.
+ * Wraps a handler to report errors as etcd's Lock and Election services do. In etcd these are clients of the
+ * other services, so they preserve error messages but lose the status codes.
  */
 export function withoutErrorCodes<Request, Response>(
   handler: (own: MemberPort, request: Request, call: Call) => Promise<Response>,

@@ -1,4 +1,4 @@
-/** The API of a scripted member, served on a socket, and a client that speaks to it. */
+/** Serves a scripted member's API on a socket and provides a client for it. */
 import { once } from "node:events";
 import {
   Client,
@@ -64,11 +64,11 @@ export type ApiClient = Awaited<ReturnType<typeof serveApi>>;
 export interface ServeOptions {
   readonly sinkBytesMax?: number;
   readonly slowRequestMs?: number;
-  /** The clock of the API. The transport uses the machine's. */
+  /** The API's clock. The transport uses the real clock. */
   readonly clock?: Clock;
 }
 
-/** Serves the member's API on a free port of the loopback, until the test ends. */
+/** Serves the member's API on a free loopback port until the test ends. */
 export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
   const lines: LogLine[] = [];
   const broken: InvariantError[] = [];
@@ -121,7 +121,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
     });
   }
 
-  /** The status of a call that must fail. */
+  /** Returns the status of a call that is expected to fail. */
   async function failure<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -129,7 +129,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
   ): Promise<Failure> {
     try {
       const response = await call(method, request, metadata);
-      throw new Error(`answered ${JSON.stringify(response)}`);
+      throw new Error(`unexpected success: ${JSON.stringify(response)}`);
     } catch (error) {
       const { code, details } = error as ServiceError;
       return { code, text: details };
@@ -149,7 +149,7 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
     return new Conversation(method, duplex);
   }
 
-  /** All responses of a server stream; rejects with a `ServiceError`. */
+  /** Collects all responses of a server stream. Rejects with a `ServiceError`. */
   async function collect<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,

@@ -10,7 +10,7 @@ import { applyTxn } from "../../mvcc/apply-txn.ts";
 import { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import { scriptMember, type ScriptedMember } from "./scripted-member.ts";
 
-/** The id of a lease whose id the member chooses. */
+/** The ID that the member assigns to a granted lease. */
 export const OWN_LEASE = 0xabcn;
 
 /** A member without a cluster. Keys and watches are real, and requests are applied at once. */
@@ -20,7 +20,7 @@ export interface LocalMember {
   readonly leases: Set<bigint>;
   /** All existing keys, in order. */
   keys(): string[];
-  /** Ends the lease and deletes its keys. */
+  /** Revokes the lease and deletes its keys. */
   endLease(id: bigint): void;
 }
 

@@ -1,4 +1,4 @@
-/** A member whose answers the test defines. Methods that it does not define fail with "not scripted". */
+/** A stub member whose responses the test defines. Undefined methods fail with "not scripted". */
 import { EtcdError, type WatchCreateRequest, WatchResponse } from "@kvorum/proto";
 import type { MemberPort, WatchSink, WatchStreamPort } from "../../member/ports.ts";
 
@@ -26,7 +26,7 @@ export class ScriptedWatchStream implements WatchStreamPort {
   resumes = 0;
   isClosed = false;
   onClose: () => void = () => undefined;
-  /** Thrown by `create` while it is set. */
+  /** If set, `create` throws this error. */
   refusal: Error | undefined;
 
   constructor(sink: WatchSink) {
@@ -61,7 +61,7 @@ export class ScriptedWatchStream implements WatchStreamPort {
   }
 }
 
-/** For a cluster with another member, m3, of this release. */
+/** Returns a `releases` stub for a cluster where another member, m3, runs the given release. */
 export function releasesWith(release: string, isConnected = true): MemberPort["releases"] {
   return () => Promise.resolve([{ id: 0xabn, name: "m3", release, isConnected }]);
 }
