@@ -7,7 +7,10 @@ import type { EntrySlice } from "../lib/entry-slice.ts";
  */
 export class ContentDigest {
   readonly #data = createHash("sha256");
-  /** Bucket names and lengths are hashed separately, so that adjacent entries take a single update. */
+  /**
+   * Bucket names and entry lengths are hashed separately, so that adjacent entries need only one `update`
+   * call.
+   */
   readonly #framing = createHash("sha256");
   #bucket = "";
 

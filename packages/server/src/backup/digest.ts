@@ -1,7 +1,7 @@
 /**
- * The trailer of a snapshot file: 32 bytes of SHA-256 over the image before it. An image is whole
- * pages, so a file has a trailer exactly when its size modulo 512 is 32; a database file copied
- * from a data directory has none.
+ * The trailer of a snapshot file: the 32-byte SHA-256 of the preceding database image. An image consists of
+ * whole pages, so a file has a trailer if and only if its size modulo 512 is 32. A database file copied from
+ * a data directory has no trailer.
  */
 import { createHash } from "node:crypto";
 import type { RandomAccessSource } from "./random-access-source.ts";
@@ -17,7 +17,10 @@ export function hasDigest(fileBytes: number): boolean {
   return fileBytes % SECTOR_BYTES === DIGEST_BYTES;
 }
 
-/** True for a database file without a trailer. Any other size means a digest, or a file that was cut or extended. */
+/**
+ * True for a database file without a trailer. Any other size means that the file has a digest, or was
+ * truncated or extended.
+ */
 export function isBareImage(fileBytes: number): boolean {
   return fileBytes % SECTOR_BYTES === 0;
 }
@@ -27,14 +30,14 @@ export function imageBytesOf(fileBytes: number): number {
   return hasDigest(fileBytes) ? fileBytes - DIGEST_BYTES : fileBytes;
 }
 
-/** The file has no digest, or its digest does not match its content. Texts are etcd's. */
+/** The file has no digest, or its digest does not match its content. The messages match etcd's. */
 export class SnapshotDigestError extends Error {
   override readonly name = "SnapshotDigestError";
 }
 
 /**
- * Hashes the bytes that are read through it, as far as they are read in file order, so that an import need not
- * read the file again to verify it.
+ * Hashes the bytes read through it as long as the reads are sequential, so that an import does not have to
+ * reread the file to verify it.
  */
 export class DigestSource implements RandomAccessSource {
   readonly #inner: RandomAccessSource;
@@ -57,7 +60,7 @@ export class DigestSource implements RandomAccessSource {
   }
 
   async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
-    // A short gap is filled, because the reads after it often cover the rest of the file in order.
+    // Hash across a short gap, because later reads often cover the rest of the file sequentially.
     if (offset > this.#hashed && offset - this.#hashed <= GAP_BYTES_MAX) {
       await this.#advance(offset);
     }
@@ -66,7 +69,7 @@ export class DigestSource implements RandomAccessSource {
     return bytes;
   }
 
-  /** Reads the bytes that are missing, and throws `SnapshotDigestError` unless the file is as it was saved. */
+  /** Hashes the remaining bytes. Throws `SnapshotDigestError` if the digest is missing or does not match. */
   async verify(): Promise<void> {
     if (!hasDigest(this.size)) {
       throw new SnapshotDigestError("snapshot missing hash but --skip-hash-check=false");

@@ -2,15 +2,16 @@ import { readFully } from "../env/file-io.ts";
 import type { File, FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 
-/** A file of known, unchanging size that can be read anywhere. */
+/** A fixed-size file that can be read at any offset. */
 export interface RandomAccessSource {
   /** The file's path, for messages. */
   readonly name: string;
-  /** Bytes. */
+  /** The file size in bytes. */
   readonly size: number;
   /**
-   * Exactly `length` bytes from `offset`; the range lies within `size`. The caller owns the buffer, which is
-   * not written to again. It may be `into`, a buffer of this length that the caller no longer needs.
+   * Reads exactly `length` bytes at `offset`. The range must lie within `size`. The caller owns the returned
+   * buffer, and the source does not write to it again. The source may reuse `into`, a spare buffer of the
+   * same length.
    */
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array>;
 }
@@ -28,7 +29,7 @@ export class FileSource implements RandomAccessSource {
     this.#file = file;
   }
 
-  /** Opens for reading; rejects as `FileSystem.open` does. */
+  /** Opens the file read-only. Rejects with the errors of `FileSystem.open`. */
   static async open(fs: FileSystem, path: string): Promise<FileSource> {
     const file = await fs.open(path);
     try {
@@ -39,7 +40,7 @@ export class FileSource implements RandomAccessSource {
     }
   }
 
-  /** Throws `CorruptionError` when the file has become shorter. */
+  /** Throws `CorruptionError` if the file has been truncated since it was opened. */
   async read(
     offset: number,
     length: number,
@@ -49,13 +50,13 @@ export class FileSource implements RandomAccessSource {
     this.#reads.add(reading);
     const count = await reading.finally(() => this.#reads.delete(reading));
     if (count < length) {
-      const reason = `file ends, ${length - count} more bytes wanted`;
+      const reason = `unexpected end of file: ${length - count} bytes are missing`;
       throw new CorruptionError(this.name, offset + count, reason);
     }
     return buffer;
   }
 
-  /** Waits for reads whose callers have stopped waiting. */
+  /** Waits for in-flight reads, including abandoned ones, and closes the file. */
   async close(): Promise<void> {
     await Promise.allSettled(this.#reads);
     await this.#file.close();

@@ -14,7 +14,7 @@ function statusOf(file: Uint8Array): Promise<SnapshotStatus> {
   return readSnapshotStatus(bytesSource("snapshot.db", file));
 }
 
-test("a file saved by etcd 3.7.1 has the status that etcdutl 3.7.1 gave it", async () => {
+test("the status of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {
   const packed = readFileSync(join(import.meta.dirname, "testdata/etcd-3.7.1.db.gz"));
   const file = gunzipSync(packed);
   await new DigestSource(bytesSource("snapshot.db", file)).verify();
@@ -27,7 +27,7 @@ test("a file saved by etcd 3.7.1 has the status that etcdutl 3.7.1 gave it", asy
   });
 });
 
-test("a store without storage version has an empty one", async () => {
+test("a store without a storage version reports an empty version", async () => {
   const status = await statusOf(await imageOf([memoryBucket("meta", [])]));
   assert.deepEqual(status, {
     hash: status.hash,
@@ -55,7 +55,7 @@ const wrongEntries: { what: string; entry: BucketEntry; message: RegExp }[] = [
 ];
 
 for (const { what, entry, message } of wrongEntries) {
-  test(`${what} is named`, async () => {
+  test(`reports ${what}`, async () => {
     const image = await imageOf([memoryBucket("key", [entry])]);
     await assert.rejects(statusOf(image), (error: unknown) => {
       assert.ok(error instanceof CorruptionError);

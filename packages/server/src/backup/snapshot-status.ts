@@ -1,6 +1,6 @@
 /**
- * The answer of `snapshot status`: the numbers that etcd's tool computes, from one walk over the whole image
- * that also checks its structure. The caller verifies the digest.
+ * Computes the result of `snapshot status`: the same values as etcd's tool, from a single pass over the image
+ * that also validates its structure. The caller verifies the digest.
  */
 import { DecodeError, KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../lib/bytes.ts";
@@ -15,7 +15,7 @@ import { META_KEY } from "./buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
 import type { RandomAccessSource } from "./random-access-source.ts";
 
-/** The order of the fields is that of etcd's JSON. */
+/** The fields are in the same order as in etcd's JSON output. */
 export interface SnapshotStatus {
   /** CRC-32C over every bucket's name, keys and values, in order. */
   readonly hash: number;
@@ -23,13 +23,13 @@ export interface SnapshotStatus {
   readonly revision: number;
   /** Keys whose last version is not a tombstone. */
   readonly totalKey: number;
-  /** Bytes of the image, without the digest. */
+  /** The size of the image in bytes, excluding the digest. */
   readonly totalSize: number;
   /** Storage version, "3.7.0"; empty when the store has none. */
   readonly version: string;
 }
 
-/** Throws `CorruptionError` for a file that is not a sound image. `validate` may reject entries as well. */
+/** Throws `CorruptionError` if the file is not a valid image. `validate` may also reject entries. */
 export async function readSnapshotStatus(
   source: RandomAccessSource,
   validate?: (bucket: string, entries: readonly EntrySlice[]) => Promise<void>,
@@ -48,7 +48,7 @@ export async function readSnapshotStatus(
   return tally.result(image.bytes);
 }
 
-/** Live keys are spread over this many sets: one set of V8 ends at 2^24 elements. */
+/** Live keys are sharded over this many sets, because a V8 `Set` holds at most 2^24 elements. */
 const KEY_SETS = 256;
 
 class StatusTally {

@@ -11,7 +11,7 @@ const buckets = [
   numberedBucket("lease", 3, { key: 8, value: 70_000 }),
 ];
 
-test("a stream is an image in chunks of whole pages and then its digest", async () => {
+test("a stream yields the image in chunks of whole pages, followed by its digest", async () => {
   const stream = await openSnapshotStream(buckets);
   const chunks: Buffer[] = [];
   for await (const chunk of stream.chunks) {
@@ -28,7 +28,7 @@ test("a stream is an image in chunks of whole pages and then its digest", async 
   assert.equal((await readImage(file)).length, 2);
 });
 
-test("chunks that are given back are written again, and the file is the same", async () => {
+test("released chunks are reused without changing the file's content", async () => {
   const whole = await collect((await openSnapshotStream(buckets)).chunks);
   const stream = await openSnapshotStream(buckets);
   const memory = new Set<ArrayBufferLike>();
@@ -53,7 +53,7 @@ test("a saved file passes the digest check, an altered one does not", async () =
   );
 });
 
-test("a file without digest is refused", async () => {
+test("a file without a digest is rejected", async () => {
   const file = await collect((await openSnapshotStream(buckets)).chunks);
   await assert.rejects(new DigestSource(bytesSource("file", file.subarray(0, -32))).verify(), {
     message: "snapshot missing hash but --skip-hash-check=false",

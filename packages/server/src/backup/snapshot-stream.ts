@@ -1,6 +1,6 @@
 /**
- * The snapshot file as a stream: a bbolt image and the SHA-256 of it. Memory stays flat and no
- * temporary file is written, whatever the size of the store.
+ * Streams a snapshot file: a bbolt image followed by its SHA-256. Memory use is constant and no temporary
+ * file is written, regardless of the size of the store.
  */
 import { createHash } from "node:crypto";
 import type { BucketSource } from "./bolt/bucket-source.ts";
@@ -15,18 +15,18 @@ export interface SnapshotStream {
   /** Size of the file, digest included. */
   readonly totalBytes: number;
   /**
-   * The file in order, once: chunks of whole pages, then the digest in a chunk of its own. Entries
-   * are read as chunks are pulled; ending the iteration early ends the sources' iterations.
+   * Yields the file once, in order: chunks of whole pages, then the digest as a separate chunk. Entries are
+   * read lazily as chunks are pulled. Stopping early also closes the sources' iterators.
    */
   readonly chunks: AsyncGenerator<Buffer>;
-  /** Gives back a chunk whose memory may be used again. */
+  /** Releases a chunk so that its memory can be reused. */
   release(chunk: Buffer): void;
 }
 
 /**
- * Plans the file from one pass over the lengths of all entries. `buckets` are in ascending order of name and
- * stay frozen until the stream has ended. Chunks have `chunkBytes` or a little less, by default 128 KiB; an
- * entry that is longer gets a longer chunk. Rejects when a source does.
+ * Plans the file in one pass over the lengths of all entries. `buckets` must be sorted by name and must not
+ * change until the stream ends. A chunk holds up to `chunkBytes` (128 KiB by default), unless a single entry
+ * is larger. Rejects if a source fails.
  */
 export async function openSnapshotStream(
   buckets: readonly BucketSource[],

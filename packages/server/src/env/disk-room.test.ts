@@ -22,7 +22,7 @@ const measure = async (room: DiskRoom, times: number): Promise<void> => {
   for (let count = 0; count < times; count++) await room.measure();
 };
 
-test("the disk is short of room below a limit, until there is clearly more", async () => {
+test("the low-disk state is set below a threshold and clears only well above it", async () => {
   const { fs, room } = setUp();
   const states: boolean[] = [];
   for (const free of [100, 17, 15, 17, 40, 49, 17]) {
@@ -33,7 +33,7 @@ test("the disk is short of room below a limit, until there is clearly more", asy
   assert.deepEqual(states, [false, false, true, true, true, false, false]);
 });
 
-test("writes wait for room, and go on with all their data", async () => {
+test("writes wait for free space and then complete without losing data", async () => {
   const { fs, room } = setUp();
   fs.freeMib = 0;
   const written = replaceFile(room.files, "/", "file", Buffer.from("content"));
@@ -45,7 +45,7 @@ test("writes wait for room, and go on with all their data", async () => {
   assert.ok(!room.isFull);
 });
 
-test("the reserve grows when there is room, and is given back when there is none", async () => {
+test("the reserve grows while space is free and is released when the disk is full", async () => {
   const { fs, room } = setUp();
   await measure(room, 10);
   assert.equal((await tryStat(fs, "/reserve"))?.size, 16 * MIB);
@@ -60,7 +60,7 @@ test("the reserve grows when there is room, and is given back when there is none
   assert.equal(await tryStat(fs, "/reserve"), undefined, "the disk is still short of room");
 });
 
-test("a disk that refuses writes although it has room is broken", async () => {
+test("a disk that rejects writes despite free space is treated as broken", async () => {
   const { fs, room } = setUp();
   fs.refuses = true;
   await assert.rejects(replaceFile(room.files, "/", "file", Buffer.from("content")), {
@@ -68,7 +68,7 @@ test("a disk that refuses writes although it has room is broken", async () => {
   });
 });
 
-test("who waits when the member stops gets the error", async () => {
+test("waiting writes fail when the member stops", async () => {
   const { fs, room } = setUp();
   fs.freeMib = 0;
   const waiting = room.outlast(() => room.requireFree(MIB));
@@ -78,7 +78,7 @@ test("who waits when the member stops gets the error", async () => {
 
 const failingStatfs = () => Promise.reject(Object.assign(new Error("statfs"), { code: "ENOSYS" }));
 
-test("a failing statfs is logged once and rejects no write", async (t) => {
+test("a failing statfs is logged once and does not cause writes to be rejected", async (t) => {
   const { fs, room, warnings } = setUp();
   fs.freeMib = 1;
   await room.measure();

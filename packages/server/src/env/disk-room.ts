@@ -1,6 +1,6 @@
 /**
- * The room on the disk of one directory. A full disk is a state that passes, not a failure: what needs room waits here
- * until there is some.
+ * Monitors the free space on the disk that holds a directory. A full disk is treated as a transient
+ * condition, not a failure: operations that need space block here until it is available.
  */
 import { errorCode } from "../lib/error-code.ts";
 import type { Env } from "./env.ts";
@@ -14,25 +14,25 @@ const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 
 const RESERVE_BYTES_MAX = 64 * MIB;
-/** Mebibytes that the reserve grows by with each measurement, so that it disturbs nobody. */
+/** The reserve grows by this many MiB per measurement, to limit the impact on other I/O. */
 const RESERVE_STEPS = 8;
-/** The reserve begins to grow after this many measurements, so that members that run briefly write none. */
+/** The reserve starts to grow after this many measurements, so that short-lived members do not write one. */
 const MEASUREMENTS_BEFORE_RESERVE = 5;
 
 const RETRY_MS = 100;
 /**
- * A disk that refuses so many times in a row, although the file system has plenty of room, is broken: a volume may promise
- * more than it has. That does not pass by waiting.
+ * A disk that reports ENOSPC this many times in a row while the file system shows plenty of free space is
+ * considered broken: a volume may advertise more space than it has. Waiting does not fix that.
  */
 const REFUSALS_MAX = 10;
 
-/** If less is left, the disk is short of room: a sixty-fourth of it, but 16 to 256 MiB, and an eighth of a tiny one. */
+/** The low-disk threshold: 1/64 of the disk, clamped to 16 to 256 MiB, or 1/8 of a tiny disk. */
 export function shortBytes({ totalBytes }: DiskSpace): number {
   const least = Math.min(16 * MIB, totalBytes / 8);
   return Math.min(256 * MIB, Math.max(least, totalBytes / 64));
 }
 
-/** If so much is left, the disk is not short of room any more, even when the reserve is there again. */
+/** The free space at which the low-disk state clears. It includes the space needed to recreate the reserve. */
 export function ampleBytes(space: DiskSpace): number {
   return 2 * shortBytes(space) + reserveBytes(space);
 }
@@ -41,12 +41,12 @@ function reserveBytes(space: DiskSpace): number {
   return Math.min(RESERVE_BYTES_MAX, shortBytes(space));
 }
 
-/** No work of a member needs so much at once. */
+/** True if more space is free than any single operation of a member needs. */
 function hasPlenty({ freeBytes, totalBytes }: DiskSpace): boolean {
   return freeBytes >= Math.min(GIB, totalBytes / 4);
 }
 
-/** Stands for the error of a write that was not even tried. */
+/** A synthetic ENOSPC for a write that was not attempted. */
 class NoRoomError extends Error {
   override readonly name = "NoRoomError";
   readonly code = "ENOSPC";
@@ -55,12 +55,12 @@ class NoRoomError extends Error {
 export interface DiskRoomOptions {
   readonly env: Pick<Env, "clock" | "fs" | "log" | "random">;
   readonly directory: string;
-  /** A file that holds some room for when the disk is full. */
+  /** The path of the reserve file, which holds space that is released when the disk fills up. */
   readonly reservePath?: string;
 }
 
 export class DiskRoom {
-  /** The file system of `env`, but what lacks room waits for it. Reading and syncing are as before. */
+  /** Wraps `env.fs` so that operations that run out of space wait and retry. Reads and syncs are unaffected. */
   readonly files: FileSystem;
   readonly #options: DiskRoomOptions;
   readonly #reserve: ReserveFile | undefined;
@@ -69,7 +69,7 @@ export class DiskRoom {
   #measurements = 0;
   /** True while statfs fails, as under a seccomp filter or on some network file systems. */
   #isUnmeasurable = false;
-  /** Calls that wait for room. */
+  /** The number of calls that are waiting for free space. */
   #waiting = 0;
   #hasGivenUp = false;
 
@@ -83,22 +83,22 @@ export class DiskRoom {
     }
   }
 
-  /** At the last measurement; undefined if the file system does not tell. */
+  /** The result of the last measurement, or undefined if the file system does not report its space. */
   get space(): DiskSpace | undefined {
     return this.#space;
   }
 
-  /** True if the member should take nothing new. What is under way still has room. */
+  /** True if the member should reject new writes. In-flight work still has space to finish. */
   get isShort(): boolean {
     return this.#isShort || this.isFull;
   }
 
-  /** True while something waits for room. */
+  /** True while an operation is waiting for free space. */
   get isFull(): boolean {
     return this.#waiting > 0;
   }
 
-  /** Call it at intervals. Keeps the reserve, too. */
+  /** Measures the free space and grows the reserve. Call this periodically. */
   async measure(): Promise<void> {
     const space = await this.#look();
     if (space === undefined) {
@@ -114,14 +114,14 @@ export class DiskRoom {
     try {
       await this.#reserve?.grow(reserveBytes(space), RESERVE_STEPS);
     } catch (error) {
-      // The next measurement notices that the disk has become full.
+      // The next measurement detects that the disk is full.
       if (!isLackOfRoom(error)) throw error;
     }
   }
 
   /**
-   * Repeats `attempt` for as long as it fails because the disk is full. Other errors are the caller's. `refusalsMax`: see
-   * `REFUSALS_MAX`.
+   * Retries `attempt` as long as it fails because the disk is full. Other errors propagate. For
+   * `spuriousErrorsMax`, see `SPURIOUS_ERRORS_MAX`.
    */
   async outlast<T>(attempt: () => Promise<T>, refusalsMax: number = REFUSALS_MAX): Promise<T> {
     try {
@@ -138,8 +138,8 @@ export class DiskRoom {
   }
 
   /**
-   * For `outlast`, before work that a lack of room would break: rejects if fewer bytes are free, or less than a sixteenth
-   * of a tiny disk.
+   * Rejects with ENOSPC if less than `bytes` is free, capped at 1/16 of the disk. Use this inside
+   * `retryWhileFull`, before work that must not run out of space midway.
    */
   async requireFree(bytes: number): Promise<void> {
     const space = await this.#look();
@@ -148,7 +148,10 @@ export class DiskRoom {
     if (space.freeBytes < wanted) throw new NoRoomError("the disk is full");
   }
 
-  /** To be called when the member stops: whoever waits for room gets the error of the last attempt. */
+  /**
+   * Call this when the member stops. Operations that are waiting for space fail with the error of their last
+   * attempt.
+   */
   giveUp(): void {
     this.#hasGivenUp = true;
   }
@@ -164,13 +167,13 @@ export class DiskRoom {
       const canWait = space !== undefined || this.#isUnmeasurable;
       if (!canWait || refusals > refusalsMax || this.#hasGivenUp) throw error;
       if (!(await this.#reserve?.release())) {
-        if (!isReported) log.warn("the disk is full; writes wait for room", { error });
+        if (!isReported) log.warn("the disk is full; writes are waiting for free space", { error });
         isReported = true;
         await sleep(clock, RETRY_MS);
       }
       try {
         const result = await attempt();
-        if (isReported) log.info("the disk has room again; writes go on");
+        if (isReported) log.info("disk space is available again; writes have resumed");
         return result;
       } catch (again) {
         if (!isLackOfRoom(again)) throw again;
@@ -186,7 +189,7 @@ export class DiskRoom {
       this.#isUnmeasurable = false;
     } catch (error) {
       this.#space = undefined;
-      // Before the first start there is no directory yet.
+      // The directory does not exist before the first start.
       const isFailure = errorCode(error) !== "ENOENT";
       if (isFailure && !this.#isUnmeasurable) {
         env.log.warn(

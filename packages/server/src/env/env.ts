@@ -1,26 +1,26 @@
 /**
- * The seam through which time, randomness, disk and logging enter the daemon.
+ * The interfaces through which the daemon accesses time, randomness, the disk and logging.
  *
- * Nothing outside this folder and `main.ts` may touch the clock, timers, `node:fs`, random sources or
- * the standard streams. A simulator replaces every member of `Env` by a deterministic twin and owns
- * time itself, so a whole cluster can run from one seed.
+ * No code outside this directory and `main.ts` may use the clock, timers, `node:fs`, random sources or the
+ * standard streams directly. The simulator replaces every member of `Env` with a deterministic fake and
+ * controls time, so a whole cluster can run from one seed.
  */
 import type { FileSystem } from "./file-system.ts";
 
-/** A pending call made by `Clock.setTimer`. */
+/** A pending timer created by `Clock.setTimer`. */
 export interface Timer {
   /** Idempotent; after it returns the callback will not run. */
   cancel(): void;
 }
 
 export interface Clock {
-  /** Milliseconds (with fraction) from an arbitrary origin; never goes back. For durations. */
+  /** Fractional milliseconds since an arbitrary origin. Never decreases. Use this for durations. */
   monotonicMs(): number;
-  /** Milliseconds since the Unix epoch; may jump. For display and log stamps only. */
+  /** Milliseconds since the Unix epoch; may jump. For display and log timestamps only. */
   wallMs(): number;
   /** Runs `callback` once, not before `delayMs` milliseconds have passed. Does not keep the process alive. */
   setTimer(delayMs: number, callback: () => void): Timer;
-  /** Runs `callback` in the next turn of the event loop, after pending I/O had its chance. */
+  /** Runs `callback` in the next event-loop iteration, after pending I/O callbacks. */
   defer(callback: () => void): void;
 }
 
@@ -35,16 +35,16 @@ export interface Random {
 
 export type LogLevel = "debug" | "info" | "warn" | "error" | "dpanic" | "panic" | "fatal";
 
-/** `console` is for people: the same content in columns, with only the fields as JSON. */
+/** `console` is the human-readable format: the same content in columns, with only the fields as JSON. */
 export type LogFormat = "json" | "console";
 
-/** Extra members of a log line. `bigint` is printed in decimal, an `Error` as its message. */
+/** Extra fields of a log line. A `bigint` is printed in decimal, and an `Error` as its message. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * Structured logging, usually one JSON object a line: `level`, `ts`, `caller`, `msg`, then the fields.
- * A line is handed to the operating system before the call returns. `fatal` only logs: ending the
- * process is up to the caller.
+ * Structured logging, usually one JSON object per line: `level`, `ts`, `caller`, `msg`, then the fields. A
+ * line is passed to the operating system before the call returns. `fatal` only logs; the caller is
+ * responsible for exiting.
  */
 export interface Log {
   debug(msg: string, fields?: LogFields): void;
@@ -52,9 +52,12 @@ export interface Log {
   warn(msg: string, fields?: LogFields): void;
   error(msg: string, fields?: LogFields): void;
   fatal(msg: string, fields?: LogFields): void;
-  /** Whether a line of this level would be written; guards fields that are costly to build. */
+  /** Reports whether this level is enabled. Use it to guard fields that are expensive to build. */
   enabled(level: LogLevel): boolean;
-  /** The same log under another `caller`: a file below `src`, for example `member/apply/apply.ts:1`. */
+  /**
+   * Returns the same log with a different `caller`: a path relative to `src`, for example
+   * `member/apply/apply.ts:1`.
+   */
   withCaller(caller: string): Log;
 }
 

@@ -1,10 +1,10 @@
-/** Complete reads and writes of a `File`, whose own calls may be short. */
+/** Helpers that handle the short reads and writes of a `File`. */
 import type { File, FileStat, FileSystem } from "./file-system.ts";
 import { errorCode } from "../lib/error-code.ts";
 
 /**
- * Reads until `buffer` is full or the file ends; resolves to the count. Pieces are at most 1 MiB, so
- * that one read does not hold a thread of the pool for long.
+ * Reads until `buffer` is full or the file ends, and resolves to the byte count. Reads at most 1 MiB at a
+ * time, so that one read does not occupy a thread-pool thread for long.
  */
 export async function readFully(file: File, buffer: Uint8Array, position: number): Promise<number> {
   let done = 0;
@@ -17,7 +17,7 @@ export async function readFully(file: File, buffer: Uint8Array, position: number
   return done;
 }
 
-/** Writes all of `data`, going on after short writes. */
+/** Writes all of `data`, continuing after short writes. */
 export async function writeFully(file: File, data: Uint8Array, position: number): Promise<void> {
   let done = await file.write(data, position);
   while (done < data.length) {
@@ -25,7 +25,7 @@ export async function writeFully(file: File, data: Uint8Array, position: number)
   }
 }
 
-/** The content of a small file. Rejects with `ENOENT` if there is none. */
+/** Reads a small file whole. Rejects with `ENOENT` if it does not exist. */
 export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {
@@ -39,8 +39,8 @@ export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array
 }
 
 /**
- * Creates or replaces `directory/name` so that after a crash there is the old or the new content,
- * never a mix: writes `name.tmp`, syncs it, renames it, syncs the directory.
+ * Atomically creates or replaces `directory/name`, so that a crash leaves either the old or the new content:
+ * writes `name.tmp`, syncs it, renames it, and syncs the directory.
  */
 export async function replaceFile(
   fs: FileSystem,

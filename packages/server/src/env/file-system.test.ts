@@ -16,7 +16,7 @@ import { fileSystemConformance } from "./testing/file-system-conformance.ts";
 
 const nothing = (): Promise<void> => Promise.resolve();
 
-/** Only pending completions keep this process alive, because the real clock's timers do not. */
+/** The real clock's timers do not keep the process alive, so pending completions must. */
 const clock: Clock = {
   ...nodeClock,
   setTimer: (delayMs, callback) => {
@@ -49,7 +49,7 @@ fileSystemConformance("node", async () => {
 const writable = { access: "read-write", create: "may" } as const;
 const full = (byte: number, length = 512): Uint8Array => new Uint8Array(length).fill(byte);
 
-/** A file of 8 durable sectors of ones. */
+/** Creates a file of 8 durable sectors filled with ones. */
 async function durableFile(fs: MemoryFileSystem): Promise<File> {
   const file = await fs.open("f", writable);
   await file.write(full(1, 4096), 0);
@@ -67,7 +67,7 @@ async function sectorsAfter(fs: MemoryFileSystem): Promise<number[]> {
   });
 }
 
-test("unsynced sectors are kept, lost or zeroed one by one; synced ones stay", async () => {
+test("on a crash, each unsynced sector is independently kept, lost or zeroed, and synced sectors survive", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -82,7 +82,7 @@ test("unsynced sectors are kept, lost or zeroed one by one; synced ones stay", a
   assert.ok(seen.has("122") || seen.has("112"), "a later sector survives an earlier one");
 });
 
-test("a crash loses or keeps all that is unsynced when asked to", async () => {
+test("a crash can be configured to lose or keep all unsynced data", async () => {
   const outcomes: [CrashOutcome, number][] = [
     ["lost", 1],
     ["kept", 2],
@@ -96,7 +96,7 @@ test("a crash loses or keeps all that is unsynced when asked to", async () => {
   }
 });
 
-test("a sync covers what was written before it was called, once it has completed", async () => {
+test("a completed sync covers the writes made before it was called", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const file = await durableFile(fs);
   await file.write(full(2), 0);
@@ -116,7 +116,7 @@ test("a write to a file opened for durable writes is durable when it completes",
   assert.equal((await sectorsAfter(fs))[2], 5);
 });
 
-test("names are durable after a sync of their directory, and a rename is never half done", async () => {
+test("directory entries are durable after a directory sync, and a rename is atomic", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -132,7 +132,7 @@ test("names are durable after a sync of their directory, and a rename is never h
   assert.deepEqual([...seen].sort(), ["next,pointer:1", "pointer:1", "pointer:2"]);
 });
 
-test("a crash ends open files and calls under way", async () => {
+test("a crash invalidates open files and in-flight calls", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const file = await durableFile(fs);
   let settled = 0;

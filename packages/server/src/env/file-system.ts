@@ -1,13 +1,13 @@
 /**
- * The disk as the daemon sees it: few operations, each explicit about what is durable when.
+ * The daemon's file system interface: a few operations, each with explicit durability guarantees.
  *
- * Every operation rejects with an `Error` that has a string `code` (`ENOENT`, `EEXIST`, `EIO`,
- * `ENOSPC`, …), as Node's own. Implementations: node, memory (with a crash model), and a wrapper that
- * injects faults; one contract suite runs over all of them.
+ * Like Node's, every operation rejects with an `Error` that has a string `code` (`ENOENT`, `EEXIST`, `EIO`,
+ * `ENOSPC`, …). There are Node, in-memory (with a crash model) and fault-injecting implementations, and one
+ * conformance suite covers them all.
  */
 export interface FileStat {
   readonly kind: "file" | "directory" | "other";
-  /** Bytes of content; meaningless for a directory. */
+  /** The size in bytes; meaningless for a directory. */
   readonly size: number;
   /** Permission bits only, for example `0o600`. */
   readonly mode: number;
@@ -18,9 +18,9 @@ export interface FileStat {
 export interface OpenOptions {
   /** Default `read`. */
   readonly access?: "read" | "read-write";
-  /** `must` fails with `EEXIST` if the file is there; `may` creates it if needed. Default: never create. */
+  /** `must` fails with `EEXIST` if the file exists; `may` creates it if needed. Default: never create. */
   readonly create?: "must" | "may";
-  /** Cut an existing file to length 0. */
+  /** Truncates an existing file to length 0. */
   readonly truncate?: boolean;
   /** Permission bits of a created file. Default `0o600`. */
   readonly mode?: number;
@@ -40,8 +40,8 @@ export interface File {
   /** Reads up to `buffer.length` bytes at `position`; resolves to the count, 0 at the end of the file. */
   read(buffer: Uint8Array, position: number): Promise<number>;
   /**
-   * Like `read`, but holds the event loop: for a few microseconds if the system has the content in memory, else
-   * for as long as the disk takes. Absent where files cannot be read so.
+   * Like `read`, but blocks the event loop: for a few microseconds if the data is in the page cache,
+   * otherwise for the duration of the disk read. Undefined if the implementation has no synchronous reads.
    */
   readonly readNow?: (buffer: Uint8Array, position: number) => number;
   /** Writes at `position`, extending the file if needed. Resolves to the count, which may be short. */
@@ -52,7 +52,7 @@ export interface File {
   datasync(): Promise<void>;
   /** When resolved, content and all metadata of the file are durable (not its directory entry). */
   sync(): Promise<void>;
-  /** Cuts or extends with zeros. */
+  /** Truncates the file or extends it with zeros. */
   truncate(size: number): Promise<void>;
   stat(): Promise<FileStat>;
   close(): Promise<void>;
@@ -60,12 +60,12 @@ export interface File {
 
 export interface DiskSpace {
   readonly totalBytes: number;
-  /** What this user may still write. */
+  /** The bytes available to the current user. */
   readonly freeBytes: number;
 }
 
 export interface FileSystem {
-  /** The user id new files will belong to; compared with `FileStat.uid` of existing ones. */
+  /** The user id that owns newly created files. It is compared with `FileStat.uid` of existing files. */
   readonly uid: number;
   open(path: string, options?: OpenOptions): Promise<File>;
   stat(path: string): Promise<FileStat>;
@@ -76,25 +76,28 @@ export interface FileSystem {
   /** Replaces `to` atomically if it is a file. Durable after both directories are synced. */
   rename(from: string, to: string): Promise<void>;
   /**
-   * Gives a file a second name, durable after a sync of its directory. `EEXIST` if there is anything at `to`. A file
-   * system that has no such names rejects with a code of `noLinkCodes`.
+   * Creates a hard link, which is durable once its directory is synced. Rejects with `EEXIST` if `to` exists,
+   * or with a code in `noLinkCodes` if the file system does not support hard links.
    */
   link(from: string, to: string): Promise<void>;
   unlink(path: string): Promise<void>;
   /** Removes a file or a whole tree; nothing happens if `path` does not exist. */
   remove(path: string): Promise<void>;
-  /** The disk that `path` is on. Missing if the file system does not know. */
+  /**
+   * Returns the total and free space of the disk that holds `path`. Undefined if the file system cannot
+   * report it.
+   */
   space?(path: string): Promise<DiskSpace>;
   /**
-   * Gives a directory and its files, which others such as the storage engine may have created, to the owner of `like`.
-   * Missing where all belongs to this user anyway.
+   * Changes the owner of a directory and its files to the owner of `like`. This covers files created by other
+   * code, such as the storage engine. Undefined if everything belongs to the current user anyway.
    */
   handOver?(directory: string, like?: string): Promise<void>;
   /** When resolved, creations, renames and removals of entries of this directory are durable. */
   syncDirectory(path: string): Promise<void>;
 }
 
-/** Error codes of file systems that cannot link. */
+/** The error codes of file systems that do not support hard links. */
 export const noLinkCodes: ReadonlySet<string | undefined> = new Set([
   "EPERM",
   "ENOSYS",

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 
-/** Returns free ports of 127.0.0.1. All are held until all are known, so no two are equal. */
+/** Returns free ports on 127.0.0.1. All are bound at the same time, so they are distinct. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   try {

@@ -1,6 +1,6 @@
 /**
- * Sets the proxy that grpc-js uses for a host, for libraries that do not let their caller choose it. By default
- * grpc-js reads the proxy variables by its own rules, and would use a proxy even for this machine.
+ * Sets the proxy that grpc-js uses for a host, for libraries that do not let their caller choose it. By
+ * default grpc-js reads the proxy variables by its own rules, and would use a proxy even for the local host.
  */
 const NO_HOST = "-";
 

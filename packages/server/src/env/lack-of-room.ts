@@ -1,10 +1,10 @@
 import { errorCode } from "../lib/error-code.ts";
 
 const CODES: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
-/** Some libraries pass on only the system's text, without its code. */
+/** Some libraries propagate only the system's error message, without its code. */
 const TEXT = /No space left on device|Disk quota exceeded/;
 
-/** True if something has failed because the disk is full. */
+/** Reports whether the error, or its cause, was raised because the disk is full. */
 export function isLackOfRoom(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return CODES.has(errorCode(error)) || TEXT.test(error.message) || isLackOfRoom(error.cause);

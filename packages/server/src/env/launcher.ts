@@ -1,6 +1,9 @@
 import type { EventEmitter } from "node:events";
 
-/** Tells `bin/kvorum` that this process serves: it has put off until now what would make the start longer. */
+/**
+ * Notifies `bin/kvorum` that this process is serving, so that it can run the work it deferred to speed up
+ * startup.
+ */
 export function tellLauncher(isMember: boolean): void {
   (process as EventEmitter).emit("kvorum:serving", isMember);
 }

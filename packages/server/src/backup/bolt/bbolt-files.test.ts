@@ -1,7 +1,7 @@
 /**
- * Files written by bbolt 1.5 itself, with pages freed and used again: `testdata/bbolt-<page size>-
- * <freelist stored or not>.db.gz`. Bucket `key` got six rounds, each of 150 keys `key-<n>-<round>` and one
- * large key; of the first five rounds the keys below 130 were deleted.
+ * Files written by bbolt 1.5, with freed and reused pages: `testdata/bbolt-<page size>-<freelist stored or
+ * not>.db.gz`. Bucket `key` was written in six rounds, each with 150 keys `key-<n>-<round>` and one large
+ * key. The keys below 130 of the first five rounds were deleted.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -35,7 +35,7 @@ const files = [
 ];
 
 for (const { name, pageSize, storesFreelist } of files) {
-  test(`${name} is read whole`, async () => {
+  test(`reads all of ${name}`, async () => {
     const image = fixture(name);
     const { meta } = await ImageReader.open(bytesSource(name, image));
     assert.equal(meta.pageSize, pageSize);
@@ -52,7 +52,7 @@ for (const { name, pageSize, storesFreelist } of files) {
   });
 }
 
-test("a stored freelist must account for every page that no tree reaches", async () => {
+test("a stored freelist must list every unreachable page", async () => {
   const image = fixture("bbolt-1024-freelist.db.gz");
   const { meta } = await ImageReader.open(bytesSource("image", image));
   const page = (meta.freelist ?? 0) * meta.pageSize;

@@ -5,9 +5,9 @@ export interface BucketEntry {
 }
 
 /**
- * A top-level bucket, as the writer needs it: the same frozen content twice, in ascending order of key. Both
- * passes come in batches, so that a million small entries do not cost a million awaits. A batch is a few
- * milliseconds of work at most, and a source with its data in memory yields to the event loop between batches.
+ * A top-level bucket as input to the writer, which iterates twice over the same immutable content in
+ * ascending key order. Both passes are batched, so that a million small entries do not cost a million awaits.
+ * A batch takes at most a few milliseconds, and an in-memory source yields to the event loop between batches.
  */
 export interface BucketSource {
   readonly name: string;

@@ -15,7 +15,7 @@ async function sample(): Promise<Buffer> {
   ]);
 }
 
-/** The first page with these flags. */
+/** Returns the first page with these flags. */
 function pageOf(image: Buffer, flags: number): number {
   for (let id = 2; id < image.length / PAGE; id++) {
     if (readPageHeader(image, id * PAGE).flags === flags) return id * PAGE;
@@ -23,7 +23,7 @@ function pageOf(image: Buffer, flags: number): number {
   throw new Error(`no page with flags ${flags}`);
 }
 
-/** Damages the image in place, or returns the part that remains. */
+/** Corrupts the image in place, or returns a truncated copy. */
 type Damage = (image: Buffer) => unknown;
 
 const damages: { what: string; message: RegExp; damage: Damage }[] = [
@@ -105,7 +105,7 @@ const damages: { what: string; message: RegExp; damage: Damage }[] = [
 ];
 
 for (const { what, message, damage } of damages) {
-  test(`an image ${what} is refused, naming place and reason`, async () => {
+  test(`an image ${what} is rejected with the offset and the reason`, async () => {
     const image = await sample();
     const returned = damage(image);
     const damaged = Buffer.isBuffer(returned) ? returned : image;
@@ -117,7 +117,7 @@ for (const { what, message, damage } of damages) {
   });
 }
 
-test("the older meta page serves when the newer one is damaged", async () => {
+test("the older meta page is used when the newer one is corrupt", async () => {
   const image = await sample();
   image[64]! ^= 1;
   assert.equal((await readImage(image)).length, 3);
@@ -130,7 +130,7 @@ test("the newer meta page wins when both are valid", async () => {
   await assert.rejects(readImage(image), /nil bucket/);
 });
 
-test("no single damaged byte does more than give an error or another value", async () => {
+test("a single corrupt byte causes at worst an error or a different value", async () => {
   const image = await sample();
   for (let offset = 0; offset < image.length; offset += 199) {
     const before = image[offset]!;

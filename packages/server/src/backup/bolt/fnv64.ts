@@ -1,5 +1,6 @@
 /**
- * FNV-1a, 64 bits: the checksum of a bbolt meta page. It only gets 56 bytes, so that bigint is fast enough.
+ * 64-bit FNV-1a, the checksum of a bbolt meta page. The input is only 56 bytes, so bigint arithmetic is fast
+ * enough.
  */
 
 const OFFSET_BASIS = 0xcbf29ce484222325n;

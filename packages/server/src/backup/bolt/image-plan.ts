@@ -1,7 +1,7 @@
 /**
- * Plans an image before its first byte is written, because the meta pages at its head name the root page and
- * the high water, and a sender reports the total size first. Reads the lengths of every entry once, and keeps a
- * page's worth of them per level.
+ * Plans an image before its first byte is written, because the meta pages at the start record the root page
+ * and the high water mark, and a sender reports the total size first. Reads the lengths of every entry once,
+ * and buffers one page's worth of them per tree level.
  */
 import type { BucketSource } from "./bucket-source.ts";
 import { PageAllocator } from "./page-allocator.ts";
@@ -14,11 +14,11 @@ export interface ImagePlan {
   /** Page id of the root bucket's tree. */
   readonly root: number;
   readonly highWater: number;
-  /** Size of the image: high water times page size. */
+  /** The size of the image: the high water mark times the page size. */
   readonly bytes: number;
 }
 
-/** `buckets` in ascending order of name. Rejects when a source does. */
+/** `buckets` must be sorted by name. Rejects if a source fails. */
 export async function planImage(
   buckets: readonly BucketSource[],
   pageSize: number = DEFAULT_PAGE_SIZE,

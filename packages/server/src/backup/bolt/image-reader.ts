@@ -1,6 +1,6 @@
 /**
- * Reads a bbolt image of any page size, with or without a stored freelist, straight from the file:
- * memory does not grow with the image, but with its largest value.
+ * Reads a bbolt image of any page size, with or without a stored freelist, directly from the file. Memory use
+ * depends on the largest value, not on the size of the image.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -14,7 +14,7 @@ import { FIRST_DATA_PAGE, PAGE_HEADER_BYTES, readPageHeader, readUint64 } from "
 import { readTree } from "./tree-reader.ts";
 import { BUCKET_HEADER_BYTES } from "./tree-writer.ts";
 
-/** Where the second meta page may begin: bbolt tries page sizes from 1 KiB to 16 MiB. */
+/** The possible offsets of the second meta page: bbolt tries page sizes from 1 KiB to 16 MiB. */
 const PAGE_SIZE_EXPONENTS = { min: 10, max: 24 };
 
 /** A top-level bucket of an open image. */
@@ -31,8 +31,8 @@ export class ImageReader {
   }
 
   /**
-   * Opens the image at the beginning of a source; anything after it (a digest, bbolt's spare room) is ignored.
-   * Throws `CorruptionError` when there is no valid meta page, or when the source ends before the image does.
+   * Opens the image at the start of `source`. Trailing data (a digest, space preallocated by bbolt) is
+   * ignored. Throws `CorruptionError` if there is no valid meta page or the image is truncated.
    */
   static async open(source: RandomAccessSource): Promise<ImageReader> {
     const meta = await readMeta(source);
@@ -40,7 +40,7 @@ export class ImageReader {
     const available = imageBytesOf(source.size);
     if (needed > available) {
       const pages = `${meta.highWater} pages of ${meta.pageSize} bytes`;
-      const reason = `truncated: ${pages} need ${needed} bytes, there are ${available}`;
+      const reason = `truncated: ${pages} need ${needed} bytes, but the file has ${available}`;
       throw new CorruptionError(source.name, available, reason);
     }
     return new ImageReader(new PageReader(source, meta));
@@ -50,21 +50,21 @@ export class ImageReader {
     return this.#pages.meta;
   }
 
-  /** Size of the image, which bbolt calls the size of a transaction. */
+  /** The size of the image, which bbolt calls the transaction size. */
   get bytes(): number {
     return this.meta.highWater * this.meta.pageSize;
   }
 
-  /** Pages by id, for checks that look beneath the buckets. */
+  /** The underlying page reader, for page-level checks. */
   get pages(): PageReader {
     return this.#pages;
   }
 
-  /** The top-level buckets in order of name. */
+  /** Yields the top-level buckets in name order. */
   async *buckets(visitor?: PageVisitor): AsyncGenerator<BucketReference> {
     const root = { page: this.meta.root, offset: 0 };
     for await (const elements of readTree(this.#pages, root, visitor)) {
-      // Reading a bucket uses the memory of these elements again.
+      // Copy the elements, because reading a bucket reuses their memory.
       yield* elements.map((element) => this.#copyOf(element));
     }
   }
@@ -79,7 +79,7 @@ export class ImageReader {
     return { name: key.toString(), element: { key, value, offset, offsetOfValue } };
   }
 
-  /** The bucket of this name, or undefined. */
+  /** Returns the bucket with this name, or undefined. */
   async bucket(name: string): Promise<BucketReference | undefined> {
     for await (const bucket of this.buckets()) {
       if (bucket.name === name) return bucket;
@@ -88,8 +88,8 @@ export class ImageReader {
   }
 
   /**
-   * The entries of a bucket in order of key, up to a few MiB at a time. They are valid until the next ones are asked
-   * for: copy the entries that you keep.
+   * Yields the entries of a bucket in key order, in batches of up to a few MiB. A batch is valid only until
+   * the next one is requested, so copy any entries that must be retained.
    */
   async *entries(
     bucket: BucketReference,
@@ -121,7 +121,7 @@ export class ImageReader {
   #plain(bucket: BucketReference, elements: readonly LeafElement[]): readonly LeafElement[] {
     const nested = elements.find((element) => element.isBucket);
     if (nested !== undefined) {
-      throw this.#corrupt(nested.offset, `bucket ${bucket.name} holds another bucket`);
+      throw this.#corrupt(nested.offset, `bucket ${bucket.name} contains a nested bucket`);
     }
     return elements;
   }
@@ -131,7 +131,7 @@ export class ImageReader {
   }
 }
 
-/** The valid meta page of the newer transaction. */
+/** Returns the valid meta page with the higher transaction id. */
 async function readMeta(source: RandomAccessSource): Promise<Meta> {
   const first = await readMetaAt(source, 0);
   if (typeof first !== "string") {
@@ -157,7 +157,7 @@ async function readMetaAt(source: RandomAccessSource, offset: number): Promise<M
 function assertBounds(meta: Meta, file: string): Meta {
   const { highWater, root, pageSize } = meta;
   if (!Number.isSafeInteger(highWater * pageSize) || highWater <= FIRST_DATA_PAGE) {
-    throw new CorruptionError(file, 0, `high water ${highWater} is impossible`);
+    throw new CorruptionError(file, 0, `invalid high water mark ${highWater}`);
   }
   if (root < FIRST_DATA_PAGE || root >= highWater) {
     throw new CorruptionError(file, 0, `root page ${root} out of bounds [2, ${highWater})`);

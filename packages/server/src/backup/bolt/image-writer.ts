@@ -1,6 +1,6 @@
 /**
- * Writes a bbolt image as a stream: two meta pages, the trees of the buckets, the tree of their names. The
- * writer never seeks back, so the image can go straight into a socket.
+ * Writes a bbolt image as a stream: two meta pages, the tree of each bucket, then the root bucket's tree. The
+ * writer never seeks backward, so the image can be written directly to a socket.
  */
 import { assert } from "../../lib/assert.ts";
 import { EntrySlice, toEntrySlice } from "../../lib/entry-slice.ts";
@@ -11,13 +11,14 @@ import { PageAllocator } from "./page-allocator.ts";
 import type { PageSlabs } from "./page-slabs.ts";
 import { TreeWriter } from "./tree-writer.ts";
 
-/** The image's transaction id. Any number will do; page 1 gets the one before. */
+/** The image's transaction id. The value is arbitrary; page 1 gets the previous id. */
 const IMAGE_TXID = 2;
 
 /**
- * Yields whole pages in file order, a slab at a time and `plan.bytes` in all. Entries are pulled only as slabs
- * are. A chunk may be given back to `slabs` when the next one has been pulled. Throws when the buckets have
- * changed since they were planned: the caller must then discard the chunks it got.
+ * Yields whole pages in file order, one slab at a time and `plan.bytes` in total. Entries are read lazily as
+ * slabs are pulled. A chunk may be released to `slabs` once the next one has been pulled. Throws if the
+ * buckets have changed since they were planned, in which case the caller must discard the chunks it has
+ * received.
  */
 export async function* writeImage(
   buckets: readonly BucketSource[],
@@ -37,7 +38,10 @@ export async function* writeImage(
       for (const entry of batch) {
         tree.add(toEntrySlice(entry));
       }
-      assert(pages.highWater <= highWater, `bucket ${bucket.name} has grown since the plan`);
+      assert(
+        pages.highWater <= highWater,
+        `bucket ${bucket.name} has grown since the image was planned`,
+      );
       yield* slabs.takeFull();
     }
     names.add(EntrySlice.of(Buffer.from(bucket.name), tree.finish()));

@@ -9,7 +9,7 @@ import { ImageReader } from "./image-reader.ts";
 import { writeImage } from "./image-writer.ts";
 import { PageSlabs } from "./page-slabs.ts";
 
-test("any buckets come back from the image as they went in", async () => {
+test("arbitrary buckets round-trip through an image", async () => {
   await fc.assert(
     fc.asyncProperty(anyBuckets, fc.constantFrom(1024, 4096, 16_384), async (buckets, pageSize) => {
       const sources = [...buckets].map(([name, entries]) => memoryBucket(name, entries));
@@ -36,7 +36,7 @@ const shapes = [
 ];
 
 for (const { what, buckets } of shapes) {
-  test(`the plan knows size and root of an image with ${what}`, async () => {
+  test(`the plan predicts the size and root of an image with ${what}`, async () => {
     const plan = await planImage(buckets);
     const image = await imageOf(buckets);
     assert.equal(image.length, plan.bytes);
@@ -53,13 +53,13 @@ for (const { what, buckets } of shapes) {
   });
 }
 
-test("an image of small sequential entries is filled to the brim", async () => {
+test("small sequential entries fill their pages completely", async () => {
   const image = await imageOf([numberedBucket("key", 20_000, { key: 17, value: 280 })]);
   const payload = 20_000 * (16 + 17 + 280);
   assert.ok(image.length < payload * 1.03, `${image.length} bytes for ${payload}`);
 });
 
-test("buckets that change between the passes end the stream with an error", async () => {
+test("the stream fails if the buckets change between the two passes", async () => {
   const planned = [numberedBucket("key", 100, { key: 17, value: 100 })];
   const plan = await planImage(planned);
   for (const count of [50, 200]) {
@@ -70,7 +70,7 @@ test("buckets that change between the passes end the stream with an error", asyn
   }
 });
 
-test("keys out of order are refused", async () => {
+test("out-of-order keys are rejected", async () => {
   const bucket = numberedBucket("key", 2, { key: 17, value: 1 });
   const backwards: BucketSource = {
     ...bucket,
@@ -83,7 +83,7 @@ test("keys out of order are refused", async () => {
   await assert.rejects(imageOf([backwards]), /out of order/);
 });
 
-test("an image is read while it is written, a batch at a time", async () => {
+test("the source is read lazily, one batch at a time, while the image is written", async () => {
   let pulled = 0;
   const batches: BucketSource = {
     name: "key",

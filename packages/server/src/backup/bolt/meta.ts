@@ -1,12 +1,12 @@
 /**
- * The meta pages 0 and 1, which say where everything else in the file begins.
+ * The meta pages 0 and 1, which locate everything else in the file.
  *
  *     +16 u32 magic      +32 u64 root page id       +56 u64 high water (first unused page id)
  *     +20 u32 version    +40 u64 root sequence      +64 u64 transaction id
  *     +24 u32 page size  +48 u64 freelist page id   +72 u64 FNV-1a of the bytes 16..71
  *     +28 u32 flags
  *
- * A transaction writes the meta page `txid mod 2`, so a torn write of one leaves the other.
+ * A transaction writes the meta page `txid mod 2`, so a torn write of one leaves the other intact.
  */
 import { fnv64a } from "./fnv64.ts";
 import { PAGE_FLAG, PAGE_HEADER_BYTES, readUint64, writePageHeader, writeUint64 } from "./page.ts";
@@ -18,21 +18,21 @@ const NO_FREELIST = 0xffff_ffff_ffff_ffffn;
 const PAGE_SIZE_MIN = 512;
 const PAGE_SIZE_MAX = 16 * 1024 * 1024;
 
-/** Bytes of a page that {@link decodeMeta} looks at. */
+/** The number of bytes of a page that {@link decodeMeta} reads. */
 export const META_BYTES = 80;
 
 export interface Meta {
   readonly pageSize: number;
   /** Page id of the root bucket's tree. */
   readonly root: number;
-  /** Page id of the stored freelist; undefined if free pages are those that no tree reaches. */
+  /** Page id of the stored freelist. If undefined, all unreachable pages are free. */
   readonly freelist: number | undefined;
-  /** First page id past the last one in use. */
+  /** The high water mark: one past the last page id in use. */
   readonly highWater: number;
   readonly txid: number;
 }
 
-/** One whole meta page; it becomes page `txid mod 2`. */
+/** Encodes a full meta page, to be stored as page `txid mod 2`. */
 export function encodeMetaPage(meta: Meta): Buffer {
   const page = Buffer.alloc(meta.pageSize);
   writePageHeader(page, { id: meta.txid % 2, flags: PAGE_FLAG.meta, count: 0, overflow: 0 });
@@ -47,14 +47,14 @@ export function encodeMetaPage(meta: Meta): Buffer {
   return page;
 }
 
-/** The meta of a page, or a text that says what is wrong with it. */
+/** Decodes a meta page. Returns an error description if the page is invalid. */
 export function decodeMeta(page: Buffer): Meta | string {
   if (page.length < META_BYTES) return "file too short for a meta page";
   if (page.readUInt32LE(16) !== MAGIC) return "invalid database: bad magic";
   if (page.readUInt32LE(20) !== VERSION) return `version mismatch: ${page.readUInt32LE(20)}`;
   if (page.readBigUInt64LE(CHECKSUM_OFFSET) !== checksumOf(page)) return "checksum error";
   const pageSize = page.readUInt32LE(24);
-  if (!isPageSize(pageSize)) return `page size ${pageSize} is impossible`;
+  if (!isPageSize(pageSize)) return `invalid page size ${pageSize}`;
   const freelist = page.readBigUInt64LE(48);
   return {
     pageSize,

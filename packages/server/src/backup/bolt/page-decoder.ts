@@ -1,7 +1,7 @@
 /**
- * Decodes a page. Nothing in it is trusted: an element array longer than the page, a key or value that lies
- * outside of it, an empty key, keys out of order and unknown flags all throw `CorruptionError`. Keys and values
- * are views of the page.
+ * Decodes and validates a page. Throws `CorruptionError` for an element array longer than the page, a key or
+ * value outside the page, an empty key, out-of-order keys or unknown flags. Keys and values are views into
+ * the page.
  */
 import { asBuffer, compareBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -17,7 +17,7 @@ import {
   readUint64,
 } from "./page.ts";
 
-/** A page in memory, overflow included, and where in the file it is. */
+/** A page in memory, including its overflow pages, and its location in the file. */
 export interface Page {
   readonly header: PageHeader;
   readonly bytes: Buffer;
@@ -34,10 +34,10 @@ interface ElementExtent {
   readonly end: number;
 }
 
-/** An element of a leaf page; its `bytes` are those of the page. */
+/** An element of a leaf page. `bytes` is the page's buffer. */
 export class LeafElement extends EntrySlice {
   readonly isBucket: boolean;
-  /** Where in the file the element's 16 bytes are. */
+  /** The file offset of the 16-byte element header. */
   readonly offset: number;
   readonly offsetOfValue: number;
 
@@ -99,14 +99,14 @@ export function decodeBranch(page: Page): BranchElement[] {
     assertInside(page, { index, at, keyStart, valueStart: end, end });
     const key = bytes.subarray(keyStart, end);
     const last = elements.at(-1)?.key;
-    // Keys are short, so that comparing them here is cheaper than a call out of JavaScript.
+    // Keys are short, so comparing them in JavaScript is cheaper than a native call.
     if (last !== undefined && compareBytes(last, key) >= 0) throw notAscending(page, at, last, key);
     elements.push({ key, child: readUint64(bytes, at + 8), offset: page.offset + at });
   }
   return elements;
 }
 
-/** Throws unless the page carries just this flag. */
+/** Throws unless the page has exactly these flags. */
 export function assertFlags(page: Page, flags: number): void {
   if (page.header.flags !== flags) {
     const found = pageTypeName(page.header.flags);

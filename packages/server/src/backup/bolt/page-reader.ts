@@ -1,6 +1,4 @@
-/**
- * Reads pages by id, and checks every reference against the file before following it.
- */
+/** Reads pages by id, and bounds-checks every reference before following it. */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { RandomAccessSource } from "../random-access-source.ts";
 import type { Meta } from "./meta.ts";
@@ -8,7 +6,7 @@ import { corrupt, type Page } from "./page-decoder.ts";
 import { PageStreams } from "./page-streams.ts";
 import { FIRST_DATA_PAGE, readPageHeader } from "./page.ts";
 
-/** Gets every page that is read as part of a tree. May throw to reject the reference. */
+/** Called for every page that is read as part of a tree. May throw to reject the reference. */
 export interface PageVisitor {
   visit(page: Page, pages: number): void;
 }
@@ -18,7 +16,10 @@ export class PageReader {
   readonly #meta: Meta;
   readonly #streams: PageStreams;
 
-  /** `meta` is known to lie within the source: its high water times its page size does. */
+  /**
+   * The caller has checked that the image described by `meta` (high water mark times page size) fits in the
+   * source.
+   */
   constructor(source: RandomAccessSource, meta: Meta) {
     this.#source = source;
     this.#meta = meta;
@@ -35,8 +36,8 @@ export class PageReader {
   }
 
   /**
-   * The page with this id, overflow included. `referenceOffset` is where in the file the id was found; the
-   * error names it if the id is wrong.
+   * Reads the page with this id, including its overflow pages. `referenceOffset` is the file offset of the
+   * reference, which is reported if the id is invalid.
    */
   async read(id: number, referenceOffset: number, visitor?: PageVisitor): Promise<Page> {
     const offset = this.#offsetOf(id, referenceOffset);
@@ -49,7 +50,7 @@ export class PageReader {
       : { ...page, bytes: await this.#streams.read(offset, bytes) };
   }
 
-  /** Like `read`, without waiting; undefined unless the page is in memory. */
+  /** A synchronous `read`. Returns undefined unless the page is already buffered. */
   readHeld(id: number, referenceOffset: number, visitor?: PageVisitor): Page | undefined {
     const offset = this.#offsetOf(id, referenceOffset);
     const first = this.#streams.held(offset, this.#meta.pageSize);
@@ -70,21 +71,21 @@ export class PageReader {
     return id * pageSize;
   }
 
-  /** The page whose first bytes these are, without its overflow. */
+  /** Decodes and checks the header of a page, without reading its overflow pages. */
   #open(id: number, offset: number, bytes: Buffer): Page {
     const header = readPageHeader(bytes);
     if (header.id !== id) {
-      throw new CorruptionError(this.file, offset, `page ${id} says it is page ${header.id}`);
+      throw new CorruptionError(this.file, offset, `page ${id} has id ${header.id} in its header`);
     }
     return { header, bytes, file: this.file, offset };
   }
 
-  /** Length of the page with its overflow. */
+  /** Returns the length of the page, including its overflow pages. */
   #bytesOf(page: Page): number {
     const { id, overflow } = page.header;
     const { pageSize, highWater } = this.#meta;
     if (id + 1 + overflow > highWater) {
-      throw corrupt(page, 12, `overflow ${overflow} passes high water ${highWater}`);
+      throw corrupt(page, 12, `overflow ${overflow} exceeds the high water mark ${highWater}`);
     }
     return (1 + overflow) * pageSize;
   }

@@ -1,9 +1,9 @@
-/** The memory that pages are written into. Adjoining pages share a slab, which is sent as a whole. */
+/** The buffers that pages are written into. Consecutive pages share a slab, which is sent as one chunk. */
 import { SlabPool } from "../../lib/slab-pool.ts";
 
 /** Hashing a slab takes a tenth of a millisecond. */
 const SLAB_BYTES = 128 * 1024;
-/** As many slabs as are being sent at a time, and some more. */
+/** Slightly more than the number of slabs in flight at any time. */
 const POOLED_SLABS_MAX = 16;
 
 export class PageSlabs {
@@ -16,7 +16,7 @@ export class PageSlabs {
     this.#pool = new SlabPool(slabBytes, POOLED_SLABS_MAX);
   }
 
-  /** Room for the next pages of the file, `bytes` long. It may still hold old data. */
+  /** Allocates `bytes` bytes for the next pages of the file. The memory is not zeroed. */
   allocate(bytes: number): Buffer {
     if (this.#used + bytes > this.#slab.length) {
       this.#close();
@@ -27,20 +27,20 @@ export class PageSlabs {
     return this.#slab.subarray(start, this.#used);
   }
 
-  /** The slabs that are complete, in order; they belong to the caller. */
+  /** Returns the full slabs in order. The caller takes ownership of them. */
   takeFull(): Buffer[] {
     const full = this.#full;
     this.#full = [];
     return full;
   }
 
-  /** The remaining slabs, to be called after the last page. */
+  /** Returns the remaining slabs. Call this after the last page. */
   takeRest(): Buffer[] {
     this.#close();
     return this.takeFull();
   }
 
-  /** Takes back a slab that `takeFull` gave, to use its memory for later pages. */
+  /** Releases a slab returned by `takeFull`, so that later pages can reuse its memory. */
   release({ buffer }: Buffer): void {
     this.#pool.give(Buffer.from(buffer));
   }

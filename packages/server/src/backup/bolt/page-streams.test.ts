@@ -6,7 +6,7 @@ import { PageStreams } from "./page-streams.ts";
 const PAGE_BYTES = 4096;
 const PAGES = 4096;
 
-/** A file whose pages all differ, and the reads of it. */
+/** A file with distinct pages that records the reads made on it. */
 class Recorded implements RandomAccessSource {
   readonly name = "file";
   readonly size = PAGES * PAGE_BYTES;
@@ -41,7 +41,7 @@ async function readPages(
   return source.lengths;
 }
 
-test("pages in order are read ahead, also when others are read in between", async () => {
+test("sequential pages are read ahead, even when interleaved with other reads", async () => {
   const leaves = Array.from({ length: 2000 }, (_none, at) => at);
   const alone = await readPages(leaves);
   assert.ok(alone.length < 25, `${alone.length} reads`);
@@ -52,13 +52,13 @@ test("pages in order are read ahead, also when others are read in between", asyn
   assert.ok(both.length < 2 * alone.length, `${both.length} reads`);
 });
 
-test("scattered pages are read without their neighbours", async () => {
+test("scattered pages are read without readahead", async () => {
   const scattered = Array.from({ length: 500 }, (_none, at) => (at * 1597) % PAGES);
   const lengths = await readPages(scattered);
   assert.deepEqual(new Set(lengths), new Set([PAGE_BYTES]));
 });
 
-test("a long file takes no more memory than a short one", async () => {
+test("memory use does not depend on the file size", async () => {
   const source = new Recorded();
   await readPages(
     Array.from({ length: PAGES }, (_none, at) => at),
@@ -67,6 +67,6 @@ test("a long file takes no more memory than a short one", async () => {
   assert.ok(source.allottedBytes < source.size / 4, `${source.allottedBytes} bytes`);
 });
 
-test("the end of the file is not passed", async () => {
+test("readahead stops at the end of the file", async () => {
   await readPages(Array.from({ length: 1000 }, (_none, at) => PAGES - 1000 + at));
 });

@@ -3,28 +3,31 @@ import type { RandomAccessSource } from "../random-access-source.ts";
 import type { Meta } from "./meta.ts";
 
 const READ_AHEAD_BYTES_MAX = 1024 * 1024;
-/** The leaves lie in order in one or a few places of the file, and the branches in others. */
+/** Leaves are stored sequentially in one or a few regions of the file, and branches in others. */
 const STREAMS_MAX = 4;
 
 type FileLayout = Pick<Meta, "highWater" | "pageSize">;
 
 /**
- * Reads a file in order in several places at once, as a walk of a tree needs it. It reads ahead in each place,
- * and page by page where pages are scattered, as in the files of a long-lived etcd.
+ * Reads several regions of a file sequentially at once, as a tree traversal requires. Each stream has its own
+ * readahead. Scattered pages, as in the file of a long-running etcd, are read one at a time.
  */
 export class PageStreams {
   readonly #source: RandomAccessSource;
   readonly #meta: FileLayout;
-  /** The stream that was used last comes first. */
+  /** Ordered from most to least recently used. */
   readonly #streams: PageStream[] = [];
 
-  /** `meta` is known to lie within the source: its high water times its page size does. */
+  /**
+   * The caller has checked that the image described by `meta` (high water mark times page size) fits in the
+   * source.
+   */
   constructor(source: RandomAccessSource, meta: FileLayout) {
     this.#source = source;
     this.#meta = meta;
   }
 
-  /** Like `read`, without waiting; undefined unless the range is in memory. */
+  /** A synchronous `read`. Returns undefined unless the range is already buffered. */
   held(offset: number, length: number): Buffer | undefined {
     for (const stream of this.#streams) {
       const bytes = stream.held(offset, length);
@@ -33,7 +36,7 @@ export class PageStreams {
     return undefined;
   }
 
-  /** The range lies below the high water. The bytes are valid until the next call. */
+  /** The range must lie below the high water mark. The returned bytes are valid until the next call. */
   async read(offset: number, length: number): Promise<Buffer> {
     const place = this.#streams.findIndex((stream) => stream.reaches(offset));
     if (place !== 0) {
@@ -58,7 +61,7 @@ class PageStream {
   #window: Buffer = Buffer.alloc(0);
   #windowStart = 0;
   #readAheadBytes: number;
-  /** The window after this one, once there are several in order. */
+  /** The prefetched next window. Set only after several sequential reads. */
   #ahead: Ahead | undefined = undefined;
 
   constructor(source: RandomAccessSource, { highWater, pageSize }: FileLayout) {
@@ -99,14 +102,14 @@ class PageStream {
   }
 
   /**
-   * Reads the next window while the caller works on this one, into the memory of the last one: new memory for each would
-   * make V8 collect garbage all the time.
+   * Prefetches the next window while the caller processes the current one. Reuses the previous window's
+   * buffer, because allocating one per window would cause constant garbage collection.
    */
   #readAhead(offset: number, last: Buffer): void {
     const length = Math.min(READ_AHEAD_BYTES_MAX, this.#end - offset);
     if (length > 0 && this.#readAheadBytes === READ_AHEAD_BYTES_MAX) {
       const bytes = this.#source.read(offset, length, last.length === length ? last : undefined);
-      // The caller that needs the window gets the error.
+      // An error surfaces in the read that needs this window.
       bytes.catch(() => undefined);
       this.#ahead = { offset, length, bytes };
     }

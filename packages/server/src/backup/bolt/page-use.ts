@@ -1,15 +1,15 @@
 /**
- * Checks that a walk over all trees accounts for every page of the image, as bbolt's own check does. No page
- * belongs to two trees, and no page in use is listed as free. With a stored freelist every page is in a tree
- * or in the list; without one, a page that no tree reaches is free by definition.
+ * Checks that a traversal of all trees accounts for every page of the image, as bbolt's own check does. No
+ * page may belong to two trees, and no page in use may be listed as free. With a stored freelist, every page
+ * must be in a tree or in the list. Without one, unreachable pages are free by definition.
  *
- * Takes two bits a page: 64 KiB for a database of a gigabyte.
+ * Uses two bits per page: 64 KiB for a 1 GiB database.
  */
 import { assertFlags, corrupt, type Page } from "./page-decoder.ts";
 import type { PageReader, PageVisitor } from "./page-reader.ts";
 import { FIRST_DATA_PAGE, PAGE_FLAG, PAGE_HEADER_BYTES, readUint64 } from "./page.ts";
 
-/** This count means that the true count is in the first entry. */
+/** This header count means that the actual count is stored in the first entry. */
 const COUNT_IN_FIRST_ENTRY = 0xffff;
 const PAGE_ID_BYTES = 8;
 
@@ -27,7 +27,7 @@ export class PageUse implements PageVisitor {
     }
   }
 
-  /** To be called once every tree has been walked. Throws `CorruptionError`. */
+  /** Call this after traversing every tree. Throws `CorruptionError`. */
   async finish(pages: PageReader): Promise<void> {
     const { freelist, highWater } = pages.meta;
     if (freelist === undefined) return;
@@ -57,7 +57,7 @@ function readFreelist(page: Page, highWater: number): BitSet {
   for (let at = start; at < start + count * PAGE_ID_BYTES; at += PAGE_ID_BYTES) {
     const id = readUint64(bytes, at);
     if (id < FIRST_DATA_PAGE || id >= highWater || free.has(id)) {
-      throw corrupt(page, at, `freelist names page ${id} wrongly`);
+      throw corrupt(page, at, `freelist contains invalid or duplicate page ${id}`);
     }
     free.add(id);
   }

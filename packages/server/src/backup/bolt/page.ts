@@ -17,7 +17,7 @@
 export const PAGE_HEADER_BYTES = 16;
 export const ELEMENT_BYTES = 16;
 
-/** The size of the pages that Kvorum writes; it reads every size that bbolt writes. */
+/** The page size that Kvorum writes. It can read every page size that bbolt writes. */
 export const DEFAULT_PAGE_SIZE = 4096;
 
 /** bbolt's limits. */
@@ -57,7 +57,7 @@ export function readPageHeader(from: Buffer, offset = 0): PageHeader {
   };
 }
 
-/** Like `writeUInt32LE`, but without its checks, which add up over four calls for each element of a page. */
+/** Like `writeUInt32LE`, but without its argument checks, which are costly at four calls per page element. */
 export function writeUint32(into: Buffer, value: number, offset: number): void {
   into[offset] = value;
   into[offset + 1] = value >>> 8;
@@ -65,7 +65,7 @@ export function writeUint32(into: Buffer, value: number, offset: number): void {
   into[offset + 3] = value >>> 24;
 }
 
-/** Like `readUInt32LE`, for the same reason. The offset lies within the bytes. */
+/** Like `readUInt32LE`, but without its argument checks. The offset must be in bounds. */
 export function readUint32(from: Buffer, offset: number): number {
   return (
     (from[offset]! |
@@ -81,12 +81,12 @@ export function writeUint64(into: Buffer, value: number, offset: number): void {
   into.writeUInt32LE(Math.floor(value / 0x1_0000_0000), offset + 4);
 }
 
-/** Reads a u64 as a number: exact up to 2^53, and above it still above every valid page id. */
+/** Reads a u64 as a number. Values above 2^53 are inexact, but still exceed every valid page id. */
 export function readUint64(from: Buffer, offset: number): number {
   return from.readUInt32LE(offset) + from.readUInt32LE(offset + 4) * 0x1_0000_0000;
 }
 
-/** How many pages `contentBytes` (header included) take. */
+/** Returns the number of pages needed for `contentBytes`, which includes the header. */
 export function pagesFor(contentBytes: number, pageSize: number): number {
   return Math.ceil(contentBytes / pageSize);
 }

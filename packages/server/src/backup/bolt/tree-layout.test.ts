@@ -36,7 +36,7 @@ const lengths = fc.array(
   { maxLength: 1500, size: "max" },
 );
 
-test("every layout is a sound tree: ids adjoin, levels shrink, the root is the last page", () => {
+test("every layout is a valid tree: ids are consecutive, levels shrink, and the root is the last page", () => {
   fc.assert(
     fc.property(lengths, (elements) => {
       const { pages, root, highWater } = layOut(elements);
@@ -60,7 +60,7 @@ test("every layout is a sound tree: ids adjoin, levels shrink, the root is the l
   );
 });
 
-test("no branch page has a single child, which bbolt would panic about", () => {
+test("no branch page has a single child, which would make bbolt panic", () => {
   for (const key of [17, 1000, 1400, 2100, 32_768]) {
     for (let count = 2; count < 700; count++) {
       const { pages } = layOut(Array.from({ length: count }, () => [key, 4000] as const));
@@ -81,7 +81,7 @@ test("only an element too large for a page makes a leaf overflow", () => {
   );
 });
 
-test("a bucket becomes inline up to a quarter of a page", () => {
+test("a bucket of up to a quarter of a page is inlined", () => {
   const rootOf = (value: number): TreeRoot => {
     const pages = new PageAllocator();
     const layout = new TreeLayout({ pageSize: PAGE_SIZE, pages, inline: true });

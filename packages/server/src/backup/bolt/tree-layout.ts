@@ -1,17 +1,17 @@
 /**
- * Decides where the pages of a B+ tree end, from nothing but the lengths of its keys and values in order. It
- * gets the same lengths twice: once without the data, to learn how many pages there will be, and once together
- * with the data, to cut it into those pages.
+ * Computes the page boundaries of a B+ tree from the lengths of its ordered keys and values alone. It runs
+ * twice on the same lengths: first without the data, to count the pages, and then with the data, to split it
+ * into those pages.
  *
- * Pages come out in post-order: a branch page follows its children, the root comes last. So a page
- * knows its children's ids when it is written, and only one open page a level is ever held.
+ * Pages are emitted in post-order: a branch page follows its children, and the root comes last. The ids of a
+ * page's children are therefore known when it is written, and only one page per level is open at a time.
  *
  *     file order:  L1 L2 L3 B1 L4 L5 B2 R        R -> B1 B2,  B1 -> L1 L2 L3,  B2 -> L4 L5
  *
- * Pages are filled completely. An element larger than a page gets a page with overflow to itself. A branch page
- * has at least two children, whatever their key lengths: bbolt asserts this of every page whose child it
- * rebalances, and would panic in the first compaction after a restore. A full branch page stays open until its
- * successor has two children, so that the last page can take some from it.
+ * Pages are filled completely. An element larger than a page gets its own page with overflow. A branch page
+ * has at least two children, regardless of their key lengths: bbolt asserts this of every page whose child it
+ * rebalances, and would panic in the first compaction after a restore. A full branch page stays open until
+ * the next page has two children, so that the last page can borrow children from it.
  */
 import type { PageAllocator } from "./page-allocator.ts";
 import { ELEMENT_BYTES, PAGE_HEADER_BYTES, pagesFor } from "./page.ts";
@@ -19,22 +19,22 @@ import { ELEMENT_BYTES, PAGE_HEADER_BYTES, pagesFor } from "./page.ts";
 const LEAF_ELEMENTS_MIN = 1;
 const BRANCH_ELEMENTS_MIN = 2;
 
-/** A bucket of at most this share of a page is stored inside its parent's leaf, as bbolt does. */
+/** As in bbolt, a bucket no larger than the page size divided by this value is inlined in its parent's leaf. */
 const INLINE_SHARE_OF_PAGE = 4;
 
 export interface ClosedPage {
   /** 0 for leaves. */
   readonly level: number;
   readonly id: number;
-  /** Pages taken, overflow included. */
+  /** The number of pages occupied, including overflow pages. */
   readonly pages: number;
   /** Bytes in use, header included. */
   readonly contentBytes: number;
-  /** How many of the level's oldest elements make up the page. */
+  /** The number of elements in the page. They are the level's oldest pending elements. */
   readonly count: number;
 }
 
-/** Where a finished tree is stored. */
+/** The location of a finished tree. */
 export type TreeRoot =
   | { readonly kind: "page"; readonly id: number }
   | { readonly kind: "inline"; readonly contentBytes: number; readonly count: number };
@@ -56,12 +56,12 @@ export class TreeLayout {
     this.#options = options;
   }
 
-  /** Places the next leaf element. */
+  /** Adds the next leaf element. */
   add(keyLength: number, valueLength: number): void {
     this.#addTo(0, keyLength, valueLength);
   }
 
-  /** Closes the open pages. The layout takes no more elements after this. */
+  /** Closes the open pages. No elements may be added afterward. */
   finish(): TreeRoot {
     const leaves = this.#level(0);
     if (this.#options.inline && leaves.isOnlyPage && this.#fitsInline(leaves.openBytes)) {
@@ -107,16 +107,16 @@ export class TreeLayout {
 }
 
 /**
- * The open end of one level: the elements of a page that is not closed yet and, once that page is full, the
- * first few of the page after it.
+ * The pending elements of one tree level: those of the open page and, once that page is full, the first few
+ * of the next page.
  */
 class Level {
   readonly #elementsMin: number;
   #keyLengths: number[] = [];
   #valueLengths: number[] = [];
-  /** Bytes of the page that takes new elements, without those of a full page. */
+  /** The size of the page that is accepting new elements, excluding a preceding full page. */
   #bytes = PAGE_HEADER_BYTES;
-  /** Elements of the full page; 0 while the oldest page takes more. */
+  /** The element count of the full page, or 0 while the oldest page is not full. */
   #fullCount = 0;
   #closedPages = 0;
 
@@ -136,12 +136,12 @@ class Level {
     return this.#closedPages === 0 && this.#fullCount === 0;
   }
 
-  /** True for a level that has closed one page and holds nothing for another. */
+  /** True if the level has closed exactly one page and has no pending elements. */
   get isRoot(): boolean {
     return this.#closedPages === 1 && this.openCount === 0;
   }
 
-  /** Elements of the page that can be closed now; 0 when none can. */
+  /** The element count of the page that is ready to be closed, or 0 if there is none. */
   get readyCount(): number {
     return this.openCount - this.#fullCount >= this.#elementsMin ? this.#fullCount : 0;
   }
@@ -158,7 +158,7 @@ class Level {
     this.#bytes += bytes;
   }
 
-  /** Sizes of the last pages, in order, when no element follows. */
+  /** Returns the element counts of the level's final pages, once all elements have been added. */
   lastCounts(): readonly number[] {
     const total = this.openCount;
     if (this.#fullCount === 0) return [total];

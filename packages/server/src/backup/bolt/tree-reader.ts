@@ -1,9 +1,9 @@
 /**
- * Walks a B+ tree in key order, one leaf page at a time, with one page a level in memory.
+ * Traverses a B+ tree in key order, one leaf page at a time, holding one page per level in memory.
  *
  * The keys of a child lie in [its key in the branch, the next key in the branch). Checking this on every page
- * ensures the order of the whole tree. It also ends the walk on a file whose references run in circles, because
- * a page that is reached twice cannot satisfy both ranges.
+ * ensures that the whole tree is ordered. It also terminates the traversal if page references form a cycle,
+ * because a page that is reached twice cannot satisfy both ranges.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import {
@@ -17,12 +17,12 @@ import {
 } from "./page-decoder.ts";
 import type { PageReader, PageVisitor } from "./page-reader.ts";
 
-/** Branches have two children at least and a file has less than 2^53 pages. */
+/** A branch has at least two children, and a file has fewer than 2^53 pages. */
 const DEPTH_MAX = 54;
 
 export interface TreeReference {
   readonly page: number;
-  /** Where in the file the page id stands. */
+  /** The file offset at which the page id is stored. */
   readonly offset: number;
 }
 
@@ -31,7 +31,7 @@ interface KeyRange {
   readonly to: Buffer | undefined;
 }
 
-/** A branch page being walked. */
+/** The traversal position in a branch page. */
 interface Position {
   readonly children: readonly BranchElement[];
   readonly to: Buffer | undefined;
@@ -39,8 +39,8 @@ interface Position {
 }
 
 /**
- * Yields all elements, in batches of as many leaf pages as are in memory at a time: waiting for each page would take as
- * long as decoding it. The elements of a batch are valid until the next one is asked for.
+ * Yields all elements. A batch spans all leaf pages that are currently buffered, because awaiting each page
+ * would take as long as decoding it. A batch is valid only until the next one is requested.
  */
 export async function* readTree(
   pages: PageReader,
@@ -71,14 +71,14 @@ export async function* readTree(
 }
 
 function descend(path: Position[], page: Page, range: KeyRange): void {
-  // A copy, because the memory of the page is used again before its last child is read.
+  // Copy the page, because its buffer is reused before its last child is read.
   const children = decodeBranch({ ...page, bytes: Buffer.from(page.bytes) });
   assertInRange(page, children, range);
   path.push({ children, to: range.to, next: 0 });
   if (path.length > DEPTH_MAX) throw corrupt(page, 0, `tree deeper than ${DEPTH_MAX} pages`);
 }
 
-/** Moves on to the next child not walked yet. */
+/** Advances to the next unvisited child. */
 function nextChild(path: Position[]): [TreeReference | undefined, KeyRange] {
   for (let top = path.at(-1); top !== undefined; path.pop(), top = path.at(-1)) {
     const child = top.children[top.next++];
@@ -90,7 +90,7 @@ function nextChild(path: Position[]): [TreeReference | undefined, KeyRange] {
   return [undefined, { from: undefined, to: undefined }];
 }
 
-/** The keys of a page ascend, so that checking the first and the last is enough. */
+/** The keys of a page are sorted, so checking the first and the last is enough. */
 function assertInRange(
   page: Page,
   elements: readonly { key: Uint8Array }[],
@@ -100,10 +100,10 @@ function assertInRange(
   const last = elements.at(-1)?.key;
   if (first !== undefined && range.from !== undefined && Buffer.compare(first, range.from) < 0) {
     const keys = `${asBuffer(first).toString("hex")} < ${range.from.toString("hex")}`;
-    throw corrupt(page, 0, `first key is below its branch's: ${keys}`);
+    throw corrupt(page, 0, `first key is less than its branch key: ${keys}`);
   }
   if (last !== undefined && range.to !== undefined && Buffer.compare(last, range.to) >= 0) {
     const keys = `${asBuffer(last).toString("hex")} >= ${range.to.toString("hex")}`;
-    throw corrupt(page, 0, `last key reaches into the next page's: ${keys}`);
+    throw corrupt(page, 0, `last key overlaps the range of the next page: ${keys}`);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Cuts ordered elements into the pages that {@link TreeLayout} decides on, and encodes each page
- * the moment it closes. Holds one open page a level.
+ * Splits ordered elements into pages according to {@link TreeLayout}, and encodes each page as soon as it
+ * closes. Holds one open page per level.
  */
 import { fail } from "../../lib/assert.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
@@ -28,7 +28,7 @@ export interface TreeWriterOptions {
   readonly inline: boolean;
   /** True if the elements are buckets rather than plain values, as in the root bucket. */
   readonly buckets: boolean;
-  /** Where finished pages go, with their overflow, in file order. */
+  /** Receives finished pages, including their overflow pages, in file order. */
   readonly slabs: PageSlabs;
 }
 
@@ -41,7 +41,7 @@ interface Element {
 export class TreeWriter {
   readonly #options: TreeWriterOptions;
   readonly #layout: TreeLayout;
-  /** Per level, the elements that are not in a page yet. */
+  /** The elements of each level that have not been written to a page yet. */
   readonly #open: Element[][] = [[]];
   #last: EntrySlice | undefined;
 
@@ -50,7 +50,10 @@ export class TreeWriter {
     this.#layout = new TreeLayout({ ...options, onPage: (page) => this.#writePage(page) });
   }
 
-  /** Adds an element; its key must be greater than the one before. Keeps a reference to the entry's buffer. */
+  /**
+   * Adds an element; its key must be greater than the previous key. Retains a reference to the entry's
+   * buffer.
+   */
   add(entry: EntrySlice): void {
     this.#check(entry);
     this.#last = entry;
@@ -58,7 +61,7 @@ export class TreeWriter {
     this.#layout.add(entry.keyLength, entry.valueLength);
   }
 
-  /** Writes the remaining pages, and returns the value of the element that stands for this tree. */
+  /** Writes the remaining pages and returns the bucket value that refers to this tree. */
   finish(): Buffer {
     const root = this.#layout.finish();
     if (root.kind === "page") {
@@ -95,7 +98,7 @@ export class TreeWriter {
     }
   }
 
-  /** Encodes the oldest elements of a level into `page` and takes them off the level. */
+  /** Encodes the oldest elements of a level into `page` and removes them from the level. */
   #encode(page: Buffer, { level, id, pages, count }: ClosedPage): readonly Element[] {
     const elements = this.#level(level).splice(0, count);
     const flags = level === 0 ? PAGE_FLAG.leaf : PAGE_FLAG.branch;

@@ -5,14 +5,14 @@ import { encodeAuth } from "../../auth/auth-records.ts";
 import { encodeRevisionKey, parseRevisionKey } from "./key-bucket.ts";
 import { encodeMeta } from "./meta-bucket.ts";
 
-test("a revision key is etcd's, with a mark behind a tombstone's", () => {
+test("a revision key uses etcd's encoding, with a trailing mark for a tombstone", () => {
   const key = encodeRevisionKey({ main: 258, sub: 3, isTombstone: false });
   assert.equal(key.toString("hex"), "0000000000000102" + "5f" + "0000000000000003");
   const tombstone = encodeRevisionKey({ main: 258, sub: 3, isTombstone: true });
   assert.equal(tombstone.toString("hex"), `${key.toString("hex")}74`);
 });
 
-test("revision keys survive the round trip, other bytes are refused", () => {
+test("revision keys round-trip, and other bytes are rejected", () => {
   const count = fc.maxSafeNat();
   fc.assert(
     fc.property(count, count, fc.boolean(), (main, sub, isTombstone) => {
@@ -25,7 +25,7 @@ test("revision keys survive the round trip, other bytes are refused", () => {
   assert.equal(parseRevisionKey(Buffer.alloc(17, 0x5f)), undefined, "negative in etcd");
 });
 
-test("meta is etcd's, ordered by key and without unknown values", () => {
+test("the meta bucket uses etcd's encoding, is sorted by key and omits undefined values", () => {
   const entries = encodeMeta({
     consistentIndex: 77,
     term: 3,
@@ -55,7 +55,7 @@ test("meta is etcd's, ordered by key and without unknown values", () => {
   );
 });
 
-test("auth is a flag and a revision", () => {
+test("the auth bucket holds a flag and a revision", () => {
   const values = encodeAuth({ enabled: true, revision: 12 }).map(({ key, value }) => [
     Buffer.from(key).toString(),
     Buffer.from(value).toString("hex"),

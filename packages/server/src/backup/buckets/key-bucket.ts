@@ -1,8 +1,8 @@
 /**
- * Bucket `key`: every version of every key, by the revision that wrote it.
+ * Bucket `key`: every version of every key, indexed by the revision that wrote it.
  *
- *     key    BE64 main, "_", BE64 sub                 a tombstone has a "t" after it
- *     value  mvccpb.KeyValue                          a tombstone's has only the user's key
+ *     key    BE64 main, "_", BE64 sub                 followed by "t" for a tombstone
+ *     value  mvccpb.KeyValue                          only the user key is set for a tombstone
  */
 import { putUint64, tryGetUint64 } from "../../lib/bytes.ts";
 
@@ -31,7 +31,7 @@ export function encodeRevisionKey({ main, sub, isTombstone }: RevisionKey): Buff
   return key;
 }
 
-/** Undefined for bytes that are not a revision key. */
+/** Returns undefined if the bytes are not a revision key. */
 export function parseRevisionKey(key: Uint8Array): RevisionKey | undefined {
   const isMarked = key.length === TOMBSTONE_KEY_BYTES;
   if ((!isMarked && key.length !== REVISION_KEY_BYTES) || key[SEPARATOR_OFFSET] !== SEPARATOR) {
@@ -43,7 +43,7 @@ export function parseRevisionKey(key: Uint8Array): RevisionKey | undefined {
   return { main, sub, isTombstone: isMarked && key[REVISION_KEY_BYTES] === TOMBSTONE_MARK };
 }
 
-/** The 8 + 1 + 8 bytes that bucket `meta` keeps its compact revisions in. */
+/** Encodes a compact revision as bucket `meta` stores it: 8 + 1 + 8 bytes. */
 export function encodeCompactRevision(revision: number): Buffer {
   return encodeRevisionKey({ main: revision, sub: 0, isTombstone: false });
 }

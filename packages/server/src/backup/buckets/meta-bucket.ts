@@ -1,10 +1,10 @@
 /**
- * Bucket `meta`: the state that the store has reached.
+ * Bucket `meta`: the applied state of the store.
  *
  *     consistent_index, term                      BE64: the last applied Raft entry
  *     confState                                   JSON of raftpb.ConfState
  *     storageVersion                              text, "3.7.0"
- *     scheduledCompactRev, finishedCompactRev     a revision key; different while compacting
+ *     scheduledCompactRev, finishedCompactRev     revision keys; they differ during a compaction
  */
 import { putUint64 } from "../../lib/bytes.ts";
 import type { BucketEntry } from "../bolt/bucket-source.ts";
@@ -40,7 +40,7 @@ export interface MetaRecords {
   readonly finishedCompactRev: number | undefined;
 }
 
-/** The bucket's entries, in order of key. */
+/** Returns the bucket's entries in key order. */
 export function encodeMeta(records: MetaRecords): BucketEntry[] {
   const entries: [key: string, value: Uint8Array | undefined][] = [
     [META_KEY.confState, Buffer.from(encodeConfState(records.confState))],
@@ -55,7 +55,7 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
   );
 }
 
-/** Ids are JSON numbers, which JSON.stringify cannot write above 2^53. */
+/** Built by hand, because ids are JSON numbers and `JSON.stringify` cannot write those above 2^53. */
 function encodeConfState(state: StoredConfState): string {
   const members: string[] = [];
   const addIds = (name: string, ids: readonly bigint[]): void => {

@@ -1,4 +1,4 @@
-/** etcd's top-level buckets by their names on disk, in ascending order, as an image lists them. */
+/** The on-disk names of etcd's top-level buckets, in the ascending order in which an image lists them. */
 export const BUCKET_NAME = {
   alarm: "alarm",
   auth: "auth",

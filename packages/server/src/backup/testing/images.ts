@@ -7,7 +7,7 @@ import { PageSlabs } from "../bolt/page-slabs.ts";
 import { PageUse } from "../bolt/page-use.ts";
 import { bytesSource } from "../random-access-source.ts";
 
-/** Buckets as plain text, hexadecimal, in order: what a test compares. */
+/** Ordered buckets with hex-encoded entries, for comparison in tests. */
 export type PlainBuckets = [name: string, entries: [key: string, value: string][]][];
 
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
@@ -22,7 +22,7 @@ export async function imageOf(buckets: BucketSource[], pageSize = 4096): Promise
   return collect(writeImage(buckets, await planImage(buckets, pageSize), new PageSlabs()));
 }
 
-/** Reads everything, with all checks. */
+/** Reads the whole image with all checks enabled. */
 export async function readImage(image: Uint8Array): Promise<PlainBuckets> {
   const reader = await ImageReader.open(bytesSource("image", image));
   const use = new PageUse(reader.meta.highWater);
@@ -42,7 +42,7 @@ export function plain(entries: readonly BucketEntry[]): [string, string][] {
   return entries.map(({ key, value }) => [hex(key), hex(value)]);
 }
 
-/** `count` entries with rising keys of the given lengths. */
+/** Returns a bucket of `count` entries with ascending keys and the given lengths. */
 export function numberedBucket(
   name: string,
   count: number,
