@@ -1,7 +1,7 @@
 /**
- * A file system in memory with a crash model (see `memory-inode.ts`). An operation takes effect when it is
- * called, but becomes durable only when it completes. The given clock completes operations, so that a simulator
- * with its own clock controls the disk's timing.
+ * An in-memory file system with a crash model (see `memory-inode.ts`). An operation takes effect when it is
+ * called, but becomes durable only when it completes. Completions are scheduled on the given clock, so that a
+ * simulator can control the disk's timing.
  */
 import type { Prng } from "../lib/prng.ts";
 import type { Clock } from "./env.ts";
@@ -11,14 +11,12 @@ import type { CrashOutcome, Node } from "./memory-inode.ts";
 
 export interface MemoryFileSystemOptions {
   readonly clock: Clock;
-  /**
-   * How long an operation takes, in milliseconds. By default it completes in the next turn of the event loop.
-   */
+  /** The latency of an operation in milliseconds. By default it completes in the next event-loop iteration. */
   readonly latencyMs?: () => number;
   readonly uid?: number;
 }
 
-/** An error as Node's `fs` makes them. */
+/** An error in the format of Node's `fs` errors. */
 export class FileSystemError extends Error {
   override readonly name = "FileSystemError";
   readonly code: string;
@@ -36,7 +34,7 @@ export class MemoryFileSystem implements FileSystem {
   readonly #clock: Clock;
   readonly #latencyMs: (() => number) | undefined;
   readonly #root = new DirectoryNode(0o755);
-  /** Rises with every crash; operations and handles of an earlier life never complete. */
+  /** Incremented by every crash. Operations and handles from an earlier generation never complete. */
   #life = 0;
 
   constructor(options: MemoryFileSystemOptions) {
@@ -45,13 +43,13 @@ export class MemoryFileSystem implements FileSystem {
     this.#latencyMs = options.latencyMs;
   }
 
-  /** The process dies and the power fails: open files are closed, and calls under way never settle. */
+  /** Simulates a power failure: open files are closed, and in-flight calls never settle. */
   crash(outcome: CrashOutcome, prng: Prng): void {
     this.#life += 1;
     this.#root.crash(outcome, prng);
   }
 
-  /** Only the process dies: everything it wrote is still in the kernel's cache, synced or not. */
+  /** Simulates a process crash: all writes, synced or not, remain in the page cache. */
   kill(): void {
     this.#life += 1;
   }
@@ -126,7 +124,7 @@ export class MemoryFileSystem implements FileSystem {
     });
   }
 
-  /** Runs `effect` now, and settles when the clock says so. For `MemoryFile`. */
+  /** Runs `effect` immediately, and settles after the simulated latency. Also used by `MemoryFile`. */
   run<T>(effect: () => T, life: number = this.#life): Promise<T> {
     return new Promise((resolve, reject) => {
       if (life !== this.#life) return;
@@ -227,8 +225,8 @@ export class MemoryFile implements File {
   }
 
   /**
-   * The disk refuses the data of this file that are not durable yet, and the kernel forgets the failure: reads
-   * still return the data and syncs succeed, but a crash loses them.
+   * Simulates a writeback failure that the kernel then discards: reads still return the file's unsynced data
+   * and syncs succeed, but a crash loses the data.
    */
   failWriteback(): void {
     this.#node.failWriteback();

@@ -1,21 +1,21 @@
 /**
- * Files and directories of the memory file system, each in two layers: the content that the process sees, and
- * the content that the disk would have after a power cut.
+ * Files and directories of the in-memory file system. Each has two layers: the content that the process sees,
+ * and the durable content that would survive a power failure.
  *
- * A file differs from its durable layer by 512-byte sectors. A sync copies the sectors that were dirty when it
- * was called. In a crash each dirty sector is kept, lost (old bytes) or zeroed, independently of the others, so
- * that later writes may survive earlier ones; the size is the old or the new one. A sector that was rewritten
- * with the same bytes cannot change. A directory keeps a log of its changes since its last sync; a prefix of
- * the log survives a crash, so that a rename is never half done.
+ * A file tracks its dirty 512-byte sectors. A sync copies the sectors that were dirty when it was called. In
+ * a crash, each dirty sector is independently kept, lost (reverted to its old bytes) or zeroed, so a later
+ * write may survive while an earlier one does not. The size is either the old or the new one. A sector that
+ * was rewritten with the same bytes cannot change. A directory logs its changes since its last sync. A prefix
+ * of that log survives a crash, so a rename is atomic.
  *
- * After a failed write or sync a kernel may treat the data as clean although the disk does not have them
- * (`failWriteback`): they can be read until the cache is lost, and no later sync writes them.
+ * After a failed write or sync, a kernel may mark the data as clean although it never reached the disk
+ * (`failWriteback`). The data remains readable until the cache is lost, and no later sync writes it.
  */
 import type { Prng } from "../lib/prng.ts";
 
 const SECTOR_BYTES = 512;
 
-/** The fate of data that were never synced: a random mix, all lost, or all kept. */
+/** The fate of unsynced data in a crash: a random mix, all lost, or all kept. */
 export type CrashOutcome = "random" | "lost" | "kept";
 
 export class FileNode {
@@ -25,7 +25,7 @@ export class FileNode {
   size = 0;
   #durable: Buffer = Buffer.alloc(0);
   #durableSize = 0;
-  /** Dirty sector → the number of the write that touched it last. */
+  /** Maps each dirty sector to the sequence number of its last write. */
   readonly #dirty = new Map<number, number>();
   #writes = 0;
 
@@ -55,7 +55,7 @@ export class FileNode {
     this.size = size;
   }
 
-  /** Notes the sectors that are dirty now; the returned function ends the sync and makes them durable. */
+  /** Starts a sync of the currently dirty sectors. The returned function completes it and makes them durable. */
   beginSync(): () => void {
     const upTo = this.#writes;
     const size = this.size;
@@ -64,7 +64,7 @@ export class FileNode {
     };
   }
 
-  /** Treats dirty sectors as written, although they never reach the durable layer. */
+  /** Marks dirty sectors as clean without copying them to the durable layer. */
   failWriteback(): void {
     this.#dirty.clear();
   }
@@ -124,7 +124,7 @@ export class FileNode {
   }
 }
 
-/** A buffer of at least `size` bytes with the same content, followed by zeros; grows by doubling. */
+/** Returns a buffer of at least `size` bytes with the same content, padded with zeros. Grows by doubling. */
 function grown(buffer: Buffer, size: number): Buffer {
   if (size <= buffer.length) return buffer;
   const result = Buffer.alloc(Math.max(size, buffer.length * 2, SECTOR_BYTES));
@@ -134,7 +134,7 @@ function grown(buffer: Buffer, size: number): Buffer {
 
 export type Node = FileNode | DirectoryNode;
 
-/** One atomic change of a directory: names, and the nodes they lead to afterwards. */
+/** One atomic directory change: names and their new nodes (undefined for a removal). */
 type DirectoryChange = readonly (readonly [name: string, node: Node | undefined])[];
 
 export class DirectoryNode {

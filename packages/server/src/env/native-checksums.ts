@@ -5,8 +5,8 @@ import { speedUpCrc32c } from "../lib/crc32c.ts";
 let isAsked = false;
 
 /**
- * Has long checksums computed by the processor's instruction, if the optional library is installed. Loading it
- * takes milliseconds, so only work that needs many of them asks for it.
+ * Enables hardware-accelerated checksums of large buffers, if the optional library is installed. Loading the
+ * library takes milliseconds, so only checksum-heavy work calls this.
  */
 export function useNativeChecksums(): void {
   if (isAsked) return;
@@ -16,9 +16,9 @@ export function useNativeChecksums(): void {
     const { crc32c } = load("@node-rs/crc32") as {
       crc32c: typeof NativeCrc32c;
     };
-    // The library takes `Buffer` by name, and any `Uint8Array` in fact.
+    // The library's types require a `Buffer`, but it accepts any `Uint8Array`.
     speedUpCrc32c((bytes, seed) => crc32c(bytes as Buffer, seed));
   } catch {
-    // There is none for this system, and our own code does it.
+    // The library is not available on this system; use the JavaScript implementation.
   }
 }

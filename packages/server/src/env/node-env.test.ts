@@ -41,7 +41,7 @@ test("a console line has columns, and its fields as JSON with spaces", () => {
   ]);
 });
 
-test("a log at level dpanic has fatal lines", () => {
+test("a log at level dpanic still writes fatal lines", () => {
   const lines: string[] = [];
   const log = logTo(lines, "dpanic");
   log.error("a");
@@ -71,18 +71,18 @@ test("an error is logged with its cause", () => {
   assert.match(lines[0]!, /"error":"outer: inner"/);
 });
 
-test("time stamps have microseconds and are UTC", () => {
+test("timestamps are in UTC with microsecond precision", () => {
   assert.equal(formatTimestamp(0), "1970-01-01T00:00:00.000000Z");
   assert.equal(formatTimestamp(1.0625), "1970-01-01T00:00:00.001062Z");
 });
 
-test("time stamps in names of files are UTC or local, and sort as their times do", () => {
+test("timestamps in file names are in UTC or local time, and sort chronologically", () => {
   assert.equal(formatFileStamp(1_700_000_000_123.5, false), "2023-11-14T22-13-20.123");
   const local = new Date(2023, 10, 14, 5, 6, 7, 8);
   assert.equal(formatFileStamp(local.getTime(), true), "2023-11-14T05-06-07.008");
 });
 
-test("timers fire once unless cancelled, and deferred calls run after this turn", async () => {
+test("timers fire once unless canceled, and deferred calls run after the current event-loop iteration", async () => {
   const calls: string[] = [];
   const cancelled = nodeClock.setTimer(0, () => {
     calls.push("cancelled");
@@ -111,7 +111,7 @@ test("random numbers stay in their range", () => {
   assert.notEqual(nodeRandom.nextUint64(), nodeRandom.nextUint64());
 });
 
-test("the real environment writes its log where it is told", () => {
+test("the real environment writes its log to the configured sink", () => {
   const lines: string[] = [];
   const writeLog = (line: string): void => {
     lines.push(line);

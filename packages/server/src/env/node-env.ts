@@ -30,7 +30,10 @@ export const nodeClock: Clock = {
   },
 };
 
-/** Random words, fetched many at a time, because a system call for each costs more than a whole request. */
+/**
+ * A buffer of random words, filled in bulk because one system call per word would cost more than a whole
+ * request.
+ */
 class RandomWords {
   readonly #words = new BigUint64Array(512);
   #taken: number = this.#words.length;
@@ -67,7 +70,7 @@ export function writeWhole(fd: number, line: string): void {
   }
 }
 
-/** Like `writeWhole`, but what cannot be written is lost: a log must not stop the daemon. */
+/** Like `writeAll`, but drops output that cannot be written: logging must not stop the daemon. */
 export function writeLine(fd: number, line: string): void {
   try {
     writeWhole(fd, line);
@@ -80,7 +83,7 @@ export interface NodeEnvOptions {
   readonly logLevel: LogLevel;
   /** Default `json`. */
   readonly logFormat?: LogFormat;
-  /** Where log lines go; standard error by default. */
+  /** The sink for log lines. Defaults to standard error. */
   readonly writeLog?: (line: string) => void;
 }
 

@@ -45,7 +45,7 @@ for (const platform of ["darwin", "win32"] as const) {
   });
 }
 
-test("Windows counts as a file system without hard links", async () => {
+test("Windows is treated as a file system without hard links", async () => {
   await assert.rejects(new NodeFileSystem("win32").link("from", "to"), { code: "ENOTSUP" });
 });
 

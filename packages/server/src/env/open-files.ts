@@ -1,11 +1,9 @@
 import { readFileSync } from "node:fs";
 
-/** The usual limit, for systems that do not report theirs. */
+/** The typical limit, assumed on systems that do not report one. */
 const USUAL = 1024;
 
-/**
- * How many files this process may have open at a time. Node.js has already raised the limit as far as it can.
- */
+/** Returns the limit on open files for this process. Node.js has already raised it as far as it can. */
 export function openFilesMax(unreported: number = USUAL): number {
   try {
     const limits = readFileSync("/proc/self/limits", "latin1");

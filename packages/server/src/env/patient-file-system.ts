@@ -1,14 +1,15 @@
-/** A file system on which a full disk makes changes slow, and does not make them fail. */
+/** A file system whose mutations block and retry while the disk is full, instead of failing. */
 import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
 
-/** Repeats an attempt for as long as it fails because the disk is full. */
+/** Retries an operation as long as it fails because the disk is full. */
 export interface Patience {
   outlast<T>(attempt: () => Promise<T>): Promise<T>;
 }
 
 /**
- * Only calls that may be repeated are. A sync is none of them: after a failed one, the kernel may call the next one a
- * success. A write may be repeated even if it failed on its way to the disk, because it hands over the same data again.
+ * Retries idempotent calls only. A failed sync is never retried, because the kernel may report success for
+ * the next one. A write can be retried even if it failed during writeback, because the retry supplies the
+ * same data again.
  */
 export class PatientFileSystem implements FileSystem {
   readonly uid: number;

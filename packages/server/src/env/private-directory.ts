@@ -10,7 +10,7 @@ const GROUP_AND_OTHERS = 0o077;
 /** The parent of an existing directory may be unreadable, or on a read-only file system without fsync. */
 const UNSYNCABLE: ReadonlySet<string | undefined> = new Set(["EACCES", "EPERM", "EROFS", "EINVAL"]);
 
-/** The path of a directory is taken by another kind of file. */
+/** The path exists but is not a directory. */
 class DirectoryAccessError extends Error {
   override readonly name = "DirectoryAccessError";
 }
@@ -32,7 +32,7 @@ export async function createPrivateDirectory(fs: FileSystem, path: string): Prom
   try {
     await fs.mkdir(path, PRIVATE_MODE);
   } catch (error) {
-    // Members that start together race to create a common parent.
+    // Members that start concurrently race to create a common parent.
     if (errorCode(error) !== "EEXIST" || (await tryStat(fs, path))?.kind !== "directory") {
       throw error;
     }
@@ -67,8 +67,8 @@ export async function directoryAccessProblem(
 
 /**
  * Creates `path` if it is missing, and makes its entry durable either way. An existing directory that other
- * users can access causes a warning in `log`, as in etcd. Its mode is kept: under Kubernetes' `fsGroup`, the
- * next pod may run as another user and depend on the group's access.
+ * users can access causes a warning in `log`, as in etcd. Its mode is left unchanged: under Kubernetes'
+ * `fsGroup`, the next pod may run as another user and depend on the group's access.
  */
 export async function ensurePrivateDirectory(
   fs: FileSystem,
@@ -82,7 +82,7 @@ export async function ensurePrivateDirectory(
   return false;
 }
 
-/** An earlier start may have created `path` and ended before its entry was durable. */
+/** An earlier run may have created `path` and exited before its directory entry was durable. */
 async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   try {
     await fs.syncDirectory(parentOf(path));
@@ -91,7 +91,7 @@ async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   }
 }
 
-/** The directory that holds `path`, by the path syntax of this platform. */
+/** Returns the parent directory of `path`, using this platform's path syntax. */
 export function parentOf(path: string): string {
   return dirname(path);
 }

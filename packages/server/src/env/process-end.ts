@@ -1,4 +1,4 @@
-/** Runs `work` when the process ends, except by a signal. Returns a function that cancels this. */
+/** Runs `work` when the process exits, unless a signal kills it. Returns a function that unregisters the hook. */
 export function atProcessEnd(work: () => void): () => void {
   process.on("exit", work);
   return () => void process.off("exit", work);

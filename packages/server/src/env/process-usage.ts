@@ -7,7 +7,7 @@ import type * as V8 from "node:v8";
 import { openFilesMax } from "./open-files.ts";
 
 export interface ProcessUsage {
-  /** The program and its arguments. */
+  /** The executable and its arguments. */
   readonly commandLine: readonly string[];
   readonly nodeVersion: string;
   readonly cpuSeconds: number;
@@ -16,9 +16,9 @@ export interface ProcessUsage {
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
-  /** Memory of buffers, which are not in the heap. */
+  /** Off-heap memory used by buffers. */
   readonly externalBytes: number;
-  /** How long the event loop has been active since the start, and how long it was idle. */
+  /** The event loop's total active and idle time since the process started. */
   readonly loopActiveSeconds: number;
   readonly loopIdleSeconds: number;
   /** Undefined where there is no `/proc`. */
@@ -27,9 +27,9 @@ export interface ProcessUsage {
 
 export interface SystemUsage {
   readonly virtualBytes: number;
-  /** Memory that no file backs, so that the system cannot take it back. */
+  /** Anonymous resident memory (`RssAnon`), which the kernel cannot reclaim because no file backs it. */
   readonly ownBytes: number;
-  /** The machine has this much, or its container allows no more. */
+  /** The host's total memory or the container's limit, whichever is lower. */
   readonly memoryBytesMax: number;
   readonly openFiles: number;
   readonly openFilesMax: number;
@@ -71,7 +71,8 @@ function readMemoryUsage(): Omit<NodeJS.MemoryUsage, "arrayBuffers"> {
   try {
     return process.memoryUsage();
   } catch {
-    // The resident size needs /proc and a free file descriptor. V8's own share is the best estimate without them.
+    // Reading the resident size needs /proc and a free file descriptor. Without them, V8's own usage is the
+    // best estimate.
     const heap = (createRequire(import.meta.url)("node:v8") as typeof V8).getHeapStatistics();
     return {
       rss: heap.total_physical_size + heap.external_memory,
@@ -102,7 +103,7 @@ function readSystemUsage(): SystemUsage | undefined {
 
 /** Bytes of memory that the process may use. */
 export function memoryBytesMax(): number {
-  // Without a limit, Node.js answers 0 or a number beyond all memory.
+  // If there is no limit, Node.js returns 0 or a number larger than the total memory.
   const allowed = process.constrainedMemory() || Infinity;
   return Math.min(allowed, totalmem() || ASSUMED_MEMORY_BYTES);
 }

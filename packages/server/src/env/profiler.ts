@@ -17,14 +17,17 @@ export class Profiler {
   readonly #session = new Session();
   #isBusy = false;
 
-  /** Starts to sample memory allocations. */
+  /** Starts sampling memory allocations. */
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#session.connect();
     void this.#session.post("HeapProfiler.startSampling", { samplingInterval: HEAP_PERIOD_BYTES });
   }
 
-  /** Profiles the main thread for the next `durationMs`; undefined while another profile is being taken. */
+  /**
+   * Profiles the main thread for the next `durationMs`. Resolves to undefined if another profile is in
+   * progress.
+   */
   async cpu(durationMs: number): Promise<CpuProfile | undefined> {
     if (this.#isBusy) return undefined;
     this.#isBusy = true;
@@ -41,7 +44,7 @@ export class Profiler {
     }
   }
 
-  /** The stacks that allocated the memory in use. */
+  /** Returns the sampled allocation stacks of the memory in use. */
   async heap(): Promise<HeapProfile> {
     return (await this.#session.post("HeapProfiler.getSamplingProfile")).profile;
   }

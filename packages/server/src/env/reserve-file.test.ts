@@ -7,7 +7,7 @@ import { ReserveFile } from "./reserve-file.ts";
 
 const MIB = 1024 * 1024;
 
-test("a reserve that is given back while it grows is made anew", async () => {
+test("a reserve that is released while it is growing is recreated", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const reserve = new ReserveFile(fs, nodeRandom, "/reserve");
   const grown = reserve.grow(4 * MIB, 4);

@@ -4,7 +4,10 @@ import type { FileSystem } from "./file-system.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** A file that only takes up room, to be given back when the disk is full. That may happen while it grows. */
+/**
+ * A ballast file that reserves disk space, which is released when the disk is full. It may be released while
+ * it is growing.
+ */
 export class ReserveFile {
   readonly #fs: FileSystem;
   readonly #path: string;
@@ -16,12 +19,15 @@ export class ReserveFile {
     this.#path = path;
   }
 
-  /** Size of the file; 0 if there is none. */
+  /** Returns the size of the file, or 0 if it does not exist. */
   async size(): Promise<number> {
     return (await tryStat(this.#fs, this.#path))?.size ?? 0;
   }
 
-  /** Adds up to `steps` mebibytes, until the file has `bytes`. The content is random, as some file systems compress. */
+  /**
+   * Appends up to `steps` MiB, stopping at a size of `bytes`. The content is random, because some file
+   * systems compress data.
+   */
   async grow(bytes: number, steps: number): Promise<void> {
     let size = await this.size();
     if (size >= bytes) return;
@@ -38,7 +44,7 @@ export class ReserveFile {
     }
   }
 
-  /** Gives the room back. Resolves to false if there is none. */
+  /** Deletes the file to free its space. Resolves to false if no space was reserved. */
   async release(): Promise<boolean> {
     if ((await this.size()) === 0) return false;
     await this.#fs.remove(this.#path);

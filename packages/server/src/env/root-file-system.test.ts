@@ -9,7 +9,7 @@ import { RootFileSystem } from "./root-file-system.ts";
 const skip = process.getuid?.() !== 0 && "only root can give files to others";
 const MEMBER = 12_345;
 
-test("what root creates belongs to the owner of the folder", { skip }, async (t) => {
+test("files created by root get the owner of their parent directory", { skip }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "kvorum-root-"));
   t.after(() => rmSync(folder, { recursive: true }));
   chownSync(folder, MEMBER, MEMBER);
@@ -23,6 +23,6 @@ test("what root creates belongs to the owner of the folder", { skip }, async (t)
   assert.equal((await fs.stat(folder)).uid, fs.uid);
 });
 
-test("root's own store may be used without hard links", { skip }, async () => {
+test("a store owned by root can be used without hard links", { skip }, async () => {
   await assert.rejects(new RootFileSystem("win32").link("/", "link"), { code: "ENOTSUP" });
 });

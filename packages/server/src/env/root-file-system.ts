@@ -1,6 +1,6 @@
 /**
- * The real disk for root, who works in the data directories of members that run as other users. Whatever it creates
- * belongs to the owner of the folder around it, so that the member can go on there.
+ * The real file system as used by root on the data directory of a member that runs as another user. Every
+ * file it creates gets the owner of its parent directory, so that the member can still use it.
  */
 import { lchown, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -14,7 +14,7 @@ async function giveToOwner(path: string): Promise<void> {
 }
 
 export class RootFileSystem extends NodeFileSystem {
-  /** Root may use every file, as if it were its own. */
+  /** Root can access every file, so every file is reported as owned by root. */
   override async stat(path: string): Promise<FileStat> {
     return { ...(await super.stat(path)), uid: this.uid };
   }
@@ -38,18 +38,24 @@ export class RootFileSystem extends NodeFileSystem {
     }
   }
 
-  /** Without links, the storage engine would work in the member's own store, and leave files of root there. */
+  /**
+   * Without hard links, the storage engine would open the member's store in place and leave root-owned files
+   * there.
+   */
   override async link(from: string, to: string): Promise<void> {
     try {
       await super.link(from, to);
     } catch (error) {
       if (!noLinkCodes.has(errorCode(error))) throw error;
       const { uid } = await super.stat(from);
-      // Root's own store needs no other owner. On Windows, every file has user 0.
+      // A store owned by root needs no change of owner. On Windows, every file has uid 0.
       if (uid === this.uid) throw error;
-      throw new Error(`this disk has no hard links: run the command as user ${uid}, not as root`, {
-        cause: error,
-      });
+      throw new Error(
+        `this file system does not support hard links: run the command as user ${uid}, not as root`,
+        {
+          cause: error,
+        },
+      );
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The service manager that started this process, if there is one. It speaks systemd's notification protocol: a
- * datagram of `NAME=value` lines to a socket. The message must come from this process itself, because systemd ignores
- * those of a helper program by default.
+ * The service manager that started this process, if there is one. It speaks systemd's notification protocol:
+ * a datagram of `NAME=value` lines to a socket. The message must come from this process itself, because
+ * systemd ignores messages from helper processes by default.
  */
 import type { SendDatagram } from "./unix-datagram.ts";
 
@@ -10,9 +10,15 @@ const RETRY_MS = 100;
 
 class ServiceManager {
   readonly #send: SendDatagram;
-  /** The manager ends this process if `WATCHDOG=1` does not arrive this often; undefined without a watchdog. */
+  /**
+   * The manager kills this process unless it receives `WATCHDOG=1` within this interval. Undefined if there
+   * is no watchdog.
+   */
   readonly watchdogMs: number | undefined;
-  /** State that did not fit into the manager's queue. `READY=1` is reported once, and must not be lost. */
+  /**
+   * State not yet sent because the manager's queue was full. `READY=1` is reported only once and must not be
+   * lost.
+   */
   #pending: Readonly<Record<string, string>> = {};
   #retry: NodeJS.Timeout | undefined;
 
@@ -21,7 +27,7 @@ class ServiceManager {
     this.watchdogMs = watchdogMs;
   }
 
-  /** Neither waits for the manager nor rejects, because a missing or stalled manager must not stop the member. */
+  /** Never blocks or rejects, because a missing or stalled manager must not stop the member. */
   async notify(state: Readonly<Record<string, string>>): Promise<void> {
     this.#pending = { ...this.#pending, ...state };
     this.#flush();
@@ -39,8 +45,9 @@ class ServiceManager {
 }
 
 /**
- * Removes the manager's address from `env`, so that child processes do not send messages in this process's
- * name. Undefined without a manager. Rejects if there is a manager but this system cannot send it messages.
+ * Returns the service manager, or undefined if there is none. Removes its address from `env`, so that child
+ * processes cannot send notifications on this process's behalf. Rejects if there is a manager but this system
+ * cannot send messages to it.
  */
 export async function findServiceManager(
   env: NodeJS.ProcessEnv,

@@ -1,8 +1,8 @@
 const LONG_MS = 2 ** 30;
 
 /**
- * Keeps the process running until `work` has settled. Timers of the clock do not, so a program that waits for one
- * before it serves anybody would end without a word.
+ * Keeps the process alive until `work` settles. `Clock` timers do not, so a process that waits on one before
+ * it starts serving would otherwise exit silently.
  */
 export async function stayAlive(work: Promise<void>): Promise<void> {
   const timer = setInterval(() => undefined, LONG_MS);

@@ -1,4 +1,4 @@
-/** Times as text, for log lines and file names. */
+/** Timestamp formatting for log lines and file names. */
 
 /** `2006-01-02T15:04:05.000000Z`: microseconds, UTC. */
 export function formatTimestamp(wallMs: number): string {
@@ -8,15 +8,15 @@ export function formatTimestamp(wallMs: number): string {
 }
 
 /**
- * `2006-01-02T15-04-05.000`, in the machine's time zone or UTC. Without colons, which not every system allows
- * in names.
+ * Formats as `2006-01-02T15-04-05.000`, in local time or UTC. Avoids colons, which some systems do not allow
+ * in file names.
  */
 export function formatFileStamp(wallMs: number, usesLocalTime: boolean): string {
   const offsetMs = usesLocalTime ? new Date(wallMs).getTimezoneOffset() * 60_000 : 0;
   return new Date(wallMs - offsetMs).toISOString().slice(0, -1).replaceAll(":", "-");
 }
 
-/** Milliseconds since the Unix epoch of a time as OpenSSL prints it: `Jan  2 15:04:05 2006 GMT`. */
+/** Parses a time in OpenSSL's format (`Jan  2 15:04:05 2006 GMT`) into milliseconds since the Unix epoch. */
 export function parseOpensslTime(text: string): number {
   return Date.parse(text);
 }

@@ -29,7 +29,7 @@ function socketAddress(name: string): Buffer {
 export function connectUnixDatagram(name: string): SendDatagram {
   if (process.platform !== "linux") throw new Error("unix datagrams are supported only on Linux");
   const koffi = createRequire(import.meta.url)("koffi") as typeof Koffi;
-  // The symbols of the process itself, because glibc and musl have different file names.
+  // Load symbols from the process itself, because glibc and musl have different file names.
   const libc = koffi.load(null);
   const socket = libc.func("int socket(int, int, int)");
   const connect = libc.func("int connect(int, const void *, unsigned int)");
@@ -45,7 +45,7 @@ export function connectUnixDatagram(name: string): SendDatagram {
     throw new Error(`connect ${name}: ${code}`);
   }
   return (message) => {
-    // Each message names the address, so that it reaches a receiver that has recreated its socket.
+    // Each message includes the address, so that it reaches a receiver that has recreated its socket.
     if (sendto(fd, message, message.length, MSG_DONTWAIT, address, address.length) >= 0) {
       return "sent";
     }

@@ -1,11 +1,11 @@
-/** The program is wrong, not its input. No code catches this error; the process ends. */
+/** Indicates a bug rather than bad input. No code catches this error, so the process exits. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";
 }
 
 /**
- * Guards an invariant, also in production. `message` must carry the numbers that disagree.
- * Where the message would be costly to build on a hot path, test the condition and call `fail`.
+ * Checks an invariant, in production too. `message` must include the conflicting values. If the message is
+ * expensive to build on a hot path, test the condition and call `fail` instead.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) fail(message);

@@ -18,7 +18,7 @@ const commandArb = fc.oneof(
   { weight: 2, arbitrary: fc.record({ op: fc.constant("delete" as const), key: keyArb }) },
 );
 
-test("the tree equals a sorted map after any adds and removes", () => {
+test("the tree matches a sorted map after any sequence of inserts and removals", () => {
   fc.assert(
     fc.property(
       fc.array(commandArb, { maxLength: 1500, size: "max" }),
@@ -71,7 +71,7 @@ test("ascending and descending loads, then removal of everything, leave an empty
   }
 });
 
-test("a visit stops when told to", () => {
+test("a visit stops when the callback returns false", () => {
   const tree = new BPlusTree<number>();
   for (let i = 0; i < 1000; i++) {
     tree.set(String(i).padStart(4, "0"), i);

@@ -1,13 +1,13 @@
 /**
- * An ordered map from string to V, by code unit (for latin1 strings: byte order).
+ * An ordered map from string to V, sorted by code unit (byte order for latin1 strings).
  *
- * A B+ tree: values live in leaves of up to `NODE_SIZE_MAX` keys, so that a visit walks arrays, and a million
- * keys are four levels deep. Inner nodes hold, for each child but the first, the smallest key that may be below
- * it. Leaves are not linked: a visit descends again from the root, so that callers can cut a long walk into
- * slices and resume from the last key although the tree has changed.
+ * A B+ tree: values live in leaves of up to `NODE_SIZE_MAX` keys, so iteration walks arrays, and a million
+ * keys need four levels. For each child but the first, an inner node holds a lower bound on the child's keys.
+ * Leaves are not linked: every `visit` descends from the root, so callers can split a long scan into time
+ * slices and resume from the last key even if the tree has changed.
  *
- * Keys added in ascending order leave full leaves behind. Removal merges a node into its neighbour
- * only when both are small, so alternating adds and removes do not thrash.
+ * Inserting in ascending order produces full leaves. Removal merges a node into its sibling only when both
+ * are small, so alternating inserts and removals do not thrash.
  */
 
 const NODE_SIZE_MAX = 64;
@@ -28,7 +28,7 @@ interface Inner<V> {
 
 type Node<V> = Leaf<V> | Inner<V>;
 
-/** The result of a split, for the parent: the new right neighbour and the smallest key below it. */
+/** The result of a split, for the parent to insert: the new right sibling and its smallest key. */
 interface Split<V> {
   readonly key: string;
   readonly right: Node<V>;
@@ -61,12 +61,12 @@ export class BPlusTree<V> {
     return higherOf(this.#root, key);
   }
 
-  /** Adds or replaces. */
+  /** Inserts or replaces the value of a key. */
   set(key: string, value: V): void {
     this.#grow(this.#set(this.#root, key, value));
   }
 
-  /** True when the key was there. */
+  /** Returns true if the key existed. */
   delete(key: string): boolean {
     const before = this.#size;
     this.#delete(this.#root, key);
@@ -77,8 +77,8 @@ export class BPlusTree<V> {
   }
 
   /**
-   * Visits keys ≥ `start` and, if `end` is given, < `end`, in order, until `visit` returns false.
-   * The tree must not change meanwhile.
+   * Visits keys ≥ `start` and, if `end` is given, < `end`, in order, until `visit` returns false. The tree
+   * must not be modified during the call.
    */
   visit(start: string, end: string | undefined, visit: (key: string, value: V) => boolean): void {
     visitNode(this.#root, { start, end, visit }, false);
@@ -134,7 +134,7 @@ function leafOf<V>(keys: string[], values: V[]): Leaf<V> {
 function floorOf<V>(node: Node<V>, key: string): V | undefined {
   let at = upperBound(node.keys, key);
   if (node.leaf) return at === 0 ? undefined : node.values[at - 1];
-  // After removals, all keys of a child may be above the bound that leads to it.
+  // After removals, all keys of a child may be greater than its separator key.
   for (; at >= 0; at--) {
     const found = floorOf(node.children[at] as Node<V>, key);
     if (found !== undefined) return found;
@@ -152,7 +152,7 @@ function higherOf<V>(node: Node<V>, key: string): V | undefined {
   return undefined;
 }
 
-/** Adds the new neighbour after the child at `at` was split. */
+/** Inserts the new sibling that resulted from splitting the child at `at`. */
 function adopt<V>(parent: Inner<V>, at: number, split: Split<V> | undefined): Split<V> | undefined {
   if (split === undefined) return undefined;
   insertAt(parent.keys, at, split.key);
@@ -166,7 +166,7 @@ interface Visit<V> {
   readonly visit: (key: string, value: V) => boolean;
 }
 
-/** `isInside` means that no key of the node is below the start. */
+/** `isInside` is true if all keys of the node are known to be ≥ `start`. */
 function visitNode<V>(node: Node<V>, visit: Visit<V>, isInside: boolean): boolean {
   if (node.leaf) return visitLeaf(node, visit);
   const { start, end } = visit;
@@ -212,7 +212,7 @@ function nodeSize<V>(node: Node<V>): number {
   return node.leaf ? node.keys.length : node.children.length;
 }
 
-/** Drops the child at `at` when it is empty; merges it with a neighbour when both are small. */
+/** Removes the child at `at` if it is empty, or merges it with a sibling if both are small. */
 function shrinkChild<V>(parent: Inner<V>, at: number): void {
   const size = nodeSize(parent.children[at] as Node<V>);
   if (parent.children.length === 1 || size > MERGED_SIZE_MAX) return;

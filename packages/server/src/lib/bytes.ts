@@ -1,11 +1,14 @@
-/** Byte strings: order, fixed-width integers, and their form as keys of a `Map`. */
+/** Helpers for byte strings: ordering, fixed-width integers, and conversion to `Map` keys. */
 import { fail } from "./assert.ts";
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
 const TWO_32 = 0x1_0000_0000;
 
-/** Negative, zero or positive, in the order of unsigned bytes; a prefix comes before longer strings. */
+/**
+ * Compares two byte strings lexicographically by unsigned byte. Returns a negative number, zero or a positive
+ * number.
+ */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const common = Math.min(a.length, b.length);
   for (let at = 0; at < common; at++) {
@@ -28,20 +31,23 @@ export function getUint32(bytes: Uint8Array, at: number): number {
   );
 }
 
-/** Eight bytes, big-endian, so that the order of bytes is the order of numbers. */
+/** Writes eight big-endian bytes, so that byte order matches numeric order. */
 export function putUint64(bytes: Uint8Array, at: number, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) fail(`not an unsigned safe integer: ${value}`);
   putUint32(bytes, at, Math.floor(value / TWO_32));
   putUint32(bytes, at + 4, value % TWO_32);
 }
 
-/** The inverse of `putUint64`; `undefined` for a number above 2^53 - 1, which only damage can cause. */
+/**
+ * The inverse of `putUint64`. Returns `undefined` for a value above 2^53 - 1, which only corruption can
+ * cause.
+ */
 export function tryGetUint64(bytes: Uint8Array, at: number): number | undefined {
   const value = getUint32(bytes, at) * TWO_32 + getUint32(bytes, at + 4);
   return value <= Number.MAX_SAFE_INTEGER ? value : undefined;
 }
 
-/** Like `tryGetUint64`, for bytes that are known good. */
+/** Like `tryGetUint64`, for bytes that are known to be valid. */
 export function getUint64(bytes: Uint8Array, at: number): number {
   return tryGetUint64(bytes, at) ?? fail(`not a safe integer at offset ${at}`);
 }
@@ -68,14 +74,17 @@ export function keyToBytes(key: string): Uint8Array {
   return Buffer.from(key, "latin1");
 }
 
-/** The same memory as a `Buffer`. */
+/** Returns a `Buffer` view of the same memory. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** A copy, which does not keep the larger original in memory, but at most a small shared pool. */
+/**
+ * Returns a copy that does not retain the original's larger buffer. It retains at most Node's small shared
+ * pool.
+ */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = Buffer.allocUnsafe(bytes.length);
   copy.set(bytes);

@@ -1,12 +1,12 @@
 /**
- * Bytes on disk differ from those that were written. They are never repaired silently: the member refuses to
- * start, or stops.
+ * Data on disk differs from the data that was written. Corruption is never repaired silently: the member
+ * refuses to start, or stops.
  */
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";
-  /** The damaged file, or the store's bucket. */
+  /** The corrupt file or store bucket. */
   readonly place: string;
-  /** Where in it: a byte offset, or a key in hexadecimal. */
+  /** The position of the corruption: a byte offset, or a key in hexadecimal. */
   readonly position: string;
 
   constructor(place: string, position: number | string, reason: string) {

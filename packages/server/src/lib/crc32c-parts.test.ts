@@ -4,7 +4,7 @@ import { crc32c } from "./crc32c.ts";
 import { Crc32cParts, joinCrc32c } from "./crc32c-parts.ts";
 import { Prng } from "./prng.ts";
 
-test("the checksums of parts are those of the parts alone", () => {
+test("the checksum of a subrange equals the checksum computed directly", () => {
   const prng = new Prng(1);
   for (let round = 0; round < 200; round++) {
     const bytes = prng.bytes(1 + prng.nextInt(5000));

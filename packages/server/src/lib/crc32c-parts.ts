@@ -1,13 +1,13 @@
 /**
- * Computes checksums of many parts of the same bytes, and hashes the bytes only once.
+ * Computes the checksums of many subranges of one buffer while hashing the buffer only once.
  *
  * Appending `n` bytes to data multiplies its checksum, as a polynomial, by x^8n, and adds the checksum of the
- * new bytes. So the checksum of a part follows from the checksums of all bytes before its start and before its
- * end.
+ * new bytes. The checksum of a subrange can therefore be derived from the checksums of the prefixes that end
+ * at its start and at its end.
  */
 import { CRC32C_POLYNOMIAL, crc32c } from "./crc32c.ts";
 
-/** Distance between two places whose checksum is kept. */
+/** The distance between two stored prefix checksums. */
 const STEP_BYTES = 64;
 const ONE = 0x8000_0000;
 
@@ -33,7 +33,10 @@ function multiply(a: number, b: number): number {
   return product >>> 0;
 }
 
-/** The checksum of data with checksum `first`, followed by `bytes` more with checksum `second`. */
+/**
+ * Combines two checksums: returns the checksum of data with checksum `first` followed by `bytes` bytes with
+ * checksum `second`.
+ */
 export function joinCrc32c(first: number, second: number, bytes: number): number {
   let power = ONE;
   for (let left = bytes, at = 3; left > 0; left = Math.floor(left / 2), at++) {
@@ -49,7 +52,7 @@ export class Crc32cParts {
   /** Checksums of the bytes from `#start` to each step. */
   readonly #sums: Uint32Array;
 
-  /** For parts of `bytes` from `start` on. Tests pass a `crc` that counts the bytes. */
+  /** Covers subranges of `bytes` at or after `start`. Tests pass a `crc` that counts the bytes hashed. */
   constructor(bytes: Uint8Array, start: number, crc: typeof crc32c = crc32c) {
     this.#bytes = bytes;
     this.#start = start;

@@ -1,20 +1,20 @@
 /**
- * CRC-32C (Castagnoli), incremental, sixteen bytes a step ("slicing by 16"): table `k` holds the
- * effect of a byte that is followed by `k` zero bytes, so the look-ups of one step are independent.
- * Longer data are read four bytes at a time, which takes two thirds of the time.
+ * Incremental CRC-32C (Castagnoli), sixteen bytes per step ("slicing-by-16"). Table `k` holds the effect of a
+ * byte followed by `k` zero bytes, so the lookups of one step are independent. Longer inputs are read four
+ * bytes at a time, which is a third faster.
  */
 export const CRC32C_POLYNOMIAL = 0x82f63b78;
 const SLICES = 16;
 
-/** The processor's instruction, called through a native library. */
+/** A hardware CRC-32C, called through a native library. */
 export type NativeCrc32c = (bytes: Uint8Array, seed: number) => number;
 
-/** Shorter data take longer natively, because of the call. */
+/** For shorter inputs, the overhead of the native call outweighs its speed. */
 const NATIVE_BYTES_MIN = 1024;
 
-/** For data from this length on, making a `DataView` of the memory pays off. */
+/** The minimum input length at which creating a `DataView` pays off. */
 const VIEWED_BYTES_MIN = 192;
-/** The view of larger memory is not kept, because it would keep the memory alive. */
+/** A view of a larger buffer is not cached, because it would keep the buffer alive. */
 const KEPT_BYTES_MAX = 1024 * 1024;
 
 const table: Int32Array = buildTable();
@@ -22,12 +22,12 @@ let native: NativeCrc32c | undefined = undefined;
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 /**
- * The last bytes, and the view of their memory. Asking bytes for their memory takes as long as the checksum of a short
- * record, and records mostly follow each other in the same bytes.
+ * The last input and a cached view of its `ArrayBuffer`. Reading `bytes.buffer` takes as long as checksumming
+ * a short record, and consecutive records usually share a buffer.
  */
 let lastBytes: Uint8Array = NOTHING;
 let lastView: DataView = new DataView(NOTHING.buffer);
-/** Where `lastBytes` begin in `lastView`. */
+/** The offset of `lastBytes` in `lastView`. */
 let lastOffset = 0;
 
 function buildTable(): Int32Array {
@@ -46,7 +46,7 @@ function buildTable(): Int32Array {
   return result;
 }
 
-/** From here on long data are given to `faster`, unless its results differ from those made here. */
+/** Uses `faster` for long inputs, provided that its results match this implementation on a sample. */
 export function speedUpCrc32c(faster: NativeCrc32c): void {
   native = undefined;
   const sample = Uint8Array.from({ length: 4099 }, (_none, at) => (at * 167) >>> 3);
@@ -84,7 +84,7 @@ function look(bytes: Uint8Array): void {
   lastBytes = bytes;
 }
 
-/** The length is a multiple of sixteen bytes. */
+/** The length must be a multiple of sixteen bytes. */
 function ofWords(view: DataView, seed: number, start: number, end: number): number {
   const t = table;
   let crc = ~seed;

@@ -1,12 +1,12 @@
 import { Heap, type InHeap } from "./heap.ts";
 
-/** An item in a queue, and when it is due. */
+/** A queued item and its deadline. */
 export interface Due<T> extends InHeap {
   readonly item: T;
   readonly atMs: number;
 }
 
-/** Items in the order in which they are due. An item can be removed before its time. */
+/** A priority queue of items ordered by deadline. An item can be removed before it is due. */
 export class DueQueue<T> {
   readonly #heap = new Heap<Due<T>>((a, b) => a.atMs < b.atMs);
 
@@ -21,7 +21,7 @@ export class DueQueue<T> {
     return due;
   }
 
-  /** Does nothing if the item has left the queue. */
+  /** Does nothing if the item is not in the queue. */
   delete(due: Due<T>): void {
     this.#heap.delete(due);
   }

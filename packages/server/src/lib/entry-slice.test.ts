@@ -5,7 +5,7 @@ import { EntrySlice, toEntrySlice } from "./entry-slice.ts";
 
 const bytes = fc.uint8Array({ maxLength: 6, max: 3 });
 
-test("an entry is the same wherever it lies, and is ordered by its key", () => {
+test("an entry is independent of its offset in the buffer, and is ordered by key", () => {
   fc.assert(
     fc.property(bytes, bytes, bytes, bytes, bytes, (key, value, before, behind, other) => {
       const memory = Buffer.concat([before, key, value, behind]);

@@ -1,10 +1,10 @@
 /**
- * A key and, directly after it, its value, within a larger buffer. When a million entries are only copied or
- * hashed, buffers of their own for each key and value would cost more than that work.
+ * A key immediately followed by its value, within a larger buffer. When a million entries are only copied or
+ * hashed, allocating a buffer object for each key and value would cost more than the work itself.
  */
 export class EntrySlice {
   readonly bytes: Buffer;
-  /** Where the key begins in `bytes`. */
+  /** The offset of the key in `bytes`. */
   readonly start: number;
   readonly valueStart: number;
   readonly end: number;
@@ -30,7 +30,7 @@ export class EntrySlice {
     return this.end - this.valueStart;
   }
 
-  /** A view, made anew at each call, as is `value`. */
+  /** Like `value`, allocates a new view on every access. */
   get key(): Uint8Array {
     return this.bytes.subarray(this.start, this.valueStart);
   }
@@ -39,12 +39,12 @@ export class EntrySlice {
     return this.bytes.subarray(this.valueStart, this.end);
   }
 
-  /** The key alone. */
+  /** Returns a slice of the key only. */
   withoutValue(): EntrySlice {
     return new EntrySlice(this.bytes, this.start, this.valueStart, this.valueStart);
   }
 
-  /** Order of the keys: negative, zero or positive. */
+  /** Compares the keys. Returns a negative number, zero or a positive number. */
   compare(other: EntrySlice): number {
     const { bytes: a, start: startA } = this;
     const { bytes: b, start: startB } = other;
@@ -56,14 +56,14 @@ export class EntrySlice {
     return this.keyLength - other.keyLength;
   }
 
-  /** Copies key and value to `into` at `at`; returns the position behind them. */
+  /** Copies the key and value to `into` at offset `at`, and returns the offset after them. */
   copyTo(into: Uint8Array, at: number): number {
     into.set(this.bytes.subarray(this.start, this.end), at);
     return at + this.end - this.start;
   }
 }
 
-/** The entry as one slice. */
+/** Returns the entry as an `EntrySlice`, copying it if necessary. */
 export function toEntrySlice(entry: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;

@@ -6,7 +6,7 @@ export function errorCode(error: unknown): string | undefined {
   return undefined;
 }
 
-/** Anything thrown, as an `Error`. */
+/** Converts any thrown value to an `Error`. */
 export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

@@ -8,12 +8,12 @@ export interface FlippedBit {
 }
 
 /**
- * Finds the single bit in `length` bytes whose change makes this difference in their CRC-32C; undefined if
- * there is none. Every bit makes a different difference. Other damage passes for a flipped bit with a
- * probability of the number of bits to 2^32.
+ * Finds the single bit in `length` bytes whose flip explains this XOR difference in their CRC-32C, or returns
+ * undefined. Each bit produces a distinct difference. Other corruption is mistaken for a bit flip with
+ * probability (number of bits) / 2^32.
  */
 export function findFlippedBit(difference: number, length: number): FlippedBit | undefined {
-  // The effect of the last bit; each bit before it takes one more step.
+  // Start with the effect of the last bit. Each earlier bit takes one more CRC step.
   let effect = 1;
   for (let bit = 0; bit < length * 8; bit++) {
     effect = (effect & 1) === 1 ? (effect >>> 1) ^ CRC32C_POLYNOMIAL : effect >>> 1;

@@ -1,4 +1,4 @@
-/** Milliseconds as Go prints a duration: `1m0s`, `100ms`, `-1s`. */
+/** Formats milliseconds as a Go duration: `1m0s`, `100ms`, `-1s`. */
 export function formatGoDuration(ms: number): string {
   if (ms === 0) return "0s";
   if (ms < 0) return `-${formatGoDuration(-ms)}`;

@@ -1,12 +1,12 @@
 /** An item of a heap. It can be in only one heap at a time. */
 export interface InHeap {
-  /** For `Heap` alone. */
+  /** The item's index in the heap. Only `Heap` may use it. */
   place: number;
 }
 
 /**
- * A binary min-heap: the item that `isBefore` all others comes out first. Not stable. Each item knows its
- * place, so that any item can be removed.
+ * A binary min-heap ordered by `isBefore`. It is not stable. Each item stores its own index, so any item can
+ * be removed.
  */
 export class Heap<T extends InHeap> {
   readonly #items: T[] = [];
@@ -20,7 +20,7 @@ export class Heap<T extends InHeap> {
     return this.#items.length;
   }
 
-  /** The first item, left in place; `undefined` if empty. */
+  /** Returns the first item without removing it; `undefined` if empty. */
   peek(): T | undefined {
     return this.#items[0];
   }
@@ -54,7 +54,7 @@ export class Heap<T extends InHeap> {
     this.#items.length = 0;
   }
 
-  /** Moves `item` up from the free place `hole` to where it belongs. */
+  /** Sifts `item` up from the vacant index `hole`. */
   #rise(item: T, hole: number): void {
     while (hole > 0) {
       const parent = (hole - 1) >>> 1;
@@ -65,7 +65,7 @@ export class Heap<T extends InHeap> {
     this.#put(item, hole);
   }
 
-  /** Moves `item` down from the free place `hole` to where it belongs. */
+  /** Sifts `item` down from the vacant index `hole`. */
   #sink(item: T, hole: number): void {
     const items = this.#items;
     const size = items.length;

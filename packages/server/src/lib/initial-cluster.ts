@@ -1,15 +1,15 @@
 import { parseUrlList } from "./member-url.ts";
 
-/** A member that a new cluster begins with. */
+/** An initial member of a new cluster. */
 export interface InitialMember {
   readonly name: string;
   readonly peerURLs: readonly string[];
 }
 
 /**
- * Parses `--initial-cluster`: `name=url,name=url,…`. A name may come several times, one URL each;
- * empty items are skipped; the URLs of a member are sorted. Throws `ValueError` with etcd's text for
- * a bad URL.
+ * Parses `--initial-cluster`: `name=url,name=url,…`. A name may appear several times, with one URL each.
+ * Empty items are skipped, and each member's URLs are sorted. Throws `ValueError` with etcd's message for an
+ * invalid URL.
  */
 export function parseInitialCluster(text: string): InitialMember[] {
   const listed = new Map<string, string[]>();

@@ -3,12 +3,15 @@ import { FaultFileSystem, growingKinds } from "./fault-file-system.ts";
 
 const MIB = 1024 * 1024;
 
-/** A file system on a disk of 1 GiB. The test says how much is left. */
+/** A file system on a 1 GiB disk whose free space is set by the test. */
 export class CrowdedFileSystem extends FaultFileSystem {
   freeMib = 1000;
-  /** Refuses what needs room although some is left, like a volume that promises more than it has. */
+  /**
+   * Fails allocating operations with ENOSPC despite free space, like a volume that advertises more than it
+   * has.
+   */
   refuses = false;
-  /** Calls that found no room. */
+  /** The number of calls that failed with ENOSPC. */
   refused = 0;
 
   constructor(inner: FileSystem) {

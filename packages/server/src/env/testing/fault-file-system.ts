@@ -1,6 +1,6 @@
 /**
- * A file system that fails on demand. Every operation is first shown to `decide`, which may let it
- * pass, fail it, cut a write short, or stop the world at that point.
+ * A fault-injecting file system. Every operation is first passed to `decide`, which may let it proceed, fail
+ * it, cause a short write, or simulate a crash at that point.
  */
 import type { File, FileStat, FileSystem, OpenOptions } from "../file-system.ts";
 import { FileSystemError, MemoryFile } from "../memory-file-system.ts";
@@ -49,18 +49,18 @@ export interface Operation {
 }
 
 export type Fault =
-  /** Rejects with this code (`EIO`, `ENOSPC`); nothing is done. */
+  /** Rejects with this code (`EIO`, `ENOSPC`) without performing the operation. */
   | { readonly kind: "error"; readonly code: string }
-  /** Rejects with this code, but the data of a memory file stay in the kernel's cache as if written. */
+  /** Rejects with this code, but a memory file's data stays in the page cache as if it had been written. */
   | { readonly kind: "cached"; readonly code: string }
   /** Writes only the first `bytes` bytes and resolves to that count. */
   | { readonly kind: "short"; readonly bytes: number }
-  /** Nothing is done and the call never settles. */
+  /** The operation is not performed, and the call never settles. */
   | { readonly kind: "hang" }
   /** The operation is started, `act` runs before its completion, and the call never settles. */
   | { readonly kind: "last"; readonly act: () => void };
 
-/** How an operation carries out some of the faults. */
+/** Per-operation hooks needed to inject some of the faults. */
 export interface FaultyWays<T> {
   readonly short?: (bytes: number) => Promise<T>;
   readonly file?: File;
@@ -131,7 +131,7 @@ export class FaultFileSystem implements FileSystem {
     return this.guard("syncDirectory", path, () => this.#inner.syncDirectory(path));
   }
 
-  /** Runs `operation` unless the plan decides otherwise. For `FaultFile`. */
+  /** Runs `operation` unless the plan injects a fault. Also used by `FaultFile`. */
   guard<T>(
     kind: OperationKind,
     path: string,
@@ -154,7 +154,7 @@ export class FaultFileSystem implements FileSystem {
       case "hang":
         return new Promise<T>(() => undefined);
       case "last":
-        // The process that started it counts as dead, so that no caller hears of its end.
+        // The calling process is considered dead, so the result is discarded.
         operation().catch(() => undefined);
         fault.act();
         return new Promise<T>(() => undefined);

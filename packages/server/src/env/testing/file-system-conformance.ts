@@ -1,4 +1,4 @@
-/** The behaviour that every file system must have. */
+/** The conformance suite that every file system implementation must pass. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readFile, readFully, replaceFile, tryStat, writeFully } from "../file-io.ts";
@@ -28,7 +28,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
     Buffer.from(await readFile(fs, path)).toString("latin1");
 
   describe(`file system ${name}`, () => {
-    test("writes anywhere, extends with zeros, reads back, also in parts", () =>
+    test("writes at any offset, fills gaps with zeros, and reads back in whole or in part", () =>
       withFs(async (fs, root) => {
         const file = await fs.open(`${root}/f`, writable);
         assert.equal(file.path, `${root}/f`);
@@ -45,7 +45,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await file.close();
       }));
 
-    test("truncates and extends, and a cut part does not come back", () =>
+    test("truncates and extends, and truncated data does not reappear", () =>
       withFs(async (fs, root) => {
         const file = await fs.open(`${root}/f`, { ...writable, dataSync: true });
         await writeFully(file, bytes("abcdef"), 0);
@@ -56,7 +56,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         assert.equal(await contentOf(fs, `${root}/f`), "ab\0\0\0");
       }));
 
-    test("open creates only when told, and fails with the system's codes", () =>
+    test("open creates a file only on request, and fails with system error codes", () =>
       withFs(async (fs, root) => {
         await assert.rejects(fs.open(`${root}/none`), { code: "ENOENT" });
         const file = await fs.open(`${root}/f`, { ...writable, create: "must", mode: 0o640 });
@@ -74,7 +74,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await readOnly.close();
       }));
 
-    test("stat tells kind, size, mode and owner", () =>
+    test("stat reports kind, size, mode and owner", () =>
       withFs(async (fs, root) => {
         await fs.mkdir(`${root}/d`, 0o700);
         const file = await fs.open(`${root}/d/f`, writable);
@@ -89,7 +89,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await assert.rejects(fs.mkdir(`${root}/d`, 0o700), { code: "EEXIST" });
       }));
 
-    test("names are listed sorted, renamed, unlinked and removed", () =>
+    test("entries can be listed in sorted order, renamed, unlinked and removed", () =>
       withFs(async (fs, root) => {
         await fs.mkdir(`${root}/d`, 0o700);
         for (const each of ["b", "a", "c"]) {
@@ -111,7 +111,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await assert.rejects(fs.rename(`${root}/x`, `${root}/y`), { code: "ENOENT" });
       }));
 
-    test("an open file outlives its name", () =>
+    test("an open file stays readable after it is unlinked", () =>
       withFs(async (fs, root) => {
         const file = await fs.open(`${root}/f`, writable);
         await file.write(bytes("kept"), 0);

@@ -1,7 +1,7 @@
 import type { Clock } from "../env.ts";
 import { nodeClock } from "../node-env.ts";
 
-/** A clock for code that tries again and again: each timer ends in the next turn of the event loop. */
+/** A clock for testing retry loops: every timer fires in the next event-loop iteration. */
 export const hastyClock: Clock = {
   ...nodeClock,
   setTimer: (_delayMs, callback) => {

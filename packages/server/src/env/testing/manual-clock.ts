@@ -1,6 +1,9 @@
 import type { Clock, Timer } from "../env.ts";
 
-/** A clock that stands still until `advance`. Deferred calls still run in the next turn. */
+/**
+ * A clock that moves only when `advance` is called. Deferred calls still run in the next event-loop
+ * iteration.
+ */
 export class ManualClock implements Clock {
   #nowMs = 1000;
   readonly #timers = new Set<{ readonly atMs: number; readonly callback: () => void }>();
@@ -23,7 +26,7 @@ export class ManualClock implements Clock {
     setImmediate(callback);
   }
 
-  /** Lets time pass; timers run in order. */
+  /** Advances the time and runs the due timers in order. */
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
     for (;;) {
