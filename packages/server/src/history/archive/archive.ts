@@ -1,17 +1,17 @@
 /**
- * Keeps what compactions drop, in one segment for each compaction. The oldest segments go when they are older than
- * the retention, when all together are too large, or when the disk is nearly full.
+ * Retains the versions that compactions drop, in one segment per compaction. The oldest segments are removed
+ * when they exceed the retention period or the size limit, or when the disk is nearly full.
  *
- *     compactions       100        200        300          300 is what clients of etcd's API see as compacted
+ *     compactions       100        200        300          etcd API clients see 300 as the compacted revision
  *     segments        ←─┤ 0–100 ├──┤ 100–200 ├──┤ 200–300
  *     after a while                ┤ 100–200 ├──┤ 200–300   the history reaches back to revision 100
  *
- * A segment has all versions that were replaced or deleted after one compaction, up to the next. So those that a
- * reader at revision R can see are in the segments above R, and in the store.
+ * A segment holds all versions that were overwritten or deleted between two consecutive compactions. The
+ * versions visible at revision R are therefore in the segments above R or in the store.
  *
- * A segment is durable before the compaction removes anything from the index or the store. Readers are answered while it
- * is written, and wait only while the index changes. A compaction that begins again after a crash leaves out what is kept
- * already. Whatever goes wrong here costs history, and never stops the member.
+ * A segment is durable before the compaction removes anything from the index or the store. Reads are served
+ * while it is written and block only while the index changes. A compaction that restarts after a crash skips
+ * versions that are already archived. Errors in the archive can lose history but never stop the member.
  */
 import type { Clock, Log } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -49,19 +49,19 @@ export interface ArchiveOptions {
   readonly clock: Clock;
   readonly log?: Log | undefined;
   readonly directory: string;
-  /** A function, because they may change at any time. */
+  /** A getter, because the limits can change at run time. */
   readonly limits: () => ArchiveLimits;
   readonly origins: () => Origins;
   readonly purges: () => Purges;
 }
 
-/** Time between looks for segments that may go. */
+/** Interval between checks for expired segments. */
 const TICK_MS = 10_000;
 
-/** 0 if there was no compaction. */
+/** Compaction revisions; 0 if there was no compaction. */
 export interface CompactionMarks {
   readonly finished: number;
-  /** The last one that was begun. */
+  /** The latest compaction that was started. */
   readonly scheduled: number;
 }
 
@@ -69,19 +69,22 @@ export class Archive implements VersionKeeper {
   readonly #options: ArchiveOptions;
   readonly #files: SegmentFiles;
   readonly #segments: Segments;
-  /** Readers see each version either in the index or in a segment, never in both or neither. */
+  /** Ensures that readers see each version exactly once, either in the index or in a segment. */
   readonly #turns = new Turns();
   readonly #started = createDeferred<void>();
-  /** Resolves when readers may enter for the first time. */
+  /** Resolves when the archive first becomes readable. */
   readonly #readable = createDeferred<void>();
   /** The newest compaction that has changed the index. */
   #compactedTo = 0;
   #tickedMs = -Infinity;
   #isReadable = false;
-  /** Settles when a join or a backfill has ended. No purge runs meanwhile, or else what it removes could come back. */
+  /**
+   * Settles when the running merge or backfill finishes. Purges wait for it, or purged versions could
+   * reappear.
+   */
   #rewriting: Promise<unknown> | undefined = undefined;
   #backfill: AbortController | undefined = undefined;
-  /** Settles when the segments have lost what all purges so far remove; undefined if they have. */
+  /** Settles when all pending purges have been applied to the segments; undefined if none is pending. */
   #purging: Promise<unknown> | undefined = undefined;
   #purgeCount = 0;
 
@@ -92,7 +95,7 @@ export class Archive implements VersionKeeper {
     this.#segments = new Segments({ ...options, files: this.#files });
   }
 
-  /** Changes when a reader's view is outdated. */
+  /** Changes whenever readers' views become stale. */
   get version(): number {
     return this.#segments.version;
   }
@@ -107,12 +110,12 @@ export class Archive implements VersionKeeper {
     return this.#segments.all[0]?.previous ?? this.#compactedTo;
   }
 
-  /** Purges whose versions may still be in the store. */
+  /** The purges whose versions may still be in the store. */
   get purges(): readonly Purge[] {
     return this.#options.purges().all;
   }
 
-  /** Rises with each purge, and with each received snapshot, which may contain some. */
+  /** Incremented by each purge and by each received snapshot, which may contain purges. */
   get purgeCount(): number {
     return this.#purgeCount;
   }
@@ -122,12 +125,12 @@ export class Archive implements VersionKeeper {
     return this.#segments.all.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Runs `work` while neither segments nor the index lose anything. The segments have no version of an earlier purge. */
+  /** Runs `work` after all earlier purges, while nothing is removed from the segments or the index. */
   async read<T>(work: () => Promise<T>): Promise<T> {
     await this.#readable.promise;
     for (;;) {
       await this.#purging;
-      // Another purge may arrive while the reader waits for its turn.
+      // Another purge may arrive while the reader waits for the lock.
       const done = await this.#turns.read(async () =>
         this.#purging === undefined ? { result: await work() } : undefined,
       );
@@ -140,8 +143,8 @@ export class Archive implements VersionKeeper {
   }
 
   /**
-   * To be called when the member has accepted its data directory; compactions wait for it. Readers wait until the index
-   * is `settled`: until then it may have versions that the store has not, or lack some. Never rejects.
+   * Call this once the member has validated its data directory; compactions wait for it. Readers also wait
+   * for `settled`, because the index and the store can disagree until then. Never rejects.
    */
   async start(
     { backend, currentRevision, index }: Pick<StoreState, "backend" | "currentRevision" | "index">,
@@ -150,10 +153,11 @@ export class Archive implements VersionKeeper {
   ): Promise<void> {
     this.#compactedTo = finished;
     try {
-      // The first release, which notes no authors, may have begun to remove what it dropped.
+      // The first release records no revision metadata and may already have started to remove compacted
+      // versions.
       const isForeign = this.#options.origins().find(currentRevision) === undefined;
       if (scheduled > finished && isForeign) noteRemoval(backend, scheduled);
-      // A snapshot that arrives meanwhile removes the files only afterwards.
+      // Holding the lock makes a concurrently received snapshot wait before it removes the files.
       await this.#turns.change(async () => {
         await this.#segments.load(finished);
         for (const purge of this.#options.purges().all) {
@@ -161,7 +165,7 @@ export class Archive implements VersionKeeper {
         }
       });
     } catch (error) {
-      await this.#segments.lose("the history cannot be read", error);
+      await this.#segments.lose("failed to read the history", error);
     }
     this.#started.resolve();
     await settled;
@@ -170,8 +174,8 @@ export class Archive implements VersionKeeper {
   }
 
   /**
-   * Forgets everything. To be called in the turn in which the store of another member has replaced the store. That
-   * member may have been removing what it dropped.
+   * Discards all history. Must be called synchronously after another member's snapshot replaces the store.
+   * That member may have been partway through removing compacted versions.
    */
   forget(backend: Backend, { scheduled }: CompactionMarks): void {
     this.#compactedTo = scheduled;
@@ -182,7 +186,7 @@ export class Archive implements VersionKeeper {
     void this.#turns.change(() => this.#segments.removeAll());
   }
 
-  /** To be called often: removes what may go, and joins small segments. Never rejects. */
+  /** Removes expired segments and merges small ones. Call it periodically. Never rejects. */
   async tick(foreground: Foreground): Promise<void> {
     const nowMs = this.#options.clock.wallMs();
     if (Math.abs(nowMs - this.#tickedMs) < TICK_MS) return;
@@ -195,16 +199,16 @@ export class Archive implements VersionKeeper {
     await this.#rewrite(this.#join(small, new TurnSlicer(this.#options.clock, foreground)));
   }
 
-  /** True if older history would be kept, and `backfill` can begin now. */
+  /** True if history is enabled, older history may exist, and `backfill` can start now. */
   get canBackfill(): boolean {
     const isIdle = this.#isReadable && this.#rewriting === undefined && this.#purging === undefined;
     return isIdle && this.reach > 0 && this.#options.limits().retentionMs > 0;
   }
 
   /**
-   * Extends the history by one older segment of another member; resolves to false if it has none that fits. No
-   * compaction may be unfinished at the call, because the index could still have versions of that segment. A purge or
-   * a snapshot aborts the transfer, since the other member may not have applied it.
+   * Extends the history with one older segment from a peer. Resolves to false if the peer has no suitable
+   * segment. Must not be called during a compaction, because the index could still hold versions of that
+   * segment. A purge or a snapshot aborts the transfer, since the peer may not have applied it.
    */
   async backfill(source: SegmentSource, foreground: Foreground): Promise<boolean> {
     if (!this.canBackfill) return false;
@@ -256,7 +260,7 @@ export class Archive implements VersionKeeper {
     );
   }
 
-  /** The next bytes of an offered segment. */
+  /** Reads the chunk of an offered segment that starts at `offset`. */
   chunk({ previous, revision, bytes }: OfferedSegment, offset: number): Promise<Uint8Array> {
     return this.read(async () => {
       const segment = this.#segments.all.find((one) => one.revision === revision);
@@ -267,7 +271,7 @@ export class Archive implements VersionKeeper {
     });
   }
 
-  /** Resolves when no file has a version that a purge so far has removed. Rejects if a file cannot be removed. */
+  /** Resolves once no file contains a purged version. Rejects if a file cannot be removed. */
   async sweep(): Promise<void> {
     await this.#started.promise;
     while (this.#purging !== undefined || this.#rewriting !== undefined) {
@@ -277,7 +281,7 @@ export class Archive implements VersionKeeper {
     await this.#rewrite(this.#turns.change(() => this.#segments.sweep()));
   }
 
-  /** Keeps purges and other rewrites waiting until `work` ends. */
+  /** Blocks purges and other rewrites until `work` finishes. */
   #rewrite<T>(work: Promise<T>): Promise<T> {
     const ended = work.finally(() => {
       this.#rewriting = undefined;
@@ -287,8 +291,8 @@ export class Archive implements VersionKeeper {
   }
 
   /**
-   * Removes the purged versions that compactions have dropped. To be called in the turn in which the purge is recorded.
-   * Resolves to their number when they are gone from the disk. Never rejects.
+   * Removes purged versions from the segments. Must be called synchronously after the purge is recorded.
+   * Resolves to the number of versions removed once they are deleted from disk. Never rejects.
    */
   purge(purge: Purge, { index }: Pick<StoreState, "index">): Promise<number> {
     this.#purgeCount++;
@@ -307,18 +311,18 @@ export class Archive implements VersionKeeper {
       try {
         return await this.#segments.purge(purge, laterChange);
       } catch (error) {
-        await this.#segments.lose("the history cannot be purged", error);
+        await this.#segments.lose("failed to purge the history", error);
         return 0;
       }
     });
   }
 
-  /** Gives up a segment that cannot be read, and all before it. Never rejects. */
+  /** Discards an unreadable segment and all older ones. Never rejects. */
   async giveUp({ revision }: Segment, error: unknown): Promise<void> {
     await this.#turns.change(async () => {
       const at = this.#segments.all.findIndex((segment) => segment.revision === revision);
       if (at < 0) return;
-      this.#options.log?.warn("gave up history that cannot be read", { "up-to": revision, error });
+      this.#options.log?.warn("discarded unreadable history", { "up-to": revision, error });
       await this.#segments.drop(at + 1).catch(() => undefined);
     });
   }
@@ -329,7 +333,7 @@ export class Archive implements VersionKeeper {
     tools: CompactionTools,
   ): Promise<DroppedRevisions> {
     await this.#started.promise;
-    // The compaction deletes the records of purges, from which a start would repeat an interrupted rewrite.
+    // The compaction deletes the purge records, which a restart needs to resume an interrupted rewrite.
     await this.#purging;
     const turn = await this.#turns.take();
     await turn.stayAlone();
@@ -338,7 +342,8 @@ export class Archive implements VersionKeeper {
     const keptTo = isKept
       ? await this.#segments.resume(job, readRemoval(state.backend))
       : job.revision;
-    // Otherwise, a segment of a repeated compaction has what is in the index, too.
+    // A retried compaction may have archived versions that are still in the index. Readers stay blocked in
+    // that case.
     if (keptTo === Math.max(0, job.previousRevision)) turn.admitReaders();
     const onDropped = async (): Promise<void> => {
       this.#compactedTo = job.revision;
@@ -353,11 +358,11 @@ export class Archive implements VersionKeeper {
     try {
       await this.#segments.drop(await this.#segments.countOutdated());
     } catch (error) {
-      await this.#segments.lose("old history cannot be removed", error);
+      await this.#segments.lose("failed to remove old history", error);
     }
   }
 
-  /** Readers and compactions go on meanwhile. Never rejects. */
+  /** Runs concurrently with readers and compactions. Never rejects. */
   async #join(small: readonly Segment[], slicer: TurnSlicer): Promise<void> {
     try {
       const joined = await joinSegments(this.#files, small, slicer);

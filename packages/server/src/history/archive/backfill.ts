@@ -4,8 +4,9 @@
  *     peer's segments     ┤ 0–100 ├──┤ 100–300 ├──┤ 300–400
  *     own segments                     ┤ 200–300 ├──┤ 300–400       100–300 is fetched, and merged with 200–300
  *
- * Members compact at the same revisions, but join their segments independently, so the fetched one may overlap our own.
- * Until it is complete and verified it has a temporary name, which a start removes.
+ * Members compact at the same revisions, but merge their segments independently, so the fetched one may
+ * overlap our own. It is downloaded to a temporary file and renamed once verified. Leftovers are removed at
+ * startup.
  */
 import type { Clock } from "../../env/env.ts";
 import { writeFully } from "../../env/file-io.ts";
@@ -16,17 +17,17 @@ import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
 
-/** One request carries so much, and one sync writes so much, which the write-ahead log may have to wait for. */
+/** Bytes per request and per fsync. Kept small because WAL writes may have to wait for that fsync. */
 export const CHUNK_BYTES: number = 512 * 1024;
-/** Leaves most of the network and of both disks to Raft. */
+/** Leaves most of the network and disk bandwidth on both members to Raft. */
 const BYTES_PER_SECOND = 16 * 1024 * 1024;
 
-/** A segment of another member. A purge there changes its size and its checksums. */
+/** A peer's segment. A purge on the peer changes its size and checksums. */
 export interface OfferedSegment extends SegmentSpan {
   readonly bytes: number;
 }
 
-/** Another member's segments. They must be free of everything that this member has purged so far. */
+/** A peer's segments. They must not contain anything that this member has already purged. */
 export interface SegmentSource {
   list(): Promise<readonly OfferedSegment[]>;
   read(segment: OfferedSegment, offset: number): Promise<Uint8Array>;
@@ -40,7 +41,7 @@ export interface Transfer {
   readonly signal: AbortSignal;
 }
 
-/** Resolves to a durable segment that also has the content of the `overlapped` ones. Their files stay. */
+/** Resolves to a durable segment that also includes the `overlapped` segments. Does not remove their files. */
 export async function fetchSegment(
   offered: OfferedSegment,
   overlapped: readonly Segment[],
@@ -69,7 +70,7 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
   try {
     for (let offset = 0; offset < offered.bytes; ) {
       const chunk = await unlessAborted(source.read(offered, offset), signal);
-      if (chunk.length === 0) throw new Error(`the segment ends after ${offset} bytes`);
+      if (chunk.length === 0) throw new Error(`the segment is truncated at ${offset} bytes`);
       await writeFully(file, chunk, offset);
       await file.datasync();
       offset += chunk.length;
@@ -81,7 +82,7 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
   }
 }
 
-/** A purge waits for the transfer that it aborts, and must not wait for a peer that does not answer. */
+/** A purge waits for the transfer that it aborts, so the transfer must not block on an unresponsive peer. */
 export function unlessAborted<T>(answer: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason as Error);

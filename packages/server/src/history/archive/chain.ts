@@ -1,13 +1,13 @@
 import type { Segment } from "./segment-reader.ts";
 
-/** Larger segments are not joined, because it would take long and save little. */
+/** Larger segments are not merged, because it would be slow and save little. */
 const JOINED_BYTES_MAX = 16 * 1024 * 1024;
-/** The retention is divided into so many spans; the segments of each become one. */
+/** The retention period is divided into this many time windows. The segments in each window are merged. */
 const SPANS = 24;
 
 /**
- * The segments, in order, of which each begins where the one before ends and the last one ends at `revision`. A segment
- * that others were joined into goes before those, which a crash may have left.
+ * Returns the contiguous chain of segments that ends at `revision`, oldest first. A merged segment takes
+ * precedence over its inputs, which a crash may have left behind.
  */
 export function chainTo(segments: readonly Segment[], revision: number): Segment[] {
   const byEnd = new Map<number, Segment>();
@@ -25,7 +25,7 @@ export function chainTo(segments: readonly Segment[], revision: number): Segment
   return chain;
 }
 
-/** Number of segments, oldest first, that are too old or more than all may take together. */
+/** Returns how many of the oldest segments must be removed to satisfy the age and size limits. */
 export function outdated(
   segments: readonly Segment[],
   { oldestMs, bytesMax }: { readonly oldestMs: number; readonly bytesMax: number },
@@ -40,7 +40,7 @@ export function outdated(
   return count;
 }
 
-/** The first small neighbours of a span that is over; none if there are no two. */
+/** Returns the first run of two or more small segments in the same completed time window, or an empty array. */
 export function joinable(segments: readonly Segment[], retentionMs: number): Segment[] {
   const spanOf = ({ timeMs }: Segment): number => Math.floor((timeMs * SPANS) / retentionMs);
   const last = segments.at(-1);

@@ -1,4 +1,4 @@
-/** The versions that a compaction has dropped from the index, in order of key and revision. */
+/** The versions that a compaction drops from the index, ordered by key and revision. */
 import { LongList, LongNumbers } from "../../lib/long-list.ts";
 import { sortedRevisions } from "../../mvcc/sorted-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
@@ -10,7 +10,7 @@ import { type PlacedVersions, recordParts } from "./record-parts.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 export interface DroppedVersionsOptions {
-  /** The newest compaction whose versions are kept already. */
+  /** The latest compaction whose versions are already archived. */
   readonly keptTo: number;
   readonly purges: Purges;
 }
@@ -24,26 +24,26 @@ export class DroppedVersions implements PlacedVersions {
   readonly #options: DroppedVersionsOptions;
   readonly #keys = new LongList<string>();
   readonly #mains = new LongNumbers();
-  /** Sub revision × 2, plus 1 for a deletion. */
+  /** Sub revision × 2, plus 1 for a tombstone. */
   readonly #subs = new LongNumbers();
   /** The revision that replaced or deleted each version. */
   readonly #ends = new LongNumbers();
   readonly #purged = new Map<Purge, Gap>();
-  /** The revisions before `keptTo` in which versions were written. */
+  /** The revisions before `archivedTo` at which versions were written. */
   readonly #earlierMains = new LongNumbers();
-  /** Revisions of the present key: main and sub of each, in the form above. */
+  /** Revisions of the current key as (main, sub) pairs, with sub encoded as in `#subs`. */
   #open: number[] = [];
 
   constructor(options: DroppedVersionsOptions) {
     this.#options = options;
   }
 
-  /** A revision of the present key. */
+  /** Adds a revision of the current key. */
   readonly add = (main: number, sub: number, isDeletion: boolean): void => {
     this.#open.push(main, sub * 2 + (isDeletion ? 1 : 0));
   };
 
-  /** Ends the present key; `nextMain` is its oldest revision that stays, if any. */
+  /** Finishes the current key. `nextMain` is its oldest surviving revision, if any. */
   endKey(key: string, nextMain: number | undefined): void {
     const open = this.#open;
     const ofKey = open.length === 0 ? [] : purgesOf(this.#options.purges.all, key);
@@ -77,14 +77,14 @@ export class DroppedVersions implements PlacedVersions {
     return this.#subs.at(place) % 2 === 1;
   }
 
-  /** The revisions before `keptTo` in which versions were written, in order. */
+  /** Returns the revisions before `archivedTo` at which versions were written, sorted. */
   earlierMains(pause: () => Promise<void>): Promise<Float64Array> {
     return sortedRevisions(this.#earlierMains, pause);
   }
 
   /**
-   * Writes all versions to a segment. In the place of a damaged one it writes a deletion and a gap: left out, it
-   * would let the version before pass for it. Ends early if the compaction is abandoned.
+   * Writes all versions to a segment. A corrupt version is replaced by a tombstone and a gap; omitting it
+   * would make the previous version look current. Returns early if the compaction is canceled.
    */
   async writeTo(
     writer: SegmentWriter,
@@ -110,10 +110,10 @@ export class DroppedVersions implements PlacedVersions {
     }
   }
 
-  /** True if the segment gets the version. A purged value leaves a gap instead. */
+  /** Reports whether the version belongs in the segment. Records a gap for a purged value. */
   #admit(ofKey: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
     const { keptTo } = this.#options;
-    // A version may have been kept already if the process died in the compaction that dropped it.
+    // The version may already be archived if the process crashed during the compaction that dropped it.
     if (isDeletion) return main >= keptTo && purgeOf(ofKey, main) === undefined;
     if (endedAt <= keptTo) return false;
     const purge = purgeOf(ofKey, endedAt);

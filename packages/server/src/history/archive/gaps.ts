@@ -1,26 +1,26 @@
 /**
- * A gap records that a segment lacks versions, because they were purged or damaged. It is stored in the segment's
- * directory, so it lasts exactly as long as the history reaches there, and travels with the segment to other members.
- * The gap of a purge names the purged range and not the keys in it, whose names may be secret too.
+ * A gap records that a segment is missing versions because they were purged or corrupt. Gaps are stored in
+ * the segment's directory, so they expire with the segment and are copied to peers with it. The gap for a
+ * purge stores the purged range rather than individual keys, because key names may be secret too.
  */
 import { byStart, hull } from "./key-ranges.ts";
 import type { Keys } from "./segment-reader.ts";
 
-/** Keys of the range may have had values at the revisions in [from, to) that the segment does not have. */
+/** Keys in the range may have had values at revisions in [from, to) that are missing from the segment. */
 export interface Gap extends Keys {
   readonly from: number;
   readonly to: number;
 }
 
-/** Limit for one segment, whose directory every reader loads. */
+/** Per-segment limit. Every reader loads the segment's directory, so it must stay small. */
 const GAPS_MAX = 1024;
 
-/** Extends a gap over a missing version, which was current in [from, to). */
+/** Extends a gap to cover a missing version that was current in [from, to). */
 export function widened(gap: Gap | undefined, { start, end }: Keys, from: number, to: number): Gap {
   return { start, end, from: Math.min(gap?.from ?? from, from), to: Math.max(gap?.to ?? to, to) };
 }
 
-/** At most `GAPS_MAX` gaps that cover the given ones. Beyond the limit, neighbours merge and precision is lost. */
+/** Returns at most `GAPS_MAX` gaps that cover the input, merging neighbors at the cost of precision. */
 export function bounded(gaps: readonly Gap[]): Gap[] {
   const sorted = gaps.toSorted(byStart);
   const groupSize = Math.ceil(sorted.length / GAPS_MAX);

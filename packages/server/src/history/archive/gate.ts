@@ -1,13 +1,10 @@
-/**
- * Lets many readers in, or one writer. Who asks first goes first, so that neither waits for ever. Readers must not
- * enter twice.
- */
+/** A fair (FIFO) readers-writer lock, so neither readers nor writers starve. Not reentrant. */
 export class Gate {
   #readers = 0;
   #isWriting = false;
   readonly #waiting: { readonly isWriter: boolean; readonly enter: () => void }[] = [];
 
-  /** Runs `work` while no writer is inside. */
+  /** Runs `work` with the read lock held. */
   async read<T>(work: () => Promise<T>): Promise<T> {
     const leave = await this.#enter(false);
     try {
@@ -17,7 +14,7 @@ export class Gate {
     }
   }
 
-  /** Runs `work` while nobody else is inside. */
+  /** Runs `work` with the write lock held. */
   async write<T>(work: () => Promise<T>): Promise<T> {
     const leave = await this.enterAlone();
     try {
@@ -27,7 +24,7 @@ export class Gate {
     }
   }
 
-  /** Resolves when nobody else is inside; call the result once, to leave. */
+  /** Acquires the write lock. Call the returned function exactly once to release it. */
   enterAlone(): Promise<() => void> {
     return this.#enter(true);
   }

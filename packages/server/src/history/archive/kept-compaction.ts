@@ -1,4 +1,4 @@
-/** Keeps what one compaction drops, in a segment of its own. */
+/** Archives the versions that one compaction drops, in a new segment. */
 import type { Clock } from "../../env/env.ts";
 import type { CompactionJob, CompactionTools, DroppedRevisions } from "../../mvcc/compaction.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
@@ -21,7 +21,7 @@ export interface KeptCompactionOptions {
   readonly tools: CompactionTools;
   readonly turn: Turn;
   readonly segments: Segments;
-  /** Everything up to this revision is kept already, or lost. */
+  /** Everything up to this revision is already archived, or lost. */
   readonly keptTo: number;
   readonly clock: Clock;
   readonly origins: Origins;
@@ -35,10 +35,10 @@ export class KeptCompaction implements DroppedRevisions {
   readonly add: DropRevision;
   readonly #options: KeptCompactionOptions;
   readonly #versions: DroppedVersions;
-  /** The purges that the segment respects. */
+  /** The purges that are applied to the segment. */
   readonly #heeded: readonly Purge[];
   readonly #slicer: TurnSlicer;
-  /** Written, and not shown to readers yet. */
+  /** The segment after it is written and before it becomes visible to readers. */
   #segment: Segment | undefined;
 
   constructor(options: KeptCompactionOptions) {
@@ -62,7 +62,7 @@ export class KeptCompaction implements DroppedRevisions {
       await turn.stayAlone();
     } catch (error) {
       await turn.stayAlone();
-      if (!tools.isAbandoned()) await segments.lose("the history cannot be kept", error);
+      if (!tools.isAbandoned()) await segments.lose("failed to archive the history", error);
     }
   }
 
@@ -83,7 +83,7 @@ export class KeptCompaction implements DroppedRevisions {
     turn.end();
   }
 
-  /** Undefined if the compaction is abandoned meanwhile. */
+  /** Resolves to undefined if the compaction is canceled. */
   #write(): Promise<Segment | undefined> {
     const { state, job, tools, turn, segments, keptTo: previous, clock, origins } = this.#options;
     const { revision } = job;

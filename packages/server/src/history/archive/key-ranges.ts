@@ -1,4 +1,4 @@
-/** Set operations on ranges of keys. */
+/** Set operations on key ranges. */
 import type { Keys } from "./segment-reader.ts";
 
 export function singleKey(key: string): Keys {
@@ -17,14 +17,14 @@ export function contains(outer: Keys, inner: Keys): boolean {
   return inner.start >= outer.start && laterEnd(outer.end, inner.end) === outer.end;
 }
 
-/** Undefined if the ranges share no key. */
+/** Returns undefined if the ranges are disjoint. */
 export function intersection(a: Keys, b: Keys): Keys | undefined {
   const start = a.start > b.start ? a.start : b.start;
   const end = laterEnd(a.end, b.end) === a.end ? b.end : a.end;
   return end === undefined || start < end ? { start, end } : undefined;
 }
 
-/** The smallest range that contains both. */
+/** Returns the smallest range that contains both ranges. */
 export function hull(a: Keys, b: Keys): Keys {
   return { start: a.start < b.start ? a.start : b.start, end: laterEnd(a.end, b.end) };
 }
@@ -33,7 +33,7 @@ export function byStart(a: Keys, b: Keys): number {
   return Number(a.start > b.start) - Number(a.start < b.start);
 }
 
-/** The same keys as sorted, disjoint ranges. */
+/** Merges the input into sorted, disjoint ranges. */
 export function union(ranges: readonly Keys[]): Keys[] {
   const merged: Keys[] = [];
   for (const range of ranges.toSorted(byStart)) {

@@ -5,7 +5,7 @@ const BATCH = 512;
 
 export type Versions = AsyncGenerator<PastVersion[], void, void>;
 
-/** Joins sources, each in order of key and revision, into one in that order. It comes in batches. */
+/** Merges sources that are sorted by key and revision into one sorted stream of batches. */
 export async function* mergeVersions(sources: readonly Versions[]): Versions {
   const heap = new Heap<Cursor>((a, b) => a.isBefore(b));
   try {
@@ -52,7 +52,7 @@ class Cursor implements InHeap {
     return this.#versions[this.#at++]!;
   }
 
-  /** False at the end of the source. */
+  /** Resolves to false when the source is exhausted. */
   async refill(): Promise<boolean> {
     const { value, done } = await this.#source.next();
     this.#versions = done === true ? [] : value;

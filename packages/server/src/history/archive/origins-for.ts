@@ -5,8 +5,9 @@ import type { Origins } from "../origins/origins.ts";
 const PAGE_REVISIONS = 8192;
 
 /**
- * The origins that a segment keeps: those of all revisions between its two compactions, both included, and of the
- * earlier ones in which its versions were written (`mains`, in order). The store forgets them.
+ * Yields the revision metadata to store in a segment, because the store discards it. This covers all
+ * revisions between the segment's two compactions (inclusive) and the earlier revisions at which its versions
+ * were written (`mains`, sorted).
  */
 export async function* originsFor(
   origins: Origins,

@@ -1,22 +1,22 @@
 import type { SegmentReader } from "./segment-reader.ts";
 
-/** A version of a key, or its deletion, without the value. */
+/** A version of a key, or a tombstone, without the value. */
 export interface PastVersion {
-  /** As a latin1 string. */
+  /** Latin1-encoded. */
   readonly key: string;
   readonly main: number;
   readonly sub: number;
-  /** 0 for a deletion. */
+  /** 0 for a tombstone. */
   readonly version: number;
   readonly created: number;
-  /** Where the record begins among the segment's records; for the segment alone. */
+  /** Offset of the record in the segment's record stream. Meaningful only to that segment. */
   readonly recordStart: number;
   readonly recordBytes: number;
-  /** Undefined for a version that no compaction has dropped. */
+  /** Undefined if the version has not been compacted. */
   readonly segment: SegmentReader | undefined;
 }
 
-/** Order of revisions. */
+/** Orders versions by revision. */
 export function compareVersions(a: PastVersion, b: PastVersion): number {
   return a.main - b.main || a.sub - b.sub;
 }

@@ -1,8 +1,9 @@
 /**
- * Purges whose versions may still be in the store. A purge at revision P removes every version of its keys that was
- * replaced or deleted up to P. Segments are rewritten at once. Versions in the store must stay for etcd's API, so
- * readers of the history skip them, and compactions drop them for good, leaving a gap in their segment. Until then the
- * purge is recorded in bucket `meta`, so that a restart and a snapshot for another member keep it.
+ * Tracks the purges whose versions may still be in the store. A purge at revision P removes every version of
+ * its keys that was overwritten or deleted up to P. Segments are rewritten immediately. Versions in the store
+ * must remain for the etcd API, so history readers skip them until a compaction drops them and records a gap
+ * in its segment. Until then, the purge is stored in the `meta` bucket so that it survives restarts and is
+ * included in peer snapshots.
  */
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
@@ -11,7 +12,7 @@ import type { Keys } from "./segment-reader.ts";
 
 const KEY = Buffer.from("purges");
 const NAMES_KEY = Buffer.from("purgedKeys");
-/** Limits of the list of keys that were purged on their own. The oldest are forgotten first. */
+/** Limits on the list of individually purged keys. The oldest entries are evicted first. */
 const NAMES_MAX = 1000;
 const NAMES_BYTES_MAX = 128 * 1024;
 
@@ -19,14 +20,14 @@ export interface Purge extends Keys {
   readonly revision: number;
 }
 
-/** The purges that cover a key. The list may be long, so call it once for all versions of the key. */
+/** Returns the purges that cover a key. This is a linear scan, so call it once per key, not per version. */
 export function purgesOf(purges: readonly Purge[], key: string): readonly Purge[] {
   return purges.length === 0 ? purges : purges.filter((purge) => hasKey(purge, key));
 }
 
 /**
- * The one of a key's purges that removes a version which was replaced or deleted at `endedAt`. A deletion ends at its
- * own revision.
+ * Returns the purge that removes a version overwritten or deleted at `endedAt`, if any. For a tombstone,
+ * `endedAt` is its own revision.
  */
 export function purgeOf(ofKey: readonly Purge[], endedAt: number): Purge | undefined {
   return ofKey.find((purge) => endedAt <= purge.revision);
@@ -43,27 +44,27 @@ export class Purges {
     this.#names = readList(backend, NAMES_KEY) as string[];
   }
 
-  /** Oldest first. The array never changes. */
+  /** Oldest first. The array is never mutated. */
   get all(): readonly Purge[] {
     return this.#all;
   }
 
-  /** A purge includes the earlier ones within its range. */
+  /** Adds a purge, which supersedes earlier purges inside its range. */
   add(purge: Purge): void {
     this.#set([...this.#all.filter((earlier) => !contains(purge, earlier)), purge]);
     if (isSingleKey(purge)) this.#remember(purge.start);
   }
 
-  /** True if the key was purged on its own. Repeating such a purge must not take the name for a prefix. */
+  /** True if the key was purged individually. Repeating such a purge must not treat the key as a prefix. */
   wasPurged(key: string): boolean {
-    // Release 0.2.0 keeps no names, but may have left the purge itself.
+    // Release 0.2.0 does not store key names, but the purge itself may still be pending.
     const isPending = this.#all.some((purge) => purge.start === key && isSingleKey(purge));
     return isPending || this.#names.includes(key);
   }
 
   /**
-   * To be called when a compaction to `revision` has heeded these purges from its beginning. A purge at that very
-   * revision stays, because the store keeps the deletions of the compacted revision.
+   * Removes the purges that a compaction to `revision` applied from its start. A purge at exactly that
+   * revision remains, because the store retains tombstones at the compacted revision.
    */
   compacted(revision: number, heeded: readonly Purge[]): void {
     const left = this.#all.filter((purge) => purge.revision >= revision || !heeded.includes(purge));

@@ -5,13 +5,13 @@ import { type PlacedVersions, recordParts } from "./record-parts.ts";
 
 const PART_BYTES = 200_000;
 
-/** Versions of random revisions; some are deletions, and some have no intact record. */
+/** Versions at random revisions. Some are tombstones and some have a corrupt record. */
 class Versions implements PlacedVersions {
   readonly records = new Map<number, Buffer>();
   readonly #mains: number[] = [];
   readonly #deletions = new Set<number>();
 
-  /** Every `longEach`th record is very long. */
+  /** Every `largeEvery`-th record is very large. */
   constructor(length: number, longEach: number) {
     const random = new Prng(11);
     for (let place = 0; place < length; place++) {
@@ -44,7 +44,7 @@ for (const { what, longEach } of [
   { what: "short records", longEach: Infinity },
   { what: "records of which some exceed the limit alone", longEach: 900 },
 ]) {
-  test(`the parts have all records in order of place: ${what}`, async () => {
+  test(`yields all records in index order: ${what}`, async () => {
     const versions = new Versions(6000, longEach);
     const readRecords = async (mains: readonly number[]): Promise<(Buffer | undefined)[]> =>
       mains.map((main) => versions.records.get(main));

@@ -1,7 +1,7 @@
 /**
- * Reads the records of many versions in order of place. The store has records in order of revision, many to a block, and
- * a segment has them in order of key. Read in that order, a block would be fetched anew for almost every record. So as
- * many as memory should hold are read at a time, in the store's order.
+ * Reads the records of many versions for writing in key order. The store packs records into blocks in
+ * revision order, so reading them in key order would fetch a block for almost every record. Instead, records
+ * are read in parts that fit in memory, and each part is read in revision order.
  */
 import type { Pause } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
@@ -10,28 +10,28 @@ import { LongRecords, recordSlabs } from "../../mvcc/long-records.ts";
 import { fullOrder } from "../../mvcc/read-order.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
-/** Bytes of the records in a part. */
+/** Maximum record bytes per part. */
 const PART_BYTES = 64 * 1024 * 1024;
-/** Versions in the first part; the length of its records tells how many later parts have. */
+/** Number of versions in the first part. Later parts are sized from the observed record sizes. */
 const FIRST_PART = 1024;
-/** Parts are planned to stay so far below their limit, because records differ in length. */
+/** Parts target this fraction of the limit, because record sizes vary. */
 const PLANNED_SHARE = 0.8;
-/** A part has at most so many times as many versions as the one before. */
+/** Maximum factor by which the version count grows from one part to the next. */
 const GROWTH_MAX = 256;
-/** Records read at a time: at first, and if they are short. */
+/** Initial and maximum number of records per read. */
 const FIRST_BATCH = 16;
 const BATCH_MAX = 128;
-/** Fewer records are read at a time if they have more bytes. */
+/** The batch size is halved when a batch exceeds this many bytes. */
 const BATCH_BYTES = 512 * 1024;
-/** Places prepared between pauses, in a fraction of a millisecond. */
+/** Slots initialized between yields, which takes a fraction of a millisecond. */
 const PIECE = 4096;
 
-/** Versions by place. */
+/** An indexed list of versions. */
 export interface PlacedVersions {
   readonly length: number;
   mainAt(place: number): number;
   subAt(place: number): number;
-  /** Deletions have no record. */
+  /** Tombstones have no record. */
   isDeletion(place: number): boolean;
 }
 
@@ -42,13 +42,13 @@ export interface RecordPartsOptions {
 
 type RecordSource = Pick<StoreState, "readRecords">;
 
-/** All records in parts, each valid until the next one is asked for. */
+/** Yields all records in parts. Each part is valid until the next one is requested. */
 export async function* recordParts(
   source: RecordSource,
   versions: PlacedVersions,
   { pause, partBytes = PART_BYTES }: RecordPartsOptions,
 ): AsyncGenerator<RecordPart, void, void> {
-  // All parts use the same memory, because new memory makes the garbage collector run more often.
+  // All parts reuse the same memory, because fresh allocations trigger more garbage collection.
   const slabs = recordSlabs(Infinity);
   let length = FIRST_PART;
   for (let start = 0; start < versions.length; ) {
@@ -73,10 +73,10 @@ export async function* recordParts(
 export class RecordPart {
   readonly start: number;
   readonly end: number;
-  /** Bytes of the records, at least 1. */
+  /** Total size of the records; at least 1. */
   bytes = 1;
   readonly #records: LongRecords;
-  /** For the blocks that records are copied from. */
+  /** Holds the blocks that records are copied from. */
   readonly #memory: SlabArena;
 
   constructor(start: number, end: number, slabs: SlabPool) {
@@ -86,13 +86,13 @@ export class RecordPart {
     this.#memory = new SlabArena(slabs);
   }
 
-  /** Undefined for a deletion and for a damaged record. */
+  /** Returns undefined for a tombstone or a corrupt record. */
   recordAt(place: number): Uint8Array | undefined {
     const at = place - this.start;
     return this.#records.lengthAt(at) > 0 ? this.#records.at(at) : undefined;
   }
 
-  /** Reads the records. Resolves to false if they have more than `bytesMax` bytes. */
+  /** Reads the records. Resolves to false if they exceed `bytesMax`. */
   async read(
     source: RecordSource,
     versions: PlacedVersions,
@@ -122,7 +122,7 @@ export class RecordPart {
     this.#records.release();
   }
 
-  /** Resolves to the bytes of the records. */
+  /** Resolves to the number of record bytes read. */
   async #readBatch(
     source: RecordSource,
     versions: PlacedVersions,

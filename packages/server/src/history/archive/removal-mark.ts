@@ -1,18 +1,22 @@
 /**
- * The newest compaction that has begun to remove versions from the store, in bucket `meta`. If it has to be repeated and
- * the history does not have those versions, nobody has: what is left in the store must not pass for all there was.
+ * The `meta` key that stores the latest compaction that has started to remove versions from the store. If
+ * that compaction is retried and the archive lacks those versions, they are lost, and the versions left in
+ * the store must not be treated as the complete history.
  */
 import { readCompactRevision, writeCompactRevision } from "../../mvcc/compact-marks.ts";
 import type { Backend } from "../../storage/backend.ts";
 
 const KEY = Buffer.from("removedToRev");
 
-/** 0 if there was none. */
+/** Returns 0 if no compaction has removed anything. */
 export function readRemoval(backend: Backend): number {
   return readCompactRevision(backend, KEY) ?? 0;
 }
 
-/** To be called before the compaction removes anything, so that no checkpoint has the removal without the mark. */
+/**
+ * Call this before the compaction removes anything, so that no checkpoint contains a removal without the
+ * mark.
+ */
 export function noteRemoval(backend: Backend, revision: number): void {
   if (revision > readRemoval(backend)) writeCompactRevision(backend, KEY, revision);
 }

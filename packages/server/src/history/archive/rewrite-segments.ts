@@ -11,10 +11,10 @@ import type { SegmentWriter } from "./segment-writer.ts";
 const ALL_KEYS: Keys = { start: "", end: undefined };
 const PAGE_REVISIONS = 8192;
 
-/** A revision above `main` at which the key has changed; Infinity if none is known. */
+/** Returns a revision above `main` at which the key changed, or Infinity if none is known. */
 export type LaterChange = (key: string, main: number) => number;
 
-/** Writes a segment anew without some keys, in its place. Undefined if it has none of them. */
+/** Rewrites a segment in place without the given keys. Resolves to undefined if it contains none of them. */
 export async function purgeSegment(
   files: SegmentFiles,
   segment: Segment,
@@ -49,7 +49,7 @@ export async function purgeSegment(
   return { segment: purged!, removed };
 }
 
-/** Writes neighbouring or overlapping segments as one. Theirs are still there afterwards. */
+/** Merges adjacent or overlapping segments into a new one. Does not remove the input files. */
 export async function joinSegments(
   files: SegmentFiles,
   segments: readonly Segment[],
@@ -89,7 +89,7 @@ async function copyVersions(
   }
 }
 
-/** Several segments may know the origin of the same revision. */
+/** Deduplicates entries, because several segments may hold metadata for the same revision. */
 async function joinOrigins(
   readers: readonly SegmentReader[],
   writer: SegmentWriter,

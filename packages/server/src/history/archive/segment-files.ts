@@ -17,7 +17,7 @@ export class SegmentFiles {
     this.directory = directory;
   }
 
-  /** Removes files that an earlier process has not finished. */
+  /** Lists the segments and removes temporary files left by a previous process. */
   async list(): Promise<Segment[]> {
     if ((await tryStat(this.fs, this.directory)) === undefined) return [];
     const segments: Segment[] = [];
@@ -33,8 +33,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Writes a segment. It is complete and durable when the promise resolves. A segment of the same name is replaced.
-   * The result of `write` tells whether the segment is wanted.
+   * Writes a segment, replacing any with the same name. It is complete and durable when the promise resolves.
+   * If `write` resolves to false, the segment is discarded.
    */
   async write(
     span: SegmentSpan,
@@ -59,7 +59,7 @@ export class SegmentFiles {
     return undefined;
   }
 
-  /** Where another member's segment is stored until it is verified. */
+  /** The path of a peer's segment until it is verified. */
   get downloadPath(): string {
     return `${this.directory}/backfill${UNFINISHED}`;
   }
@@ -68,7 +68,7 @@ export class SegmentFiles {
     await createPrivateDirectory(this.fs, this.directory);
   }
 
-  /** Gives a complete and durable file the name of its segment. */
+  /** Renames a complete, durable file to its final segment name. */
   async adopt(segment: Segment): Promise<Segment> {
     const path = `${this.directory}/${segmentName(segment)}`;
     await this.fs.rename(segment.path, path);

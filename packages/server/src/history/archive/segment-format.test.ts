@@ -8,7 +8,7 @@ function decoded(parts: readonly Buffer[]): SegmentDirectory {
   return decodeDirectory("/a.past", [0, bytes.length, crc32c(bytes)], bytes);
 }
 
-test("a directory is the same in one part and in several", () => {
+test("a directory decodes the same whether it is encoded in one part or several", () => {
   const empty = { pages: [], records: [], origins: [] };
   assert.deepEqual(decoded([...directoryParts(empty)]), empty);
   const records = Array.from({ length: 5000 }, (_none, at) => ({

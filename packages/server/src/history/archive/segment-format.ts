@@ -1,15 +1,15 @@
 /**
- * A segment holds the versions that one compaction has dropped: those that were replaced or deleted after the
- * compaction before, up to this one. It is written once and never changed.
+ * A segment is an immutable file with the versions that one compaction dropped: those overwritten or deleted
+ * after the previous compaction, up to this one.
  *
  *     segment:    part … · directory · footer
- *     part:       a page of versions, a block of records or a page of origins, compressed (raw deflate)
- *     directory:  JSON, compressed: where each part lies, and which versions are missing (`gaps.ts`)
- *     footer:     u64 offset of the directory · u32 its length · u32 its CRC-32C · u32 format · magic
- *                 · u32 CRC-32C of the 28 bytes before                                        (big-endian)
+ *     part:       a page of versions, a block of records or a page of revision metadata, compressed (raw deflate)
+ *     directory:  JSON, compressed: the location of each part, and which versions are missing (`gaps.ts`)
+ *     footer:     u64 directory offset · u32 directory length · u32 directory CRC-32C · u32 format · magic
+ *                 · u32 CRC-32C of the preceding 28 bytes                                     (big-endian)
  *
- * Pages of versions have the form of bucket key-meta, but are in order of key and revision. Their records
- * (`mvccpb.KeyValue`) follow each other in the same order, cut into blocks.
+ * Version pages use the encoding of the key-meta bucket but are ordered by key and revision. Their records
+ * (`mvccpb.KeyValue`) are concatenated in the same order and split into blocks.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
@@ -21,11 +21,11 @@ import type { Gap } from "./gaps.ts";
 const FORMAT = 1;
 const MAGIC = Buffer.from("KVRMPAST");
 export const FOOTER_BYTES = 32;
-/** The quickest level. A higher one saves little, and takes several times as long. */
+/** The fastest level. Higher levels save little and take several times as long. */
 const LEVEL = 1;
-/** Holds a whole block of records, which saves joining chunks. */
+/** Large enough for a whole record block, which avoids concatenating chunks. */
 const INFLATE_CHUNK_BYTES = 33 * 1024;
-/** Encoding so much of the directory takes about a millisecond. */
+/** Encoding this much of the directory takes about a millisecond. */
 const DIRECTORY_PART_CHARS = 32 * 1024;
 
 /** Offset, length and CRC-32C of the compressed bytes. */
@@ -34,7 +34,7 @@ export type Place = readonly [offset: number, length: number, crc: number];
 export interface VersionPage {
   /** The key of the first version, as a latin1 string. */
   readonly firstKey: string;
-  /** Where the record of the page's first put begins among all records. */
+  /** Offset of the page's first record in the segment's record stream. */
   readonly recordsStart: number;
   /** Lowest main revision. */
   readonly oldest: number;
@@ -42,14 +42,14 @@ export interface VersionPage {
 }
 
 export interface RecordBlock {
-  /** Where the block begins among all records. */
+  /** Offset of the block in the segment's record stream. */
   readonly start: number;
   readonly place: Place;
 }
 
 export interface OriginPlace {
   readonly firstRevision: number;
-  /** Release 0.2.0 writes none. */
+  /** Absent in segments written by release 0.2.0. */
   readonly span?: TimeSpan;
   readonly place: Place;
 }
@@ -58,7 +58,7 @@ export interface SegmentDirectory {
   readonly pages: readonly VersionPage[];
   readonly records: readonly RecordBlock[];
   readonly origins: readonly OriginPlace[];
-  /** Release 0.2.0 neither writes nor reads them. */
+  /** Release 0.2.0 neither writes nor reads gaps. */
   readonly gaps?: readonly Gap[];
 }
 
@@ -68,10 +68,10 @@ export function compress(part: Uint8Array): Buffer {
 }
 
 const SAMPLES = 512;
-/** That many random bytes have about 221 different values; text and protobuf have far fewer. */
+/** `SAMPLES` random bytes contain about 221 distinct values; text and protobuf contain far fewer. */
 const DISTINCT_IF_RANDOM = 200;
 
-/** Deflate is slowest where it gains nothing: on encrypted or compressed values. */
+/** Detects encrypted or compressed values, on which deflate is slowest and gains nothing. */
 function looksRandom(part: Uint8Array): boolean {
   const seen = new Set<number | undefined>();
   for (let at = 0; at < SAMPLES; at++) seen.add(part[Math.floor((at * part.length) / SAMPLES)]);
@@ -80,7 +80,7 @@ function looksRandom(part: Uint8Array): boolean {
 
 /** Throws `CorruptionError`. */
 export function decompress(path: string, [offset, , crc]: Place, bytes: Uint8Array): Buffer {
-  if (crc32c(bytes) !== crc) throw new CorruptionError(path, offset, "checksum does not match");
+  if (crc32c(bytes) !== crc) throw new CorruptionError(path, offset, "checksum mismatch");
   return inflateRawSync(bytes, { chunkSize: INFLATE_CHUNK_BYTES });
 }
 
@@ -95,18 +95,18 @@ export function encodeFooter([offset, length, crc]: Place): Buffer {
   return footer;
 }
 
-/** Returns the place of the directory. Throws `CorruptionError`. */
+/** Returns the location of the directory. Throws `CorruptionError`. */
 export function decodeFooter(path: string, footer: Uint8Array): Place {
   const isWhole =
     footer.length === FOOTER_BYTES &&
     getUint32(footer, FOOTER_BYTES - 4) === crc32c(footer, 0, 0, FOOTER_BYTES - 4) &&
     MAGIC.equals(footer.subarray(20, 28)) &&
     getUint32(footer, 16) === FORMAT;
-  if (!isWhole) throw new CorruptionError(path, "its end", "not a footer of this format");
+  if (!isWhole) throw new CorruptionError(path, "its end", "invalid footer");
   return [getUint64(footer, 0), getUint32(footer, 8), getUint32(footer, 12)];
 }
 
-/** The compressed directory in parts that follow each other, because that of a large segment takes a while. */
+/** Yields the compressed directory in consecutive parts, because encoding a large one at once would block. */
 export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> {
   let text = "";
   let separator = "{";
@@ -131,13 +131,13 @@ export function decodeDirectory(path: string, place: Place, bytes: Uint8Array): 
   return JSON.parse(text) as SegmentDirectory;
 }
 
-/** What the name of a segment says. */
+/** The fields encoded in a segment's file name. */
 export interface SegmentSpan {
-  /** The compaction before; 0 if there was none. */
+  /** The previous compaction revision; 0 if there was none. */
   readonly previous: number;
   /** The compaction that dropped the versions. */
   readonly revision: number;
-  /** When that revision was made, in ms since the Unix epoch. */
+  /** Timestamp of that revision, in ms since the Unix epoch. */
   readonly timeMs: number;
 }
 
@@ -148,7 +148,7 @@ export function segmentName({ previous, revision, timeMs }: SegmentSpan): string
   return `${numbers.join("-")}.past`;
 }
 
-/** Undefined for any other file. */
+/** Returns undefined if the name is not a segment's. */
 export function parseSegmentName(name: string): SegmentSpan | undefined {
   const match = NAME.exec(name);
   if (match === null) return undefined;

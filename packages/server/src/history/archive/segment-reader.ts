@@ -1,6 +1,6 @@
 /**
- * Reads a segment. The file is open only while a part is read, because one request may need hundreds of segments.
- * Every method rejects with `CorruptionError`, or with the file system's error, if the segment cannot be read.
+ * Reads a segment. The file is open only while a part is read, because one request may need hundreds of
+ * segments. All methods reject with `CorruptionError` or a file system error if the segment is unreadable.
  */
 import { readFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -39,7 +39,7 @@ export class SegmentReader {
   readonly segment: Segment;
   readonly #fs: FileSystem;
   #directory: SegmentDirectory | undefined = undefined;
-  /** The block of records that was read last, and the page of origins. */
+  /** The most recently read record block, revision metadata page and version page. */
   #block: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
   #origins: { readonly at: number; readonly page: OriginPage } | undefined = undefined;
   #page: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
@@ -60,10 +60,10 @@ export class SegmentReader {
     return this.#isUnreadable;
   }
 
-  /** The versions of a range of keys up to `revision`, in order of key and revision, page by page. */
+  /** Yields the versions of a key range up to `revision`, one page at a time, ordered by key and revision. */
   async *versions({ start, end }: Keys, revision: number): AsyncGenerator<PastVersion[]> {
     const { pages } = await this.#open();
-    // The page before the first one that begins with `start` may have versions of that key, too.
+    // Versions of `start` may also be in the page before the first page that starts with that key.
     const first = lastWhere(pages, ({ firstKey }) => firstKey < start);
     for (let at = Math.max(0, first); at < pages.length; at++) {
       const { firstKey, recordsStart, oldest, place } = pages[at]!;
@@ -79,7 +79,7 @@ export class SegmentReader {
     }
   }
 
-  /** The `mvccpb.KeyValue` of a version. The caller owns it. */
+  /** Reads the encoded `mvccpb.KeyValue` of a version. The caller owns the returned buffer. */
   async record({ recordStart, recordBytes }: PastVersion): Promise<Uint8Array> {
     const { records } = await this.#open();
     const at = lastWhere(records, ({ start }) => start <= recordStart);
@@ -88,11 +88,11 @@ export class SegmentReader {
     if (this.#block?.at !== at) this.#block = { at, bytes: await this.#part(found.place) };
     const start = recordStart - found.start;
     const record = this.#block.bytes.subarray(start, start + recordBytes);
-    if (record.length !== recordBytes) throw this.#corrupt(recordStart, "a record is cut off");
+    if (record.length !== recordBytes) throw this.#corrupt(recordStart, "truncated record");
     return copyBytes(record);
   }
 
-  /** Checks the checksum of every part. */
+  /** Verifies the checksum of every part. */
   async verify(pause: () => Promise<void>): Promise<void> {
     const { pages, records, origins } = await this.#open();
     for (const { place } of [...pages, ...records, ...origins]) {
@@ -101,7 +101,7 @@ export class SegmentReader {
     }
   }
 
-  /** Bytes of the file as it is stored, for another member. */
+  /** Reads raw file bytes for transfer to a peer. */
   chunk(offset: number, lengthMax: number): Promise<Uint8Array> {
     return this.#read(offset, Math.max(0, Math.min(lengthMax, this.segment.bytes - offset)));
   }
@@ -110,7 +110,7 @@ export class SegmentReader {
     return (await this.#open()).gaps ?? [];
   }
 
-  /** True if a version of this segment is the deletion that stands in for a damaged record. */
+  /** True if the version is a tombstone that stands in for a corrupt record. */
   isPlaceholder({ key, main, version }: PastVersion): boolean {
     if (version > 0) return false;
     this.#gapStarts ??= new Set(
@@ -126,13 +126,13 @@ export class SegmentReader {
     return isFound ? page.originAt(position) : undefined;
   }
 
-  /** All pages of origins, oldest first. */
+  /** Returns all revision metadata pages, oldest first. */
   async timedPages(): Promise<TimedPage[]> {
     const { origins } = await this.#open();
     return origins.map(({ span }, at) => ({ span, read: () => this.#originPage(at) }));
   }
 
-  /** All pages of origins, for a segment that takes the place of this one. */
+  /** Yields all revision metadata pages, for copying into a replacement segment. */
   async *originPages(): AsyncGenerator<OriginPage> {
     const { origins } = await this.#open();
     for (let at = 0; at < origins.length; at++) yield await this.#originPage(at);
@@ -193,7 +193,7 @@ export class SegmentReader {
     }
   }
 
-  /** Opening the file costs more than reading a compressed part, so the parts behind it are read as well. */
+  /** Reads ahead, because opening the file costs more than reading a compressed part. */
   async #read(offset: number, length: number): Promise<Buffer> {
     if (offset < 0 || length > this.segment.bytes) throw this.#corrupt(offset, "too short");
     const start = offset - this.#ahead.offset;
@@ -217,7 +217,10 @@ export class SegmentReader {
   }
 }
 
-/** Position of the last item for which `holds`, which is true for the first ones only; −1 if there is none. */
+/**
+ * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if
+ * none does.
+ */
 function lastWhere<T>(items: readonly T[], holds: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;

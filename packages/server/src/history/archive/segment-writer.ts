@@ -21,17 +21,17 @@ import {
 const PAGE_BYTES = 16 * 1024;
 /** Compressing a block takes half a millisecond. */
 const BLOCK_BYTES = 32 * 1024;
-/** Parts are written to the file in groups of this size. */
+/** Parts are buffered and written in batches of this size. */
 const WRITE_BYTES = 256 * 1024;
-/** The file is synced each time it has grown by this, because the log's writes wait for a sync of much data. */
+/** The file is synced every this many bytes, because one large fsync would stall WAL writes. */
 const SYNC_BYTES = 1024 * 1024;
 
-/** The file would exceed its limit. */
+/** Thrown if the file would exceed its size limit. */
 export class SegmentTooLongError extends Error {
   override readonly name = "SegmentTooLongError";
 }
 
-/** Writes a segment. Versions come in order of key and revision, with calls of `relieve` in between. */
+/** Writes a segment. Add versions in key and revision order, and call `maybeFlush` periodically. */
 export class SegmentWriter {
   readonly #file: File;
   readonly #bytesMax: number;
@@ -46,9 +46,9 @@ export class SegmentWriter {
   #pageRecordsStart = 0;
   #block = new Part();
   #blockStart = 0;
-  /** Bytes of all records so far. */
+  /** Total bytes of the records added so far. */
   #recordBytes = 0;
-  /** Compressed parts that are not written yet. */
+  /** Compressed parts that have not been written yet. */
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #written = 0;
@@ -87,12 +87,12 @@ export class SegmentWriter {
     this.#origins.push({ firstRevision: page.mainAt(0), span: page.span, place });
   }
 
-  /** Writes what has gathered, if it is much. Rejects with `SegmentTooLongError` above the limit. */
+  /** Writes the buffered parts if there are enough. Rejects with `SegmentTooLargeError` above the size limit. */
   async relieve(): Promise<void> {
     if (this.#waitingBytes >= WRITE_BYTES) await this.#write();
   }
 
-  /** Resolves to the file's size when it is complete and durable, but for its name. */
+  /** Completes and syncs the file and resolves to its size. The caller must sync the directory entry. */
   async finish(): Promise<number> {
     this.#endPage();
     this.#endBlock();
@@ -108,7 +108,7 @@ export class SegmentWriter {
     return this.#written;
   }
 
-  /** To be called in any case. */
+  /** Must always be called, even after an error. */
   close(): Promise<void> {
     return this.#file.close();
   }
@@ -121,7 +121,7 @@ export class SegmentWriter {
       this.#append(part);
       length += part.length;
       crc = crc32c(part, crc);
-      // Each write gives the event loop a turn.
+      // Each write yields to the event loop.
       await this.#write();
     }
     return [offset, length, crc];
@@ -182,7 +182,7 @@ export class SegmentWriter {
   }
 }
 
-/** A buffer that grows, and is reused. */
+/** A growable, reusable buffer. */
 class Part {
   bytes = 0;
   #buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);

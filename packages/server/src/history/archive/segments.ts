@@ -1,7 +1,4 @@
-/**
- * The segments of the archive, oldest first. Each begins where the one before ends. The caller sees to it that nobody
- * reads while segments change.
- */
+/** The archive's contiguous list of segments, oldest first. The caller must exclude readers while it changes. */
 import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction.ts";
@@ -17,9 +14,9 @@ import type { Segment } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 export interface ArchiveLimits {
-  /** How long dropped versions are kept; 0 for not at all. */
+  /** How long compacted versions are retained; 0 disables the archive. */
   readonly retentionMs: number;
-  /** Bytes of all segments. */
+  /** Limit on the total size of all segments. */
   readonly bytesMax: number;
 }
 
@@ -31,11 +28,11 @@ export interface SegmentsOptions {
 }
 
 export class Segments {
-  /** Rises with every change. */
+  /** Incremented on every change. */
   version = 0;
   readonly #options: SegmentsOptions;
   #all: Segment[] = [];
-  /** Segments of a compaction that the store has to repeat. */
+  /** Segments written by a compaction that the store has to retry. */
   #ahead: Segment[] = [];
 
   constructor(options: SegmentsOptions) {
@@ -46,7 +43,7 @@ export class Segments {
     return this.#all;
   }
 
-  /** Finds the segments that lead to the compaction to `revision`, and removes useless ones. */
+  /** Loads the chain of segments that ends at the compaction to `revision` and removes obsolete files. */
   async load(revision: number): Promise<void> {
     const { files, log } = this.#options;
     const found = await files.list();
@@ -65,11 +62,12 @@ export class Segments {
   }
 
   /**
-   * Takes over what a compaction has kept that is now repeated. The store may lack what compactions up to `removedTo`
-   * drop. Returns the revision up to which everything is kept, or lost.
+   * Reuses the segments written by an interrupted compaction that is being retried. The store may be missing
+   * versions dropped by compactions up to `removedTo`. Returns the revision up to which everything is
+   * archived or lost.
    */
   async resume({ previousRevision, revision }: CompactionJob, removedTo: number): Promise<number> {
-    // Before the first compaction it is −1.
+    // `previousRevision` is −1 before the first compaction.
     const previous = Math.max(0, previousRevision);
     for (const segment of this.#ahead.splice(0)) {
       const isNext = segment.previous === (this.#all.at(-1)?.revision ?? previous);
@@ -84,8 +82,8 @@ export class Segments {
   }
 
   /**
-   * Writes the next segment, for `add`; undefined if the result of `write` is false by the end. Readers may be there, so
-   * what removes others runs in `alone`.
+   * Writes the next segment, to be passed to `add`. Resolves to undefined if `write` resolves to false.
+   * Readers may be active, so any removal of other segments runs inside `exclusive`.
    */
   write(
     span: SegmentSpan,
@@ -102,14 +100,14 @@ export class Segments {
     this.version++;
   }
 
-  /** Removes the file of a segment that is not added. Never rejects. */
+  /** Removes the file of a segment that was never added. Never rejects. */
   async discard(segment: Segment): Promise<void> {
     await this.#options.files.remove([segment]).catch(() => undefined);
   }
 
   /**
-   * Puts one segment in the place of several neighbours, or before all others if there are none. Removes it, and
-   * resolves to false, if they are not all there any more.
+   * Replaces the adjacent `inputs` with `merged`, or prepends `merged` if `inputs` is empty. If any input has
+   * been removed in the meantime, deletes `merged` and resolves to false.
    */
   async replace(former: readonly Segment[], joined: Segment): Promise<boolean> {
     const first = former.length === 0 ? 0 : this.#all.indexOf(former[0]!);
@@ -123,7 +121,10 @@ export class Segments {
     return true;
   }
 
-  /** True if the limits allow another member's older segment. Otherwise it would be fetched and dropped in turns. */
+  /**
+   * True if a peer's older segment fits the limits. One that does not would be fetched and dropped
+   * repeatedly.
+   */
   async admits({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
     const { files, clock, limits } = this.#options;
     const { retentionMs, bytesMax } = limits();
@@ -131,19 +132,22 @@ export class Segments {
     if (this.#ahead.length > 0 || timeMs < clock.wallMs() - retentionMs || total > bytesMax) {
       return false;
     }
-    // The disk is measured at the directory. A merge holds the fetched bytes twice.
+    // Measuring free space requires the directory to exist. A merge needs space for the fetched bytes twice.
     await files.createDirectory();
     return (await missingBytes(files, 2 * bytes)) === 0;
   }
 
-  /** Removes files that are not segments in use: an earlier removal has failed. Nothing may be writing one. */
+  /** Removes unreferenced files left by a failed removal. Must not run while a segment is being written. */
   async sweep(): Promise<void> {
     const { files } = this.#options;
     const used = new Set([...this.#all, ...this.#ahead].map(({ path }) => path));
     await files.remove((await files.list()).filter(({ path }) => !used.has(path)));
   }
 
-  /** Removes the versions of the purged keys from all segments up to the purge's revision; resolves to their number. */
+  /**
+   * Removes the purged keys from all segments up to the purge's revision. Resolves to the number of versions
+   * removed.
+   */
   async purge(purge: Purge, laterChange: LaterChange): Promise<number> {
     const { files, clock } = this.#options;
     const scope = { keys: purge, laterChange };
@@ -161,7 +165,7 @@ export class Segments {
     return removed;
   }
 
-  /** Number of segments that are too old or too much, or stand in the way on a disk that is nearly full. */
+  /** Counts the segments to drop because of their age, the size limit or low disk space. */
   async countOutdated(): Promise<number> {
     const { files, clock, limits } = this.#options;
     const { retentionMs, bytesMax } = limits();
@@ -180,9 +184,9 @@ export class Segments {
     await this.#options.files.remove(this.#all.splice(0, count));
   }
 
-  /** Never rejects. */
+  /** Logs the error and removes all segments. Never rejects. */
   async lose(what: string, error: unknown): Promise<void> {
-    this.#options.log?.warn(`${what}; it begins anew with the next compaction`, { error });
+    this.#options.log?.warn(`${what}; the history restarts at the next compaction`, { error });
     await this.removeAll();
   }
 
@@ -195,18 +199,18 @@ export class Segments {
     this.version++;
     if (!hasAny) return;
     await files.removeAll().catch((error: unknown) => {
-      log?.warn("history that is not needed cannot be removed", { error });
+      log?.warn("failed to remove obsolete history", { error });
     });
   }
 
-  /** Makes all segments useless at once. Their files go with `removeAll`. */
+  /** Hides all segments immediately. `removeAll` deletes their files. */
   disown(): void {
     this.#ahead = [...this.#ahead, ...this.#all];
     this.#all = [];
     this.version++;
   }
 
-  /** When the disk is full, half of the history gives way to the rest. */
+  /** On ENOSPC, drops the older half of the segments and retries. */
   async #makingRoom<T>(
     write: () => Promise<T>,
     alone: (work: () => Promise<void>) => Promise<void>,

@@ -1,16 +1,19 @@
 import { Gate } from "./gate.ts";
 
-/** One change at a time. Readers go on until it has to be alone. */
+/**
+ * An upgradable readers-writer lock. Writers run one at a time, and a writer blocks readers only while it is
+ * upgraded to exclusive access.
+ */
 export class Turns {
   readonly #queue = new Gate();
   readonly #gate = new Gate();
 
-  /** Runs `work` while no change is alone. Readers must not enter twice. */
+  /** Runs `work` with the read lock held. Not reentrant. */
   read<T>(work: () => Promise<T>): Promise<T> {
     return this.#gate.read(work);
   }
 
-  /** Runs `work` alone, when the changes before it have ended. */
+  /** Runs `work` with exclusive access, after all earlier writers. */
   async change<T>(work: () => Promise<T>): Promise<T> {
     const turn = await this.take();
     try {
@@ -20,7 +23,7 @@ export class Turns {
     }
   }
 
-  /** Resolves when the changes before this one have ended. */
+  /** Waits for earlier writers and acquires the lock without blocking readers. */
   async take(): Promise<Turn> {
     return new Turn(this.#gate, await this.#queue.enterAlone());
   }
@@ -36,12 +39,12 @@ export class Turn {
     this.#end = end;
   }
 
-  /** Runs `work` while no reader is inside. */
+  /** Runs `work` with exclusive access. */
   async alone<T>(work: () => Promise<T>): Promise<T> {
     return this.#admit === undefined ? this.#gate.write(work) : work();
   }
 
-  /** Resolves when no reader is inside. None enters until `admitReaders` or `end`. */
+  /** Waits for active readers and blocks new ones until `downgrade` or `release`. */
   async stayAlone(): Promise<void> {
     this.#admit ??= await this.#gate.enterAlone();
   }
@@ -51,7 +54,7 @@ export class Turn {
     this.#admit = undefined;
   }
 
-  /** To be called once, in any case. */
+  /** Must be called exactly once, even after an error. */
   end(): void {
     this.admitReaders();
     this.#end();

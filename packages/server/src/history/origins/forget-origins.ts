@@ -7,8 +7,8 @@ import type { Origins } from "./origins.ts";
 const SLICE_KEYS = 512;
 
 /**
- * Forgets the origins of revisions that left no version in the store, once they are about half of all. The compaction to
- * `revision` has changed the index already.
+ * Prunes the metadata of revisions that have no version left in the store, once they make up about half of
+ * the total. The compaction to `revision` must already have updated the index.
  */
 export async function forgetOrigins(
   origins: Origins,

@@ -1,13 +1,14 @@
 /**
- * A page of revisions: when each was made, and by whom. A revision mostly takes two or three bytes.
+ * A page of revision metadata: the timestamp and author of each revision. Most revisions take two or three
+ * bytes.
  *
- *     page:      varint authors · author … · varint revisions · revision … · [lags]
- *     author:    kind · text user · text address                                    (text: varint bytes, UTF-8)
- *     revision:  varint (distance to the one before) × 2 + 1 if the author is another · [varint author]
- *                · varint ms by which the high-water mark of all timestamps has risen
- *     lags:      for each revision, varint ms by which its timestamp is below that mark; left out if all are 0
+ *     page:      varint author count · author … · varint revision count · revision … · [lags]
+ *     author:    kind · text user · text address                                    (text: varint length, UTF-8)
+ *     revision:  varint (delta from the previous revision) × 2, + 1 if the author changes · [varint author]
+ *                · varint increase of the timestamp high-water mark, in ms
+ *     lags:      per revision, varint ms by which its timestamp is below that mark; omitted if all are 0
  *
- * Release 0.2.0 ignores the lags, and needs times that never go back.
+ * Release 0.2.0 ignores the lags and requires monotonic timestamps.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -19,7 +20,10 @@ export interface Author {
   readonly address: string;
   /** True if the cluster itself deleted keys whose lease had expired. */
   readonly leaseExpired: boolean;
-  /** The origin is unknown: the time only says that the revision was the current one by then. */
+  /**
+   * The author and write time are unknown. The timestamp only records when the revision was seen to be
+   * current.
+   */
   readonly isObserved?: true;
 }
 
@@ -30,14 +34,14 @@ export interface TimeSpan {
   readonly latestMs: number;
 }
 
-/** A page that need not be read if its span is known. */
+/** A lazily loaded page. Lookups can skip reading it if its time span is known. */
 export interface TimedPage {
   readonly span: TimeSpan | undefined;
   readonly read: () => Promise<OriginPage> | OriginPage;
 }
 
 export interface Origin extends Author {
-  /** Ms since the Unix epoch. */
+  /** Milliseconds since the Unix epoch. */
   readonly timeMs: number;
 }
 
@@ -46,7 +50,7 @@ export class OriginPage {
   readonly #mains: number[] = [];
   readonly #times: number[] = [];
   readonly #highWaters: number[] = [];
-  /** The author of each revision, by position. */
+  /** For each revision, the index of its author in `#authors`. */
   readonly #by: number[] = [];
 
   get length(): number {
@@ -61,12 +65,12 @@ export class OriginPage {
     return this.#times[position]!;
   }
 
-  /** The latest timestamp of all revisions up to this one, in any page. */
+  /** Returns the maximum timestamp of all revisions up to this one, across all pages. */
   highWaterAt(position: number): number {
     return this.#highWaters[position]!;
   }
 
-  /** Undefined for a revision that was only observed. */
+  /** Returns undefined for a revision that was only observed. */
   originAt(position: number): Origin | undefined {
     const { user, address, leaseExpired, isObserved } = this.#authors[this.#by[position]!]!;
     return isObserved ? undefined : { user, address, leaseExpired, timeMs: this.#times[position]! };
@@ -76,7 +80,7 @@ export class OriginPage {
     return { earliestMs: Math.min(...this.#times), latestMs: Math.max(...this.#times) };
   }
 
-  /** Revisions and high-water marks must rise. */
+  /** Revisions must increase, and high-water marks must not decrease. */
   add(main: number, timeMs: number, author: Author, highWaterMs: number = timeMs): void {
     this.#mains.push(main);
     this.#times.push(timeMs);
@@ -84,7 +88,7 @@ export class OriginPage {
     this.#by.push(this.#numberOf(author));
   }
 
-  /** Adds a revision of another page. */
+  /** Appends a revision from another page. */
   copy(page: OriginPage, position: number): void {
     const author = page.#authors[page.#by[position]!]!;
     this.add(page.#mains[position]!, page.#times[position]!, author, page.#highWaters[position]);
@@ -158,7 +162,7 @@ export class OriginPage {
     return page;
   }
 
-  /** Looks at the last author first: most revisions in a row have the same one. */
+  /** Checks the last author first, because consecutive revisions usually share one. */
   #numberOf(author: Author): number {
     const last = this.#by.at(-1);
     if (last !== undefined && isSame(this.#authors[last]!, author)) return last;
@@ -167,7 +171,7 @@ export class OriginPage {
   }
 }
 
-/** Position of the last of the rising `numbers` that is ≤ `bound`; −1 if there is none. */
+/** Returns the index of the last element ≤ `bound` in the sorted `numbers`, or −1 if there is none. */
 export function lastUpTo(numbers: readonly number[], bound: number): number {
   let low = 0;
   let high = numbers.length;
@@ -225,6 +229,6 @@ class PageReader {
   }
 
   fail(): never {
-    throw new CorruptionError("a page of origins", this.#numbers.at, "not a page");
+    throw new CorruptionError("a revision metadata page", this.#numbers.at, "malformed page");
   }
 }

@@ -1,9 +1,10 @@
 /**
- * When each revision was made, and by whom. All members know the same, because they learn it from the log.
+ * Stores the timestamp and author of each revision. Both come from the Raft log, so all members agree on
+ * them.
  *
- * Revisions lie in pages in bucket `meta`, which snapshots for other members contain and backups do not. The
- * newest page is also in memory, and grows until it is full; each checkpoint writes it anew. Revisions from before
- * members recorded times are in no page.
+ * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in
+ * backups. The newest page is also held in memory and rewritten at each checkpoint until it is full.
+ * Revisions created before members recorded timestamps have no metadata.
  */
 import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -22,21 +23,21 @@ const PREFIX = originsPrefix;
 /** About 4 KiB. A checkpoint writes half of it on average. */
 const PAGE_REVISIONS = 1500;
 const LOAD_KEYS = 1000;
-/** So many pages with few revisions of use are left alone. */
+/** This many sparsely used pages are tolerated before pruning. */
 const IDLE_PAGES_MAX = 32;
-/** Decoded pages that are kept for the next look-ups. */
+/** Number of decoded pages to cache. */
 const CACHED_PAGES = 8;
 
 /**
- * Timestamps may go back this far without a wrong clock: a request is stamped when it arrives, and may wait for a leader
- * until its default timeout.
+ * Timestamps can go backward by this much even with correct clocks: a request is stamped on arrival and may
+ * then wait for a leader until its default timeout.
  */
 export const REORDERING_MS = 7000;
-/** An earlier timestamp comes from a clock that was reset, and would contradict all revisions before it. */
+/** An earlier timestamp comes from a clock that was reset and would contradict all previous revisions. */
 const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
 const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
 
-/** A revision and when it was made. */
+/** A revision and its timestamp. */
 export interface TimedRevision {
   readonly revision: number;
   readonly timeMs: number;
@@ -44,15 +45,15 @@ export interface TimedRevision {
 
 export class Origins {
   readonly #backend: Backend;
-  /** First revisions of the full pages, in order. */
+  /** The first revision of each full page, in order. */
   #firsts: number[];
   #open: OriginPage;
-  /** Time of the newest revision. */
+  /** Timestamp of the newest revision. */
   #lastMs = 0;
   #highWaterMs = 0;
   #isSaved = true;
   readonly #cache = new Map<number, OriginPage>();
-  /** The spans of the full pages that lookups by time have read. */
+  /** Cached time spans of the full pages that lookups by time have read. */
   readonly #spans = new Map<number, TimeSpan>();
 
   private constructor(backend: Backend, firsts: number[]) {
@@ -65,7 +66,7 @@ export class Origins {
     this.#highWaterMs = this.#open.highWaterAt(this.#open.length - 1);
   }
 
-  /** To be called before anything is written to the backend. */
+  /** Must be called before anything is written to the backend. */
   static async load(backend: Backend): Promise<Origins> {
     const firsts: number[] = [];
     const range = { gte: PREFIX, lt: prefixEnd(PREFIX)!, keysOnly: true };
@@ -83,7 +84,7 @@ export class Origins {
     }
   }
 
-  /** Notes who made a revision. A time shortly before that of the last revision counts as equal to it. */
+  /** Records the metadata of a revision. A timestamp slightly before the previous one is clamped to it. */
   note(revision: number, timeMs: number, author: Author): void {
     if (this.#open.length >= PAGE_REVISIONS) this.#close();
     const isStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
@@ -93,7 +94,7 @@ export class Origins {
     this.#isSaved = false;
   }
 
-  /** Notes that a revision was the current one at a time, unless its origin is known. */
+  /** Records that `revision` was current at `timeMs`, unless it already has metadata. */
   observe(revision: number, timeMs: number): void {
     const { length } = this.#open;
     if (length === 0 || this.#open.mainAt(length - 1) < revision) {
@@ -101,19 +102,19 @@ export class Origins {
     }
   }
 
-  /** When the newest known write was made. */
+  /** Timestamp of the newest known write. */
   get lastWriteMs(): number | undefined {
     const { length } = this.#open;
     return length === 0 ? undefined : this.#open.originAt(length - 1)?.timeMs;
   }
 
-  /** To be called in the turn in which a checkpoint begins. */
+  /** Must be called synchronously when a checkpoint starts. */
   save(): void {
     if (!this.#isSaved) this.#write(this.#open);
     this.#isSaved = true;
   }
 
-  /** Undefined if it is not known. */
+  /** Returns undefined if the revision has no metadata. */
   find(revision: number): Origin | undefined {
     const page = this.#pageOf(revision);
     const position = page.positionOf(revision);
@@ -122,7 +123,10 @@ export class Origins {
       : undefined;
   }
 
-  /** The latest timestamp up to the oldest known revision from `revision` on, which a slow clock cannot lower. */
+  /**
+   * Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower
+   * it.
+   */
   timeFrom(revision: number): number | undefined {
     const first = Math.max(0, lastUpTo(this.#firsts, revision));
     for (let place = first; place <= this.#firsts.length; place++) {
@@ -133,7 +137,7 @@ export class Origins {
     return undefined;
   }
 
-  /** The newest known revision up to which no timestamp is after `timeMs`; 0 if there is none. */
+  /** Returns the newest known revision whose high-water mark is ≤ `timeMs`, or 0 if there is none. */
   lastKnownAt(timeMs: number): number {
     let low = 0;
     let high = this.#firsts.length + 1;
@@ -148,7 +152,7 @@ export class Origins {
     return position < 0 ? 0 : page.mainAt(position);
   }
 
-  /** All pages, oldest first. Valid until the next `sift`. */
+  /** Returns all pages, oldest first. The result is valid until the next `prune`. */
   timedPages(): TimedPage[] {
     const open = this.#open;
     const full = this.#firsts.map((first) => ({
@@ -162,7 +166,7 @@ export class Origins {
     return [...full, { span: undefined, read: () => open }];
   }
 
-  /** The pages with revisions up to `revision`, oldest first; the last one may go beyond it. */
+  /** Yields the pages with revisions up to `revision`, oldest first. The last page may extend beyond it. */
   *pagesUpTo(revision: number): Generator<OriginPage> {
     for (let place = 0; place <= this.#firsts.length; place++) {
       const page = this.#pageAt(place);
@@ -171,12 +175,15 @@ export class Origins {
     }
   }
 
-  /** Whether about half of the revisions can be of no use to a store with so many keys. */
+  /** True if at least about half of the stored revisions must be unused in a store with `keysTotal` keys. */
   isWorthSifting(keysTotal: number): boolean {
     return this.#firsts.length > IDLE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
   }
 
-  /** Forgets revisions below `revision` that are not in `wanted`, which is in order. Joins what remains of pages. */
+  /**
+   * Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining
+   * pages.
+   */
   async sift(wanted: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
     let next = 0;
     const isWanted = (main: number): boolean => {
@@ -195,7 +202,7 @@ export class Origins {
     }
   }
 
-  /** The first revision after a full page; Infinity if there is no such page, or nothing after it. */
+  /** Returns the first revision after a full page; Infinity if there is no such page or nothing follows it. */
   #endOf(place: number): number {
     if (place >= this.#firsts.length) return Infinity;
     return this.#firsts[place + 1] ?? (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity);
@@ -244,7 +251,7 @@ export class Origins {
     return page;
   }
 
-  /** A damaged page counts as empty: its revisions have no origin. */
+  /** A corrupt page is treated as empty, so its revisions have no metadata. */
   #read(first: number): OriginPage {
     try {
       return OriginPage.decode(this.#backend.get(buckets.meta, pageKey(first)) ?? EMPTY);
