@@ -7,7 +7,7 @@ const COST_MIN = 4;
 const hashing = new Bcrypt(COST_MIN);
 const passwords = new Passwords(hashing);
 
-test("a password that bcrypt would hash only in part is refused", async () => {
+test("a password that bcrypt would truncate is rejected", async () => {
   const tooLong = { code: 2, message: "bcrypt: password length exceeds 72 bytes" };
   for (const password of ["a".repeat(73), "é".repeat(37), "a".repeat(255)]) {
     await assert.rejects(passwords.hash(password), tooLong);
@@ -15,7 +15,7 @@ test("a password that bcrypt would hash only in part is refused", async () => {
   assert.ok(await passwords.matches("ann", "é".repeat(36), await passwords.hash("é".repeat(36))));
 });
 
-test("a long password is compared in all the bytes that its hash covers", async () => {
+test("a long password is compared on every byte that its hash covers", async () => {
   const known = "🔑".padStart(73, "k");
   const hash = await hashing.hash(known);
   for (const length of [0, 1, 181, 182, 183, 1000]) {

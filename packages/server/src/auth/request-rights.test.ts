@@ -9,7 +9,7 @@ import { AuthStore, ROOT } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
 import { RequestRights } from "./request-rights.ts";
 
-/** A store in which Ann may write keys that begin with a. */
+/** A store in which Ann can write keys with the prefix "a". */
 async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
@@ -24,7 +24,7 @@ async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
   return { auth, ann: { user: "ann", authRevision: auth.revision } };
 }
 
-/** Nested transactions, each with a put of the lease in both branches. */
+/** Nested transactions, each with a put using the lease in both branches. */
 function nested(depth: number, lease: bigint): TxnRequest {
   const requestPut = PutRequest.create({ key: Buffer.from("a"), lease });
   const requestTxn = depth === 0 ? undefined : nested(depth - 1, lease);
@@ -32,7 +32,7 @@ function nested(depth: number, lease: bigint): TxnRequest {
   return TxnRequest.create({ success: branch, failure: branch });
 }
 
-test("a transaction checks the keys of a lease only once, however many puts name it", async () => {
+test("a transaction checks a lease's keys only once, however many puts reference it", async () => {
   const { auth, ann } = await setUp();
   let looks = 0;
   const keysOf = (lease: bigint): string[] => {

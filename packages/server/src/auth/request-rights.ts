@@ -1,7 +1,7 @@
 /**
- * Checks the permissions for requests that touch keys. A transaction needs permission for all its parts,
- * however deeply nested and in both branches: a caller who may not read a key must not learn its value from
- * a comparison.
+ * Permission checks for KV requests. A transaction needs permission for every comparison and operation, in
+ * both branches and at any depth, so that a caller cannot infer the value of an unreadable key from a
+ * comparison.
  */
 import type {
   DeleteRangeRequest,
@@ -20,7 +20,7 @@ export type KeyRangeRequest = Pick<RangeRequest, "key" | "rangeEnd">;
 
 export interface RequestRightsOptions {
   readonly auth: AuthStore;
-  /** The keys of a lease, as latin1 strings; none for one that does not exist. */
+  /** Returns the keys attached to a lease, as latin1 strings. Empty if the lease does not exist. */
   readonly keysOf: (lease: bigint) => Iterable<string>;
 }
 
@@ -38,7 +38,7 @@ export class RequestRights {
     this.#auth.checkKeys(caller, "read", toKeyRange(key, rangeEnd));
   }
 
-  /** A key is deleted together with its lease, so the caller must also be allowed to revoke the lease. */
+  /** A key is deleted with its lease, so the caller must also have permission to revoke the lease. */
   put(caller: Caller, request: PutRequest): void {
     this.#putKey(caller, request);
     if (request.lease !== 0n) this.lease(caller, "write", request.lease);
@@ -53,14 +53,14 @@ export class RequestRights {
     if (prevKv) this.#auth.checkKeys(caller, "read", range);
   }
 
-  /** Checks each lease only once, because thousands of puts may name the same lease with very many keys. */
+  /** Checks each lease only once, because thousands of puts may reference one lease that has many keys. */
   txn(caller: Caller, request: TxnRequest): void {
     const leases = new Set<bigint>();
     this.#parts(caller, request, leases);
     for (const lease of leases) this.lease(caller, "write", lease);
   }
 
-  /** Requires the permission for every key of the lease. */
+  /** Requires the permission on every key attached to the lease. */
   lease(caller: Caller, right: KeyRight, lease: bigint): void {
     this.keys(caller, right, this.#keysOf(lease));
   }
@@ -76,7 +76,7 @@ export class RequestRights {
     if (prevKv) this.#auth.checkKeys(caller, "read", range);
   }
 
-  /** Checks everything but the leases of puts, which it adds to `leases`. */
+  /** Checks everything except the leases of puts, which it collects in `leases`. */
   #parts(caller: Caller, { compare, success, failure }: TxnRequest, leases: Set<bigint>): void {
     this.#auth.checkUser(caller);
     for (const compared of compare) this.range(caller, compared);

@@ -2,13 +2,13 @@ import type { Clock } from "../env/env.ts";
 import type { Caller } from "./caller.ts";
 import type { TokenProvider } from "./token-provider.ts";
 
-/** Number of verified tokens that are remembered. An older one is verified again when it is used. */
+/** Size of the verified-token cache. An evicted token is verified again on its next use. */
 const KNOWN_MAX = 4096;
 
 /** Signs and verifies tokens. */
 export interface TokenSigner {
   sign(caller: Caller): Promise<string>;
-  /** Undefined for any invalid token. */
+  /** Resolves to undefined for an invalid token. */
   verify(token: string): Promise<VerifiedToken | undefined>;
 }
 
@@ -18,11 +18,11 @@ export interface VerifiedToken {
   readonly expiryMs: number;
 }
 
-/** Issues signed tokens. They contain their user's name, so no member has to remember them. */
+/** Issues signed tokens. They carry the user name, so members do not need to store them. */
 export class SignedTokenProvider implements TokenProvider {
   readonly #signer: TokenSigner;
   readonly #clock: Clock;
-  /** Verified tokens, the oldest first. */
+  /** Cache of verified tokens, oldest first. */
   readonly #known = new Map<string, VerifiedToken>();
 
   constructor(signer: TokenSigner, clock: Clock) {

@@ -1,15 +1,15 @@
 /**
- * Random tokens, which every member remembers. A member forgets a token that it has not seen for some time.
- * The log announces new tokens, but they are not part of the replicated state, so clients sign in again
- * after a restart. The log contains only their hashes, so that nobody can impersonate a client by reading a
- * log or a backup of it.
+ * Random tokens that every member keeps in memory and expires after a period of disuse. New tokens are
+ * distributed through the log but are not replicated state, so clients must authenticate again after a
+ * restart. The log holds only token hashes, so reading it, or a backup of it, does not allow impersonating a
+ * client.
  */
 import * as crypto from "node:crypto";
 import type { Clock, Random } from "../env/env.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const LETTERS_COUNT = 16;
-/** Number of sweeps for expired tokens within the lifetime of a token. */
+/** Number of expiry sweeps per token TTL. */
 const SWEEPS = 8;
 
 interface Bearer {
@@ -26,7 +26,7 @@ export interface SimpleTokensOptions {
 export class SimpleTokens {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  /** Signed-in users by the hashes of their tokens. */
+  /** Authenticated users by token hash. */
   readonly #bearers = new Map<string, Bearer>();
   #nextSweepMs = 0;
 
@@ -39,7 +39,7 @@ export class SimpleTokens {
     this.#bearers.set(tokenHash, { user, deadlineMs: this.#clock.monotonicMs() + this.#ttlMs });
   }
 
-  /** Returns the user of the token, and restarts the token's lifetime. */
+  /** Returns the token's user and resets its TTL. */
   userOf(token: string): string | undefined {
     const bearer = this.#bearers.get(hashToken(token));
     const nowMs = this.#clock.monotonicMs();
@@ -58,7 +58,7 @@ export class SimpleTokens {
     this.#bearers.clear();
   }
 
-  /** Forgets expired tokens, at intervals. */
+  /** Periodically evicts expired tokens. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextSweepMs) return;
     this.#nextSweepMs = nowMs + this.#ttlMs / SWEEPS;
@@ -76,7 +76,7 @@ export function hashToken(token: string): string {
   );
 }
 
-/** Creates a token in etcd's form: random letters, and the log index at which it was made. */
+/** Creates a token in etcd's format: random letters followed by the applied index at creation. */
 export function newSimpleToken(random: Random, appliedIndex: number): string {
   const letters = Array.from(
     { length: LETTERS_COUNT },

@@ -1,15 +1,15 @@
 import type { Later } from "../lib/reply.ts";
 import type { Caller } from "./caller.ts";
 
-/** Issues and checks tokens. A client gets one when it signs in, and sends it with each request. */
+/** Issues and checks tokens. A client obtains one by authenticating and sends it with each request. */
 export interface TokenProvider {
   /**
-   * Issues a token to a caller whose password was right. Rejects with `authOldRevision` if users or roles
-   * have changed since.
+   * Issues a token to a caller whose password has been verified. Rejects with `authOldRevision` if users or
+   * roles have changed since then.
    */
   issue(caller: Caller): Promise<string>;
-  /** Undefined for an unknown, invalid or expired token. */
+  /** Returns undefined for an unknown, invalid or expired token. */
   callerOf(token: string): Caller | undefined;
-  /** Await it before the first call of `callerOf` for a token. Undefined if there is nothing to wait for. */
+  /** Must be awaited before the first `callerOf` for a token. Returns undefined if no wait is needed. */
   recognize(token: string): Later<void> | undefined;
 }

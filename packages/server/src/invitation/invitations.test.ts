@@ -22,7 +22,7 @@ async function fixture() {
   return { backend, invitations, learners, change };
 }
 
-test("an invitation is used once, and a restart knows by whom", async () => {
+test("an invitation is single-use, and the member that used it survives a restart", async () => {
   const { backend, change } = await fixture();
   change({ id: "a", memberId: 7n, time: 5 });
   change({ id: "a", memberId: 7n, time: 6 });
@@ -33,7 +33,7 @@ test("an invitation is used once, and a restart knows by whom", async () => {
   assert.ok(!isSecretOf(known, Buffer.from("guess")));
 });
 
-test("old invitations are forgotten, but not while their member is on its way", async () => {
+test("expired invitations are discarded, unless their member is still joining", async () => {
   const { invitations, learners, change } = await fixture();
   const ids = (): string[] => invitations.all.map(({ id }) => id);
   change({ id: "a", memberId: 7n, time: 5 });
@@ -45,7 +45,7 @@ test("old invitations are forgotten, but not while their member is on its way", 
   assert.deepEqual(ids(), ["b", "c"]);
 });
 
-test("the list has an end, until old invitations are forgotten", async () => {
+test("a full list rejects new invitations until expired ones are discarded", async () => {
   const { invitations, change } = await fixture();
   for (let i = 1; i < 500; i++) change({ id: `i${i}`, expires: 10 });
   assert.throws(() => change({ id: "next", expires: 10 }), /has 500 invitations/);

@@ -1,7 +1,6 @@
 /**
- * The invitations of the cluster: a replicated list of those that are open, and of the members that came by
- * one. It has no secret, only its hash. The leader promotes and removes learners that are listed here, and
- * no others.
+ * The replicated list of the cluster's invitations, both unused and redeemed. Only hashes of the secrets are
+ * stored. The leader automatically promotes or removes only the learners listed here.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { EtcdError, GrpcCode, type InvitationChange } from "@kvorum/proto";
@@ -9,9 +8,9 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
 const KEY = Buffer.from("invitations");
-/** An old invitation is kept for so long, to tell its owner why it is refused. */
+/** How long an expired invitation is retained, so that its holder can be told why it is rejected. */
 const KEPT_MS = 24 * 60 * 60 * 1000;
-/** Every change writes the whole list. */
+/** The list is bounded because every change rewrites all of it. */
 const COUNT_MAX = 500;
 
 export interface Invitation {
@@ -19,7 +18,7 @@ export interface Invitation {
   readonly name: string;
   readonly expiresMs: number;
   readonly secretHash: Uint8Array;
-  /** The member that has used it. */
+  /** The member that redeemed the invitation. */
   readonly memberId: bigint | undefined;
 }
 
@@ -42,9 +41,8 @@ export class Invitations {
   }
 
   /**
-   * Applies an entry of the log. Throws an `EtcdError` if another member has used the invitation already, or if there
-   * are too many for a new one.
-   * `isLearner` tells which members are still on their way.
+   * Applies a log entry. Throws an `EtcdError` if another member has already used the invitation, or if a new
+   * one would exceed the limit. `isLearner` reports which members are still joining.
    */
   change(change: InvitationChange, isLearner: (id: bigint) => boolean): void {
     const { id, time, memberId } = change;
@@ -63,18 +61,19 @@ export class Invitations {
 }
 
 export function alreadyUsed(): EtcdError {
-  const reason = "the invitation was used already: make another one with kvorumctl member invite";
+  const reason =
+    "the invitation has already been used: create another with kvorumctl member invite";
   return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
 function tooMany(): EtcdError {
   const reason =
-    `the cluster has ${COUNT_MAX} invitations, and keeps each until a day after its end: ` +
-    "make another one later, and let them end sooner with --ttl";
+    `the cluster has ${COUNT_MAX} invitations and retains each for a day after it expires: ` +
+    "try again later, and use a shorter --ttl";
   return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
-/** An invitation as JSON: bytes and ids are hexadecimal. */
+/** The JSON form of an invitation, with bytes and IDs in hexadecimal. */
 interface Stored extends Omit<Invitation, "secretHash" | "memberId"> {
   readonly secretHash: string;
   readonly memberId?: string | undefined;

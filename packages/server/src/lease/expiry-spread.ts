@@ -1,20 +1,20 @@
 /**
- * Postpones expiries, so that only a limited number falls into each second. Otherwise leases whose time
- * restarted at one moment would all have to be revoked at one moment. Placing a lease costs the same in
- * whatever order they come.
+ * Delays lease expirations so that only a limited number fall in each second. Otherwise leases refreshed at
+ * the same time would all have to be revoked at once. The cost of scheduling a lease does not depend on
+ * insertion order.
  */
 export class ExpirySpread {
   readonly #perSecond: number;
-  /** Number of expiries in each second. */
+  /** Number of expirations scheduled in each second. */
   readonly #counts = new Map<number, number>();
-  /** For each full second, a later one. All seconds in between are full too. */
+  /** Maps each full second to a later one, such that all seconds in between are also full. */
   readonly #later = new Map<number, number>();
 
   constructor(perSecond: number) {
     this.#perSecond = perSecond;
   }
 
-  /** Returns when a lease that could expire at `expiryMs` should expire: then, or later. */
+  /** Returns the expiry time to use for a lease, at or after `expiryMs`. */
   place(expiryMs: number): number {
     const second = this.#firstFree(Math.floor(expiryMs / 1000));
     const count = this.#counts.get(second) ?? 0;

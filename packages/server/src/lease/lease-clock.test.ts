@@ -19,13 +19,13 @@ function setUp() {
   };
 }
 
-test("all time counts while the process runs, whether anybody reads the clock or not", () => {
+test("the clock advances while the process runs, whether or not it is read", () => {
   const { passed, run } = setUp();
   run(5_000);
   assert.equal(passed(), 5_000);
 });
 
-test("a standstill does not count, nor does a moment after it", () => {
+test("a stall and the grace period after it are excluded", () => {
   const { passed, run, stand } = setUp();
   run(1_000);
   stand(60_000);
@@ -36,7 +36,7 @@ test("a standstill does not count, nor does a moment after it", () => {
   assert.equal(passed(), 4_000);
 });
 
-test("a second standstill right after the first does not make time go back", () => {
+test("back-to-back stalls do not move the clock backward", () => {
   const { passed, run, stand } = setUp();
   run(1_000);
   stand(10_000);

@@ -1,29 +1,29 @@
 /**
- * The time by which leases expire. It stands still while this process does, because the process was
- * stopped, its machine was suspended, or one piece of work took very long. Clients could not keep their
- * leases alive meanwhile, so they also get a moment afterwards before any lease runs on.
+ * The clock for lease expiry. It excludes time during which the process was stalled: stopped, on a suspended
+ * host, or blocked by a long operation. Clients could not renew leases during a stall, so they also get a
+ * grace period before the clock advances again.
  */
 import type { Clock } from "../env/env.ts";
 
 export interface LeaseClockOptions {
   readonly clock: Clock;
-  /** The shortest time to live of any lease. */
+  /** The minimum lease TTL. */
   readonly minTtlSeconds: number;
 }
 
-/** A longer gap in time is a standstill. Given as a part of the shortest lease. */
+/** A longer gap between clock reads counts as a stall. A fraction of the minimum TTL. */
 const STANDSTILL = 1 / 4;
-/** Time that clients get after a standstill, as a part of the shortest lease. */
+/** The grace period after a stall, as a fraction of the minimum TTL. */
 const GRACE = 1 / 2;
 
 export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
   readonly #clock: Clock;
   readonly #minTtlMs: number;
-  /** The time that the underlying clock showed when it was last read. */
+  /** The last value read from the underlying clock. */
   #lookedMs: number;
-  /** The time that was returned last. */
+  /** The last value returned. */
   #nowMs: number;
-  /** Milliseconds that have not counted since the start. */
+  /** Total time excluded since startup. */
   #stoodMs = 0;
 
   constructor({ clock, minTtlSeconds }: LeaseClockOptions) {
@@ -33,7 +33,7 @@ export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
     this.#nowMs = this.#lookedMs;
   }
 
-  /** Call it every tick. Otherwise a time in which nobody reads the clock would look like a standstill. */
+  /** Call on every tick, or a period without clock reads would be mistaken for a stall. */
   tick(): void {
     this.monotonicMs();
   }

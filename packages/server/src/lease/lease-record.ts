@@ -1,6 +1,6 @@
 /**
- * How a lease is stored, in etcd's form: BE64 id → leasepb.Lease { ID = 1, TTL = 2, RemainingTTL = 3 }. The
- * record does not list the lease's keys: the newest version of each key names its lease.
+ * The stored form of a lease, as in etcd: BE64 id → leasepb.Lease { ID = 1, TTL = 2, RemainingTTL = 3 }. The
+ * record does not list attached keys; the latest version of each key references its lease.
  */
 import { BinaryReader, type BinaryWriter, encodeWith } from "@kvorum/proto";
 import { putBigUint64 } from "../lib/bytes.ts";

@@ -1,24 +1,24 @@
 import type { Due } from "../lib/due-queue.ts";
 
-/** One lease: a time to live, and the keys that are deleted with it. Times are monotonic milliseconds. */
+/** A lease: a TTL and the keys that are deleted with it. Times are monotonic milliseconds. */
 export class Lease {
   readonly id: bigint;
-  /** Granted seconds. */
+  /** The granted TTL. */
   readonly ttlSeconds: number;
-  /** Seconds left at the last checkpoint of the lease; 0 when there is none. */
+  /** The remaining TTL at the last lease checkpoint, or 0 if there is none. */
   remainingTtlSeconds: number;
-  /** True if the primary has proposed a checkpoint that is not applied yet. */
+  /** True if the primary has proposed a checkpoint that has not been applied yet. */
   isBeingSaved = false;
-  /** When it expires, as counted by the primary lessor since its promotion number `era`. */
+  /** The expiry time. Valid only on the primary lessor, for the promotion identified by `epoch`. */
   expiryMs: number = Number.POSITIVE_INFINITY;
-  /** Number of the promotion that `expiryMs` belongs to; 0 if there was none. */
+  /** The promotion under which `expiryMs` was set, or 0 if it never was. */
   era = 0;
-  /** Its places in the primary's queues, if any: for its expiry, and for its next checkpoint. */
+  /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryDue: Due<Lease> | undefined = undefined;
   checkpointDue: Due<Lease> | undefined = undefined;
   /**
-   * Attached keys, as latin1 strings. The set is created with the first key, because most leases of a burst
-   * have no keys yet.
+   * Attached keys, as latin1 strings. Allocated lazily, because most leases in a burst of grants have no keys
+   * yet.
    */
   #keys: Set<string> | undefined = undefined;
 
@@ -37,7 +37,7 @@ export class Lease {
     return this.#keys ?? [];
   }
 
-  /** In byte order: a revocation deletes in this order on every member. */
+  /** Returns the keys in byte order, so that revocation deletes them in the same order on every member. */
   sortedKeys(): string[] {
     return this.#keys === undefined
       ? []
@@ -53,15 +53,12 @@ export class Lease {
     this.#keys?.delete(key);
   }
 
-  /** Restarts its full time, whatever a checkpoint says. Never shortens the time that it has left. */
+  /** Resets the lease to its full TTL, ignoring any checkpoint. Never moves the expiry earlier. */
   renew(nowMs: number): void {
     this.expiryMs = Math.max(this.expiryMs, nowMs + this.ttlSeconds * 1000);
   }
 
-  /**
-   * Restarts its time from now on: the remaining time of a checkpoint, or else the full time, plus
-   * `extendMs`.
-   */
+  /** Sets the expiry to now, plus `extendMs`, plus the checkpointed remaining TTL or else the full TTL. */
   refresh(nowMs: number, extendMs: number): void {
     const seconds = this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds;
     this.expiryMs = nowMs + extendMs + seconds * 1000;

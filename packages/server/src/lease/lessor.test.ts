@@ -15,7 +15,7 @@ import { Lessor, type LessorOptions } from "./lessor.ts";
 
 const applied = { index: 1, term: 1, confState: new Uint8Array(0) };
 
-/** A lessor on a simulated disk, whose time moves by hand. */
+/** A lessor with a simulated disk and a manual clock. */
 class TestLessor {
   lessor!: Lessor;
   backend!: Backend;
@@ -52,7 +52,7 @@ function isStatus(status: EtcdStatus): (error: unknown) => boolean {
   return (error) => error instanceof EtcdError && error.is(status);
 }
 
-test("grants raise short TTLs and refuse used ids, id 0 and endless TTLs", async () => {
+test("grant raises short TTLs and rejects duplicate IDs, ID 0 and oversized TTLs", async () => {
   const { lessor } = await TestLessor.open();
   assert.equal(lessor.grant(1n, 10).ttlSeconds, 10);
   assert.equal(lessor.grant(2n, -5).ttlSeconds, 2);
@@ -61,7 +61,7 @@ test("grants raise short TTLs and refuse used ids, id 0 and endless TTLs", async
   assert.throws(() => lessor.grant(3n, 9_000_000_001), isStatus(EtcdErrors.leaseTtlTooLarge));
 });
 
-test("only the primary counts time", async () => {
+test("only the primary tracks expiry", async () => {
   const t = await TestLessor.open();
   t.lessor.grant(1n, 10);
   t.nowMs = 1e9;
@@ -78,7 +78,7 @@ test("only the primary counts time", async () => {
   assert.deepEqual(t.lessor.expired(), []);
 });
 
-test("a renewal starts the time again, and not after expiry", async () => {
+test("a renewal resets the TTL, but fails after expiry", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   t.lessor.grant(1n, 10);
@@ -91,7 +91,7 @@ test("a renewal starts the time again, and not after expiry", async () => {
   assert.deepEqual(t.lessor.expired(), [1n]);
 });
 
-test("an expired lease is reported again if its revocation was lost, never once it is gone", async () => {
+test("an expired lease is reported again if its revocation was lost, but never after it is revoked", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   t.lessor.grant(1n, 10);
@@ -107,7 +107,7 @@ test("an expired lease is reported again if its revocation was lost, never once 
   assert.deepEqual(t.lessor.expired(), []);
 });
 
-test("no more leases are reported at a time than asked for", async () => {
+test("the number of expired leases reported respects the limit", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   for (let id = 1n; id <= 25n; id++) {
@@ -122,7 +122,7 @@ test("no more leases are reported at a time than asked for", async () => {
   assert.equal(new Set(sizes.flat()).size, 25);
 });
 
-test("a revocation hands out the keys in byte order", async () => {
+test("a revocation returns the keys in byte order", async () => {
   const { lessor } = await TestLessor.open();
   lessor.grant(1n, 10);
   for (const key of ["b", "\u00ff", "a", "B", "aa"]) {
@@ -134,7 +134,7 @@ test("a revocation hands out the keys in byte order", async () => {
   assert.throws(() => lessor.revoke(1n), isStatus(EtcdErrors.leaseNotFound));
 });
 
-test("after a restart no lease expires early: each has its full time again", async () => {
+test("no lease expires early after a restart: each gets its full TTL", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   t.lessor.grant(1n, 10);
@@ -164,7 +164,7 @@ test("leases are listed in order of expiry", async () => {
   );
 });
 
-test("a checkpoint shortens the time that the next primary grants; a renewal restores the full time", async () => {
+test("a checkpoint shortens the TTL under the next primary, and a renewal restores the full TTL", async () => {
   const t = await TestLessor.open({ checkpoints: true });
   t.lessor.promote(0);
   t.lessor.grant(1n, 1000);
@@ -179,7 +179,7 @@ test("a checkpoint shortens the time that the next primary grants; a renewal res
   assert.equal(t.lessor.remainingSeconds(1n), 1000);
 });
 
-test("a renewal counts even if the new primary applies it after its promotion", async () => {
+test("a renewal takes effect even if the new primary applies it after its promotion", async () => {
   const t = await TestLessor.open({ checkpoints: true });
   t.lessor.grant(1n, 1000);
   t.lessor.checkpoint(1n, 100);
@@ -188,14 +188,14 @@ test("a renewal counts even if the new primary applies it after its promotion", 
   t.lessor.checkpoint(1n, 0);
   assert.equal(t.lessor.remainingSeconds(1n), 1000);
 
-  // A renewal of an expired lease comes too late.
+  // An expired lease cannot be renewed.
   t.nowMs += 1_000_000;
   assert.deepEqual(t.lessor.expired(), [1n]);
   t.lessor.checkpoint(1n, 0);
   assert.throws(() => t.lessor.renew(1n), /lease not found/);
 });
 
-test("a lease that keeps being renewed is checkpointed only when time was lost", async () => {
+test("a regularly renewed lease is checkpointed only when part of its TTL has elapsed", async () => {
   const t = await TestLessor.open({ checkpoints: true });
   t.lessor.promote(0);
   t.lessor.grant(1n, 1000);
@@ -210,7 +210,7 @@ async function turns(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("a new primary with thousands of leases does not let them all expire at once", async () => {
+test("a new primary spreads out the expiry of thousands of leases", async () => {
   const t = await TestLessor.open();
   for (let id = 1n; id <= 3000n; id++) {
     t.lessor.grant(id, 10);
@@ -229,7 +229,7 @@ test("a new primary with thousands of leases does not let them all expire at onc
   }
 });
 
-test("a new primary restarts thousands of leases in slices, and renewed ones at once", async () => {
+test("a new primary refreshes thousands of leases in batches, and renewed ones immediately", async () => {
   const t = await TestLessor.open();
   for (let id = 1n; id <= 5000n; id++) t.lessor.grant(id, id % 2n === 0n ? 10 : 1000);
   t.lessor.promote(0);
@@ -267,7 +267,7 @@ test("an interrupted promotion leaves no lease queued for the next one", async (
   assert.equal(new Set(all).size, 5000);
 });
 
-test("stored leases have etcd's form", async () => {
+test("leases are stored in etcd's format", async () => {
   const t = await TestLessor.open();
   t.lessor.grant(0x1234n, 300);
   t.lessor.checkpoint(0x1234n, 7);
@@ -275,7 +275,7 @@ test("stored leases have etcd's form", async () => {
   assert.equal(Buffer.from(stored!).toString("hex"), "08b42410ac021807");
 });
 
-test("expiry never comes before the TTL after the last grant, renewal or promotion", async () => {
+test("a lease never expires within its TTL of the last grant, renewal or promotion", async () => {
   const prng = new Prng(42);
   const t = await TestLessor.open();
   const aliveUntil = new Map<bigint, number>();
@@ -307,7 +307,7 @@ test("expiry never comes before the TTL after the last grant, renewal or promoti
   }
 });
 
-test("leases that are revoked leave the queues, however long their TTL", async () => {
+test("revoked leases are dequeued regardless of their TTL", async () => {
   const t = await TestLessor.open({ checkpoints: true });
   t.lessor.promote(0);
   for (let id = 1n; id <= 100n; id++) t.lessor.grant(id, 1_000_000);
@@ -322,7 +322,7 @@ test("leases that are revoked leave the queues, however long their TTL", async (
   assert.equal(t.lessor.queued, 198);
 });
 
-test("a lease is queued only once for its checkpoint, however often one is saved", async () => {
+test("a lease has at most one checkpoint queue entry, however often it is checkpointed", async () => {
   const t = await TestLessor.open({ checkpoints: true });
   t.lessor.promote(0);
   t.lessor.grant(1n, 10_000);
@@ -359,12 +359,12 @@ const leaseSteps = fc.array(
   { maxLength: 100 },
 );
 
-test("the expired leases are those of a simple model, whatever was revoked or renewed", async () => {
+test("expired leases match a reference model under random revocations and renewals", async () => {
   await fc.assert(
     fc.asyncProperty(leaseSteps, async (steps) => {
       const t = await TestLessor.open();
       t.lessor.promote(0);
-      /** For each lease: its TTL, when it expires, and when it is to be reported next. */
+      /** For each lease: its TTL, its expiry time, and when it should next be reported. */
       const model = new Map<bigint, { ttlMs: number; expiryMs: number; reportMs: number }>();
       const start = (id: bigint, ttlMs: number): void => {
         model.set(id, { ttlMs, expiryMs: t.nowMs + ttlMs, reportMs: t.nowMs + ttlMs });

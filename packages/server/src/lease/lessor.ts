@@ -1,11 +1,11 @@
 /**
- * Keeps the leases. Their existence, TTLs and keys are replicated state, which changes only when entries
- * are applied. Their expiry times are not replicated: only the primary lessor (the leader's) counts time,
- * on its own monotonic clock, and reports the leases to revoke. Renewals are not logged, so a new primary
- * grants every lease its full time again: a lease may live longer than its TTL, never shorter.
+ * Manages leases. Leases, their TTLs and their keys are replicated state that changes only when entries are
+ * applied. Expiry times are not replicated: only the primary lessor (the leader's) tracks them, on its own
+ * monotonic clock, and reports which leases to revoke. Renewals are not logged, so a new primary resets every
+ * lease to its full TTL. A lease may therefore outlive its TTL but never expires early.
  *
- * There are no timers: the member calls `expired` every half second. A promotion restarts the time of all
- * leases in slices. A lease does not begin to run out before its turn.
+ * There are no timers; the member polls `expired` every half second. A promotion refreshes leases in time
+ * slices, and a lease does not start counting down until it has been refreshed.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
@@ -22,10 +22,10 @@ const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
 
 /** An expired lease is reported again after this time, in case its revocation was lost. */
 const EXPIRED_RETRY_MS = 3000;
-/** Leases revoked per second, at most. */
+/** Maximum number of leases revoked per second. */
 const REVOKE_RATE = 1000;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
-/** A new primary restarts the time of this many leases in one turn, which takes a few milliseconds. */
+/** Leases that a new primary refreshes per event-loop iteration. This takes a few milliseconds. */
 const SLICE_LEASES = 2048;
 
 export interface LessorOptions {
@@ -33,7 +33,7 @@ export interface LessorOptions {
   readonly clock: Pick<Clock, "monotonicMs" | "defer">;
   /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
-  /** True if the primary saves remaining TTLs at intervals; see `dueCheckpoints`. */
+  /** True if the primary periodically checkpoints remaining TTLs. See `dueCheckpoints`. */
   readonly checkpoints?: boolean;
   readonly checkpointIntervalMs?: number;
 }
@@ -49,7 +49,7 @@ export interface LeaseCounts {
   revoked: number;
 }
 
-/** The parameters of a promotion, which are the same for every lease. */
+/** The parameters shared by all leases refreshed in one promotion. */
 interface Promotion {
   readonly era: number;
   readonly extendMs: number;
@@ -57,22 +57,22 @@ interface Promotion {
 }
 
 export class Lessor {
-  /** Numbers of leases that were granted, renewed and revoked since the start. */
+  /** Counts of leases granted, renewed and revoked since startup. */
   readonly counts: LeaseCounts = { granted: 0, renewed: 0, revoked: 0 };
   readonly #options: LessorOptions;
   readonly #clock: LessorOptions["clock"];
   /**
-   * The leases to check for expiry, in order, each at most once. A renewal does not touch the queue, so a
-   * keepalive costs no heap operation. When a renewed lease comes up, it is queued again with its new
-   * expiry.
+   * Leases ordered by their next expiry check, each present at most once. Renewals do not touch the queue, so
+   * a keep-alive costs no heap operation. A renewed lease is requeued with its new expiry when it reaches the
+   * front.
    */
   readonly #expiry = new DueQueue<Lease>();
-  /** The leases whose remaining TTL is to be saved, in order, each at most once. */
+  /** Leases ordered by their next checkpoint, each present at most once. */
   readonly #checkpoints = new DueQueue<Lease>();
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
   #isPrimary = false;
-  /** Number of promotions. */
+  /** Incremented on each promotion. */
   #era = 0;
 
   private constructor(options: LessorOptions) {
@@ -91,7 +91,7 @@ export class Lessor {
     return lessor;
   }
 
-  /** Forgets everything and loads the leases of `backend`, as after installing a snapshot. */
+  /** Discards all leases and loads those in `backend`, for example after installing a snapshot. */
   async recover(backend: Backend): Promise<void> {
     const leases = new Map<bigint, Lease>();
     for await (const entries of entryBatches(backend.iterate(buckets.lease))) {
@@ -115,7 +115,7 @@ export class Lessor {
     return this.#leases.size;
   }
 
-  /** Number of entries in both queues. */
+  /** Total number of entries in the two queues. */
   get queued(): number {
     return this.#expiry.size + this.#checkpoints.size;
   }
@@ -128,7 +128,7 @@ export class Lessor {
     return this.#leases.get(id);
   }
 
-  /** For apply. Throws lease exists, lease TTL too large or (id 0) lease not found. */
+  /** Applies a grant. Throws `leaseExists`, `leaseTtlTooLarge`, or `leaseNotFound` for ID 0. */
   grant(id: bigint, ttlSeconds: number): Lease {
     if (id === 0n) throw EtcdError.from(EtcdErrors.leaseNotFound);
     if (ttlSeconds > LEASE_TTL_SECONDS_MAX) throw EtcdError.from(EtcdErrors.leaseTtlTooLarge);
@@ -142,8 +142,8 @@ export class Lessor {
   }
 
   /**
-   * For apply: forgets the lease and returns its keys, sorted, for the caller to delete in one write
-   * transaction of the same entry. Throws lease not found.
+   * Applies a revocation: removes the lease and returns its sorted keys, which the caller must delete in one
+   * write transaction for the same entry. Throws `leaseNotFound`.
    */
   revoke(id: bigint): Uint8Array[] {
     const lease = this.#leases.get(id);
@@ -155,7 +155,7 @@ export class Lessor {
     return lease.sortedKeys().map(keyToBytes);
   }
 
-  /** For apply: stores the remaining TTL, from which the next primary will count. */
+  /** Applies a lease checkpoint: stores the remaining TTL from which the next primary counts down. */
   checkpoint(id: bigint, remainingTtlSeconds: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
@@ -168,7 +168,7 @@ export class Lessor {
     }
   }
 
-  /** Binds a key; the store calls it for each put with a lease, and for each key at load. */
+  /** Attaches a key. The store calls this for each put with a lease, and for each key on load. */
   attach(id: bigint, key: string): void {
     this.#leases.get(id)?.attach(key);
   }
@@ -178,8 +178,8 @@ export class Lessor {
   }
 
   /**
-   * Starts the lease's time again and returns its TTL in seconds. Throws not primary, or lease not
-   * found, also for a lease that has expired and waits for its revocation.
+   * Renews the lease and returns its TTL in seconds. Throws `notPrimaryLessor` or `leaseNotFound`, the latter
+   * also for an expired lease that is awaiting revocation.
    */
   renew(id: bigint): number {
     if (!this.#isPrimary) throw EtcdError.from(EtcdErrors.notPrimaryLessor);
@@ -195,8 +195,8 @@ export class Lessor {
   }
 
   /**
-   * True if a remaining TTL is saved, or on its way into the log. A renewal must then clear it through the
-   * log, or the next primary would use it.
+   * Reports whether a remaining TTL has been checkpointed or proposed. If so, a renewal must clear it through
+   * the log, or the next primary would use it.
    */
   hasCheckpoint(id: bigint): boolean {
     const lease = this.#leases.get(id);
@@ -204,15 +204,18 @@ export class Lessor {
   }
 
   /**
-   * Call it before a remaining TTL is cleared. It postpones the next checkpoint, which might otherwise
-   * follow the clearing in the log and undo it.
+   * Call before clearing a remaining TTL. Otherwise the next checkpoint could follow the clear in the log and
+   * undo it.
    */
   postponeCheckpoint(id: bigint): void {
     const lease = this.#leases.get(id);
     if (lease !== undefined && this.#isPrimary) this.#scheduleCheckpoint(lease);
   }
 
-  /** Whole seconds left, rounded down as etcd does; undefined if the lease is unknown or not counted. */
+  /**
+   * Returns the remaining TTL in whole seconds, rounded down as in etcd. Returns undefined if the lease is
+   * unknown or this lessor is not the primary.
+   */
   remainingSeconds(id: bigint): number | undefined {
     const lease = this.#leases.get(id);
     if (lease === undefined || !this.#isPrimary) return undefined;
@@ -221,14 +224,15 @@ export class Lessor {
       : lease.ttlSeconds;
   }
 
-  /** All leases in order of expiry, or in order of id if this lessor does not count time. */
+  /** Returns all leases, sorted by expiry on the primary and by ID otherwise. */
   list(): Lease[] {
     return [...this.#leases.values()].sort(this.#isPrimary ? byExpiry : byId);
   }
 
   /**
-   * Becomes primary: every lease gets its full time (or what a checkpoint left of it) plus `extendMs`. If
-   * many would then expire within a second, some of them are postponed, so that revocations do not pile up.
+   * Makes this lessor the primary. Every lease gets its full TTL (or its checkpointed remainder) plus
+   * `extendMs`. If many would then expire in the same second, some are delayed so that revocations do not
+   * pile up.
    */
   promote(extendMs: number): void {
     this.#isPrimary = true;
@@ -240,7 +244,7 @@ export class Lessor {
     this.#refreshSome(this.#leases.values(), { era: this.#era, extendMs, spread });
   }
 
-  /** Stops counting time. */
+  /** Stops tracking expiry. */
   demote(): void {
     this.#isPrimary = false;
     this.#expiry.clear();
@@ -248,8 +252,8 @@ export class Lessor {
   }
 
   /**
-   * Returns at most `limit` expired leases, for the primary to revoke; none if this lessor is not the
-   * primary. A lease that still exists a few seconds later is reported again.
+   * Returns up to `limit` expired leases to revoke, or none if this lessor is not the primary. A lease that
+   * still exists a few seconds later is reported again.
    */
   expired(limit: number = REVOKE_RATE / 2): bigint[] {
     const due: bigint[] = [];
@@ -271,7 +275,7 @@ export class Lessor {
     return this.#isPrimary && this.#expiry.isDue(this.#clock.monotonicMs());
   }
 
-  /** Returns at most `limit` remaining TTLs that are worth saving, for the primary to propose. */
+  /** Returns up to `limit` lease checkpoints for the primary to propose. */
   dueCheckpoints(limit: number): LeaseCheckpointDue[] {
     const due: LeaseCheckpointDue[] = [];
     const nowMs = this.#clock.monotonicMs();
@@ -291,13 +295,13 @@ export class Lessor {
   }
 
   /**
-   * The former primary may have cleared the saved TTL and then promised the full time. If this primary had
-   * not applied that entry when it was promoted, it has counted from the saved TTL, so it restarts the full
-   * time here.
+   * The previous primary may have cleared the checkpoint and promised the client the full TTL. If this lessor
+   * was promoted before applying that entry, it is counting down from the stale checkpoint, so restore the
+   * full TTL.
    */
   #renewCleared(lease: Lease): void {
     const nowMs = this.#clock.monotonicMs();
-    // An expired lease is being revoked.
+    // Skip an expired lease, which is already being revoked.
     if (this.#isCounted(lease) && lease.expiryMs > nowMs) lease.renew(nowMs);
   }
 
@@ -306,8 +310,8 @@ export class Lessor {
   }
 
   /**
-   * Restarts the time of the remaining leases. New leases join at the end; renewed ones have their time
-   * already.
+   * Refreshes the next batch of leases. Newly granted leases appear at the end of the iterator, and leases
+   * renewed since the promotion are skipped.
    */
   #refreshSome(left: Iterator<Lease>, promotion: Promotion): void {
     const { era, extendMs, spread } = promotion;
@@ -330,15 +334,15 @@ export class Lessor {
     this.#scheduleCheckpoint(lease);
   }
 
-  /** A revoked lease must not stay in memory, with all its keys, until it would have expired. */
+  /** Dequeues a revoked lease, which would otherwise stay in memory with its keys until its expiry time. */
   #unqueue({ expiryDue, checkpointDue }: Lease): void {
     if (expiryDue !== undefined) this.#expiry.delete(expiryDue);
     if (checkpointDue !== undefined) this.#checkpoints.delete(checkpointDue);
   }
 
   /**
-   * True if this lessor counts the lease's time: it is the primary, and its promotion has reached the
-   * lease.
+   * Reports whether this lessor tracks the lease's expiry: it is the primary and has refreshed the lease
+   * since its promotion.
    */
   #isCounted(lease: Lease): boolean {
     return this.#isPrimary && lease.era === this.#era;

@@ -1,4 +1,4 @@
-/** Joins what the store and the write-ahead log hold: the log goes on where the state machine ends. */
+/** Reconciles the write-ahead log with the store, so that the log continues from the applied index. */
 import { assert } from "../lib/assert.ts";
 import { type HardState, NONE, type SnapshotMetadata } from "../raft/messages.ts";
 import type { WalContent } from "../wal/wal-reader.ts";
@@ -6,7 +6,7 @@ import type { Wal } from "../wal/wal.ts";
 import { StartError } from "./founding/founding.ts";
 import { type LogPosition, StableLog } from "./log/stable-log.ts";
 
-/** Throws StartError if the log has let go of entries that the store does not hold. */
+/** Throws StartError if the WAL has released entries that the store does not contain. */
 export function refuseOlder(
   applied: LogPosition,
   { checkpoint }: Pick<WalContent, "checkpoint">,
@@ -14,22 +14,22 @@ export function refuseOlder(
 ): void {
   if (applied.index < checkpoint.index) {
     throw new StartError(
-      `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) says: ` +
-        `it ends at entry ${applied.index}, the log counts on ${checkpoint.index}`,
+      `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) expects: ` +
+        `it ends at entry ${applied.index}, but the log requires ${checkpoint.index}`,
     );
   }
 }
 
 export interface ContinuedLog {
   readonly stableLog: StableLog;
-  /** True if the log on disk does not match the store, and must begin anew behind it. */
+  /** True if the WAL does not match the store and must be reset to the store's applied index. */
   readonly beginsAnew: boolean;
 }
 
 /**
- * The log that continues the state machine. A crash while a snapshot is installed may leave a store that does
- * not match the log: the log has no entry at the applied index, or one of another term. The log then starts anew
- * from the store. Writes nothing.
+ * Returns the log that continues from the applied index, without writing anything. A crash during snapshot
+ * installation can leave a WAL with no entry at the applied index, or with one of a different term. The log
+ * is then reset to the store's position.
  */
 export function logAfter(content: WalContent, applied: SnapshotMetadata): ContinuedLog {
   const { previous, entries } = content;
@@ -49,7 +49,7 @@ export function logAfter(content: WalContent, applied: SnapshotMetadata): Contin
   return { stableLog, beginsAnew: false };
 }
 
-/** Like `logAfter`. Afterwards, the log on disk is the same as the returned one. */
+/** Like `logAfter`, but also updates the WAL to match the returned log. */
 export async function continueLog(
   wal: Wal,
   content: WalContent,
@@ -65,8 +65,8 @@ export async function continueLog(
 }
 
 /**
- * Raises commit index and term to those of the last applied entry, which was committed in a term that has
- * begun.
+ * Advances the commit index and term to at least those of the last applied entry, which is known to be
+ * committed.
  */
 function raisedTo(applied: LogPosition, known: HardState): HardState {
   const commit = Math.max(known.commit, applied.index);

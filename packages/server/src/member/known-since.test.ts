@@ -23,7 +23,7 @@ const setting: RaftRequest = {
 };
 
 for (const request of Object.values(added)) {
-  test(`with ${request.kind} in the log, the cluster needs members that know it, for ever`, async () => {
+  test(`a ${request.kind} entry in the log permanently raises the minimum release`, async () => {
     const replica = await Replica.open({ wallMs: () => 1 });
     await replica.catchUp([put]);
     assert.equal(replica.state.cluster.neededRelease, FIRST_VERSION);
@@ -35,7 +35,7 @@ for (const request of Object.values(added)) {
   });
 }
 
-test("what an earlier build has set or invited says that its log needed a newer release", async () => {
+test("settings or invitations written by an earlier build raise the minimum release", async () => {
   for (const request of [added.invitation, setting]) {
     const replica = await Replica.open({ wallMs: () => 1 });
     await replica.catchUp([request]);

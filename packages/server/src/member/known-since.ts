@@ -1,14 +1,15 @@
 import type { RaftRequestKind } from "./raft-request.ts";
 
-/** The requests that came after the first release of Kvorum. */
+/** The request kinds added after Kvorum's first release. */
 export type NewRequestKind = Extract<
   RaftRequestKind,
   "historyPurge" | "invitation" | "settingsChange"
 >;
 
 /**
- * The first release that knows each of them. Earlier members ignore such a request in the log. So it is refused while the
- * cluster has any of them, and once the log has one, they get no more of the log.
+ * The first release that supports each request kind. Older members ignore such entries, so the request is
+ * rejected while the cluster has one. Once the log contains such an entry, it is not replicated any further
+ * to older members.
  */
 export const KNOWN_SINCE: Readonly<Record<NewRequestKind, string>> = {
   historyPurge: "0.2.0",
@@ -16,7 +17,7 @@ export const KNOWN_SINCE: Readonly<Record<NewRequestKind, string>> = {
   settingsChange: "0.2.0",
 };
 
-/** Undefined for a request that all releases know. */
+/** Returns undefined for a request that all releases support. */
 export function knownSince(kind: RaftRequestKind): string | undefined {
   const since: Partial<Record<RaftRequestKind, string>> = KNOWN_SINCE;
   return since[kind];

@@ -1,4 +1,4 @@
-/** How long a member's slow work takes: recorded where the work is done, read by the metrics. */
+/** Durations of a member's slow operations, recorded where they run and exported as metrics. */
 import type { Clock } from "../env/env.ts";
 import { doublingBounds, Histogram } from "../metrics/histogram.ts";
 
@@ -10,14 +10,14 @@ export class Measurements {
   readonly checkpoint: Histogram = new Histogram(doublingBounds(0.001, 14));
   readonly defragment: Histogram = new Histogram(doublingBounds(0.1, 13));
   readonly backup: Histogram = new Histogram(doublingBounds(0.01, 17));
-  /** When a client last fetched a whole backup, in milliseconds since 1970. */
+  /** When a client last fetched a complete backup, in milliseconds since the Unix epoch. */
   backupAtMs: number | undefined;
   readonly hash: Histogram = new Histogram(doublingBounds(0.01, 15));
   readonly hashKv: Histogram = new Histogram(doublingBounds(0.01, 15));
   readonly receiveSnapshot: Histogram = new Histogram(doublingBounds(0.1, 10));
 }
 
-/** Does the work and notes how long it took, unless it failed. */
+/** Runs `work` and records its duration if it succeeds. */
 export async function timed<T>(
   clock: Clock,
   seconds: Histogram,

@@ -1,6 +1,6 @@
 /**
- * The member as `api/` sees it. Each request goes to the service that answers it, together with its caller.
- * Permissions that the services do not check themselves are checked here.
+ * The member interface used by `api/`. Routes each request, with its caller, to the responsible service, and
+ * performs the permission checks that the services do not.
  */
 import type {
   AlarmRequest,
@@ -77,12 +77,12 @@ export class MemberApi implements MemberPort {
     this.#who = who;
   }
 
-  /** The API for clients that have not authenticated. */
+  /** The API for unauthenticated clients. */
   static forClients(member: Member): MemberApi {
     return new MemberApi(member, NO_CREDENTIALS, () => ANONYMOUS);
   }
 
-  /** The API for the process itself, which may do everything. */
+  /** The API for internal use, with all permissions. */
   static forItself(member: Member): MemberApi {
     return new MemberApi(member, NO_CREDENTIALS, () => MEMBER);
   }
@@ -94,7 +94,7 @@ export class MemberApi implements MemberPort {
   as(credentials: Credentials, connection?: ClientConnection): MemberPort {
     const { auth } = this.#member;
     const client = { address: hostOf(connection), name: "" };
-    // Every request asks several times, and copying an object takes longer than all the rest.
+    // This runs several times per request, and an object spread would dominate its cost.
     const who = (): Caller => {
       const { user, authRevision } = auth.callerOf(credentials);
       return { user, authRevision, client };

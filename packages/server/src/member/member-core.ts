@@ -1,7 +1,7 @@
 /**
- * Creates and connects the inner parts of a member: proposals and reads on their way into Raft, entries on
- * their way into the state machine, checkpoints and snapshots. Parts that need each other are connected by
- * functions, which look the other part up only when they are called.
+ * Builds and wires a member's core: the proposal and read paths into Raft, the apply path into the state
+ * machine, checkpoints and snapshots. Circular dependencies are wired through callbacks that resolve their
+ * target when called.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatGoDuration } from "../lib/go-duration.ts";
@@ -35,17 +35,17 @@ export interface MemberContext {
   readonly settings: MemberSettings;
   readonly world: MemberWorld;
   readonly opened: OpenedMember;
-  /** Receives what arrives from peers. */
+  /** Handles incoming peer traffic. */
   readonly host: PeerHost;
   readonly onTick: (nowMs: number) => void;
   readonly onSnapshotApplied: () => void;
   /**
-   * Transfers leadership, so that another member sends snapshots. Returns false if no other member can
-   * lead.
+   * Transfers leadership so that another member sends snapshots instead. Returns false if there is no
+   * eligible transferee.
    */
   readonly leaveSnapshots: () => boolean;
   readonly onRemoved: () => void;
-  /** Must turn false by the next checkpoint, after which applying resumes. */
+  /** Must become false by the next checkpoint, after which applying resumes. */
   readonly isApplyThrottled: () => boolean;
   readonly onFatal: (error: unknown) => void;
 }
@@ -112,7 +112,7 @@ export class MemberCore {
     this.driver = this.#createDriver();
   }
 
-  /** The members of the cluster, according to the entries applied here. */
+  /** The cluster's members as of the applied index. */
   get members(): readonly ClusterMember[] {
     return this.#context.opened.state.cluster.members();
   }
@@ -203,10 +203,7 @@ export class MemberCore {
     return undefined;
   }
 
-  /**
-   * A new leader restarts the time of every lease, because only the former leader knew when each was last
-   * renewed.
-   */
+  /** A new leader refreshes every lease, because only the previous leader knew when each was last renewed. */
   #leaderChanged(leader: bigint, isLeader: boolean): void {
     const { settings, world, opened } = this.#context;
     const { lessor } = opened.state;
@@ -280,7 +277,7 @@ export class MemberCore {
     this.driver.start();
   }
 
-  /** The probable reason of a timeout, as far as this member can tell (etcd's reasons). */
+  /** Returns the most likely cause of a timeout, classified as in etcd. */
   #timeoutError(startMs: number): EtcdError {
     const { leader, leaderKnownMs } = this.driver;
     const { settings, opened } = this.#context;

@@ -1,6 +1,6 @@
 /**
- * A member's metrics, under etcd's names. The values are read from the parts that keep them anyway. Values
- * that are not measured have no metric, because an alert on a made-up zero never fires.
+ * A member's metrics, under etcd's names. Values are read from the components that already track them.
+ * Anything that is not measured is omitted, because an alert on a constant zero would never fire.
  */
 import { AlarmType } from "@kvorum/proto";
 import { ETCD_VERSION } from "../lib/version.ts";
@@ -47,20 +47,22 @@ function identityMetrics({ opened, membership }: MeteredMember): Family[] {
   const minor = state.cluster.version?.replace(/\.\d+$/, "");
   const known = state.cluster.members().map(({ id }) => formatId(id));
   return [
-    gauge("etcd_server_id", "1 with the id of this member.", [[labels({ server_id: local }), 1]]),
+    gauge("etcd_server_id", "Always 1, labeled with this member's ID.", [
+      [labels({ server_id: local }), 1],
+    ]),
     gauge(
       "etcd_server_version",
-      "1 with the version of etcd that this member is compatible with.",
+      "Always 1, labeled with the etcd version that this member is compatible with.",
       [[labels({ server_version: ETCD_VERSION }), 1]],
     ),
     gauge(
       "etcd_cluster_version",
-      "1 with the version that all members speak.",
+      "Always 1, labeled with the cluster version.",
       minor === undefined ? [] : [[labels({ cluster_version: minor }), 1]],
     ),
     gauge(
       "etcd_network_known_peers",
-      "1 for each member of the cluster that this one knows, itself included.",
+      "1 for each cluster member known to this member, including itself.",
       known.map((id) => [labels({ Local: local, Remote: id }), 1]),
     ),
     gauge(
@@ -70,7 +72,7 @@ function identityMetrics({ opened, membership }: MeteredMember): Family[] {
     ),
     counter(
       "etcd_server_learner_promote_successes",
-      "Learners that this member has promoted as the leader.",
+      "Learners promoted by this member as the leader.",
       membership.promotedTotal,
     ),
   ];
@@ -83,39 +85,47 @@ function raftMetrics({ opened, core, succession }: MeteredMember): Family[] {
   return [
     gauge(
       "etcd_server_has_leader",
-      "1 while a leader is known, 0 without one.",
+      "1 if a leader is known, 0 otherwise.",
       Number(driver.leader !== NONE),
     ),
-    gauge("etcd_server_is_leader", "1 while this member leads.", Number(driver.isLeader)),
-    gauge("etcd_server_is_learner", "1 while this member is a learner.", Number(isLearner)),
+    gauge(
+      "etcd_server_is_leader",
+      "1 if this member is the leader, 0 otherwise.",
+      Number(driver.isLeader),
+    ),
+    gauge(
+      "etcd_server_is_learner",
+      "1 if this member is a learner, 0 otherwise.",
+      Number(isLearner),
+    ),
     counter(
       "etcd_server_leader_changes_seen_total",
-      "Leaders that have become known.",
+      "Leader changes observed by this member.",
       driver.leaderChanges,
     ),
     counter(
       "kvorum_leader_handovers_total",
-      "How often this member, as the leader, has asked another one to lead, by reason.",
+      "Leader transfers initiated by this member, by reason.",
       Object.entries(succession.counts).map(([reason, count]) => [labels({ reason }), count]),
     ),
     counter(
       "etcd_server_heartbeat_send_failures_total",
-      "Heartbeats that this member, as the leader, has sent more than an interval late.",
+      "Heartbeats that this member, as the leader, sent more than one interval late.",
       driver.lateHeartbeats,
     ),
     gauge(
       "etcd_server_proposals_committed_total",
-      "Index of the last entry that is known to be committed.",
+      "Index of the last entry known to be committed.",
       driver.basicStatus().commit,
     ),
     gauge(
       "etcd_server_proposals_applied_total",
-      "Index of the last entry that is applied here.",
+      "Index of the last entry applied on this member.",
       state.applied.index,
     ),
     gauge(
       "etcd_server_snapshot_apply_in_progress_total",
-      "1 while a snapshot of the leader takes the place of the state.",
+      "1 while a snapshot from the leader is being installed.",
       Number(driver.isInstalling),
     ),
   ];
@@ -127,32 +137,32 @@ function requestMetrics({ opened, core }: MeteredMember): Family[] {
   return [
     gauge(
       "etcd_server_proposals_pending",
-      "Changes that wait to be committed and applied.",
+      "Proposals waiting to be committed and applied.",
       proposals.pendingCount,
     ),
     counter(
       "etcd_server_proposals_failed_total",
-      "Changes that timed out before they were applied.",
+      "Proposals that timed out before they were applied.",
       proposals.failedTotal,
     ),
     counter(
       "etcd_server_slow_apply_total",
-      "Long pauses in applying, caused by the disk or by a deletion of many keys.",
+      "Apply stalls caused by the disk or by a large range deletion.",
       applyQueue.slowTotal,
     ),
     counter(
       "etcd_server_slow_read_indexes_total",
-      "Read index requests that had no answer within 500 ms.",
+      "ReadIndex requests that got no response within 500 ms.",
       reads.slowTotal,
     ),
     counter(
       "etcd_server_read_indexes_failed_total",
-      "Read index requests that were lost with their leader and repeated at the next.",
+      "ReadIndex requests lost in a leader change and retried with the next leader.",
       reads.lostTotal,
     ),
     gauge(
       "etcd_debugging_server_alarms",
-      "1 for each alarm that is raised.",
+      "1 for each active alarm.",
       alarms.map(({ memberID, alarm }) => [
         labels({ server_id: formatId(memberID), alarm_type: alarmName(alarm) }),
         1,
@@ -169,35 +179,39 @@ function storeMetrics({ opened }: MeteredMember): Family[] {
   const { store } = opened.state;
   const { puts, putBytes, deletes, ranges, txns } = store.counts;
   return [
-    counter("etcd_mvcc_put_total", "Puts applied here.", puts),
-    counter("etcd_mvcc_delete_total", "Deletions applied here.", deletes),
-    counter("etcd_mvcc_range_total", "Ranges read here.", ranges),
-    counter("etcd_mvcc_txn_total", "Transactions of clients carried out here.", txns),
-    gauge("etcd_debugging_mvcc_keys_total", "Keys that exist.", store.keysTotal),
+    counter("etcd_mvcc_put_total", "Puts applied on this member.", puts),
+    counter("etcd_mvcc_delete_total", "Deletes applied on this member.", deletes),
+    counter("etcd_mvcc_range_total", "Range reads served by this member.", ranges),
+    counter("etcd_mvcc_txn_total", "Client transactions executed on this member.", txns),
+    gauge("etcd_debugging_mvcc_keys_total", "Number of live keys.", store.keysTotal),
     gauge(
       "etcd_debugging_mvcc_total_put_size_in_bytes",
-      "Bytes of the keys and values put here.",
+      "Total bytes of keys and values put on this member.",
       putBytes,
     ),
-    gauge("etcd_debugging_mvcc_current_revision", "The newest revision.", store.currentRevision),
+    gauge(
+      "etcd_debugging_mvcc_current_revision",
+      "The current revision of the store.",
+      store.currentRevision,
+    ),
     gauge(
       "etcd_debugging_mvcc_compact_revision",
-      "Revision of the last compaction, -1 before the first.",
+      "Revision of the last compaction, or -1 if there has been none.",
       store.compactRevision,
     ),
     gauge(
       "kvorum_damaged_records",
-      "Records found to be damaged that no compaction has removed yet.",
+      "Corrupt records that have been detected and not yet compacted away.",
       store.damaged.size,
     ),
     counter(
       "etcd_debugging_mvcc_db_compaction_keys_total",
-      "Revisions that compactions have removed.",
+      "Revisions removed by compaction.",
       store.removedTotal,
     ),
     gauge(
       "etcd_debugging_mvcc_db_compaction_last",
-      "Unix time of the last compaction, 0 if there was none since the start.",
+      "Unix time of the last compaction, or 0 if there has been none since startup.",
       Math.floor(store.compactedAtMs / 1000),
     ),
   ];
@@ -208,7 +222,11 @@ function watchMetrics({ watches }: MeteredMember): Family[] {
   return [
     gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams.", streams),
     gauge("etcd_debugging_mvcc_watcher_total", "Watchers.", watchers),
-    gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that are behind.", slowWatchers),
+    gauge(
+      "etcd_debugging_mvcc_slow_watcher_total",
+      "Watchers that are lagging behind the current revision.",
+      slowWatchers,
+    ),
     counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.", watches.eventsTotal),
   ];
 }
@@ -220,12 +238,12 @@ function leaseMetrics({ opened, leaseExpiry }: MeteredMember): Family[] {
     counter("etcd_debugging_lease_revoked_total", "Leases revoked.", revoked),
     counter(
       "etcd_debugging_lease_renewed_total",
-      "Leases kept alive by this member as the leader.",
+      "Lease renewals handled by this member as the leader.",
       renewed,
     ),
     counter(
       "etcd_debugging_server_lease_expired_total",
-      "Expired leases that this member has revoked as the leader.",
+      "Expired leases revoked by this member as the leader.",
       leaseExpiry.expiredTotal,
     ),
   ];
@@ -240,39 +258,39 @@ function diskMetrics(member: MeteredMember): Family[] {
   return [
     gauge(
       "etcd_mvcc_db_total_size_in_bytes",
-      "Bytes of the store on disk, measured every second.",
+      "Size of the store on disk in bytes, measured every second.",
       space.sizeBytes,
     ),
     gauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
-      "Bytes of the store that live data takes. The quota applies to these.",
+      "Size of live data in the store in bytes. The quota applies to this value.",
       space.sizeInUseBytes,
     ),
     gauge(
       "kvorum_db_hourly_growth_in_bytes",
-      "Growth of the store in a usual hour of the last day, known six hours after the start.",
+      "Typical hourly growth of the store over the last day. Available six hours after startup.",
       growth === undefined ? [] : [[labels({}), growth]],
     ),
     // Without a quota there is no limit to report.
     gauge(
       "etcd_server_quota_backend_bytes",
-      "Bytes that live data may take.",
+      "The quota on live data, in bytes.",
       quotaBytes === 0 ? [] : [[labels({}), quotaBytes]],
     ),
     gauge(
       "kvorum_quota_warning_percent",
-      "The last warning about the quota: 75 or 90 percent are used, or 0 for none.",
+      "Threshold of the last quota warning: 75 or 90 percent, or 0 for none.",
       quotaBytes === 0 ? [] : [[labels({}), space.warningPercent]],
     ),
-    // Some file systems do not tell.
+    // Some file systems do not report free space.
     gauge(
       "kvorum_disk_free_bytes",
-      "Bytes left on the disk; if the log has a disk of its own, on the fuller one.",
+      "Free disk space in bytes. If the WAL is on a separate disk, the lower of the two.",
       freeBytes === undefined ? [] : [[labels({}), freeBytes]],
     ),
     gauge(
       "kvorum_disk_short",
-      "1 while so little is left on the disk that this member should take nothing new.",
+      "1 while this member is too low on disk space to accept new data.",
       Number(disk.isShort),
     ),
     gauge(
@@ -282,17 +300,17 @@ function diskMetrics(member: MeteredMember): Family[] {
     ),
     histogram(
       "etcd_disk_wal_fsync_duration_seconds",
-      "Time of a durable write to the write-ahead log, write and sync together.",
+      "Latency of a durable WAL write, including both write and sync.",
       measurements.walSync,
     ),
     histogram(
       "etcd_disk_backend_commit_duration_seconds",
-      "Time of a checkpoint of the store. No request waits for it.",
+      "Duration of a store checkpoint. Requests do not wait for checkpoints.",
       measurements.checkpoint,
     ),
     gauge(
       "etcd_disk_defrag_inflight",
-      "1 while the store is defragmented, which blocks nobody.",
+      "1 while the store is being defragmented. Defragmentation does not block requests.",
       Number(maintenance.isDefragmenting),
     ),
     ...maintenanceMetrics(opened),
@@ -304,24 +322,28 @@ function maintenanceMetrics({ measurements }: OpenedMember): Family[] {
   return [
     gauge(
       "kvorum_last_backup_time_seconds",
-      "Unix time when a client last fetched a whole snapshot here, since the start.",
+      "Unix time when a client last fetched a complete snapshot from this member since startup.",
       backupAtMs === undefined ? [] : [[labels({}), Math.floor(backupAtMs / 1000)]],
     ),
     histogram(
       "etcd_disk_backend_defrag_duration_seconds",
-      "Time of a defragmentation.",
+      "Duration of a defragmentation.",
       measurements.defragment,
     ),
     histogram(
       "etcd_disk_backend_snapshot_duration_seconds",
-      "Time in which a client has fetched a snapshot.",
+      "Time taken to stream a snapshot to a client.",
       measurements.backup,
     ),
-    histogram("etcd_mvcc_hash_duration_seconds", "Time of a Hash.", measurements.hash),
-    histogram("etcd_mvcc_hash_rev_duration_seconds", "Time of a HashKV.", measurements.hashKv),
+    histogram("etcd_mvcc_hash_duration_seconds", "Duration of a Hash request.", measurements.hash),
+    histogram(
+      "etcd_mvcc_hash_rev_duration_seconds",
+      "Duration of a HashKV request.",
+      measurements.hashKv,
+    ),
     histogram(
       "etcd_snap_db_save_total_duration_seconds",
-      "Time in which a snapshot of the leader was received and made durable.",
+      "Time taken to receive and persist a snapshot from the leader.",
       measurements.receiveSnapshot,
     ),
   ];

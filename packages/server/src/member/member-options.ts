@@ -1,4 +1,4 @@
-/** The settings of a member, and the environment that it runs in. */
+/** A member's settings and external dependencies. */
 import type { PasswordHashing } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
@@ -16,79 +16,79 @@ export interface MemberSettings {
   readonly name: string;
   /** URLs at which clients reach this member; published to the other members. */
   readonly clientURLs: readonly string[];
-  /** Milliseconds of one Raft tick, and between heartbeats. */
+  /** The Raft tick interval, which is also the heartbeat interval. */
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly preVote: boolean;
-  /** The member with the highest priority leads when all are well. Default 0. */
+  /** In a healthy cluster, the member with the highest priority is the leader. Default 0. */
   readonly leaderPriority?: number;
   readonly strictReconfigCheck: boolean;
   readonly snapshotCount: number;
   readonly catchupEntries: number;
-  /** The limit of the Raft log in memory. Default 256 MiB. */
+  /** Maximum size of the in-memory Raft log. Default 256 MiB. */
   readonly logBytesMax?: number;
-  /** 0: no quota. */
+  /** 0 disables the quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;
   readonly requestBytesMax: number;
   readonly learnersMax: number;
-  /** An invited member that has not caught up after this time is removed. Default 0: never. */
+  /** An invited member that has not caught up within this time is removed. Default 0 (disabled). */
   readonly joinTimeoutMs?: number;
   readonly watchProgressIntervalMs: number;
   readonly autoCompaction: AutoCompaction;
-  /** Interval between comparisons of the members' data. Default 0: never. */
+  /** Interval between cross-member corruption checks. Default 0 (disabled). */
   readonly corruptionCheckMs?: number;
-  /** Interval between comparisons of the hashes that compactions record. Default 0: never. */
+  /** Interval between cross-member comparisons of compaction hashes. Default 0 (disabled). */
   readonly compactionHashCheckMs?: number;
-  /** True if the member compares its data with the others' before it takes part. Default false. */
+  /** True to compare this member's data with its peers' before starting Raft. Default false. */
   readonly checksCorruptionAtStart?: boolean;
-  /** True if a new leader knows the remaining time of long leases. Default false. */
+  /** True to checkpoint the remaining TTL of long leases, so that it survives a leader change. Default false. */
   readonly leaseCheckpoints?: boolean;
-  /** Defragments the store at the start if that frees this many bytes. Default 0: never. */
+  /** Defragments the store at startup if that would free at least this many bytes. Default 0 (disabled). */
   readonly defragmentGainBytesMin?: number;
-  /** A pause in applying that is longer than this is logged. Default 100. */
+  /** Apply stalls longer than this are logged. Default 100. */
   readonly slowApplyMs?: number;
-  /** An idle client stays signed in for this long. Default 5 minutes. */
+  /** How long an unused auth token stays valid. Default 5 minutes. */
   readonly tokenTtlMs?: number;
-  /** True if a client certificate authenticates the user that it names. Default false. */
+  /** True if a client certificate authenticates the user named in it. Default false. */
   readonly usesCertificates?: boolean;
-  /** True if this member continues without all others. Default false. */
+  /** True to remove all other members and continue as a single-member cluster. Default false. */
   readonly forceNewCluster?: boolean;
-  /** How long the versions that compactions drop are kept; 0 for not at all. Default a day. */
+  /** How long compacted versions are retained in the history. 0 disables it. Default one day. */
   readonly historyRetentionMs?: number;
-  /** Bytes that they may take. Default 4 GiB. */
+  /** Maximum size of the history. Default 4 GiB. */
   readonly historyBytesMax?: number;
   readonly walDirectory: string;
   /** Default 64 MiB. */
   readonly walSegmentBytes?: number;
-  /** Deletions of this many keys or more take many turns. Default 2048. */
+  /** Deletions of at least this many keys span multiple event-loop iterations. Default 2048. */
   readonly longDeleteKeysMin?: number;
-  /** Changes between two images of the key index. Default a million. */
+  /** Minimum number of changes between two index images. Default one million. */
   readonly imageChangesMin?: number;
 }
 
-/** The store of one data directory; opening it takes the directory's lock. */
+/** The store in a data directory. Opening it acquires the directory lock. */
 export interface MemberStore {
   readonly backend: Backend;
-  /** Contains everything that the member has on disk, except the log if that has a directory of its own. */
+  /** Holds all of the member's on-disk state, except the WAL if that has its own directory. */
   readonly dataDirectory: string;
   /** The directory of the live store. */
   readonly directory: string;
-  /** An empty store beside the live one. */
+  /** Creates an empty staging store next to the live one. */
   stageStore(): Promise<StagedStore>;
   /** See `StoreDir`. */
   removeEarlier(isInUse: () => boolean): Promise<string[]>;
-  /** Call it when everything that the member needs has been read and is undamaged. Write nothing before. */
+  /** Call once all startup data has been read and verified. Nothing may be written before this. */
   accept(): Promise<void>;
   /**
-   * Call it in place of `accept` when the start fails. Closes the store, leaves the data directory
-   * unchanged, and returns the error to report.
+   * Call instead of `accept` when startup fails. Closes the store, leaves the data directory unchanged, and
+   * returns the error to report.
    */
   refuse(reason: unknown): Promise<Error>;
   close(): Promise<void>;
 }
 
-/** Observes the member, for the simulator's checks. */
+/** Hooks for the simulator's invariant checks. */
 export interface MemberObserver {
   applied(entry: Entry): void;
   leads(term: number): void;
@@ -101,13 +101,13 @@ export interface Identity {
 
 /** A backup that is being written. */
 export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
-  /** Damaged records that the backup omits. Empty unless a partial backup was requested. */
+  /** Corrupt records omitted from the backup. Empty unless a partial backup was requested. */
   readonly leftOut: readonly VersionName[];
-  /** Call it when the backup is not needed any more, complete or not. */
+  /** Must be called when done with the backup, whether or not it completed. */
   close(): Promise<void>;
 }
 
-/** Both are the same object if the log is in the data directory. */
+/** Both fields are the same object if the WAL is in the data directory. */
 export interface MemberDisks {
   readonly data: DiskRoom;
   readonly log: DiskRoom;
@@ -116,19 +116,19 @@ export interface MemberDisks {
 export interface MemberWorld {
   readonly env: Env;
   readonly openStore: () => Promise<MemberStore>;
-  /** The disks that the member writes to. Without them, a write that finds no room ends the member. */
+  /** The disks that the member writes to. If unset, ENOSPC is fatal. */
   readonly disks?: MemberDisks;
   /** Called once, before any message is sent. */
   readonly connect: (identity: Identity, host: PeerHost) => Transport;
   readonly founding: FoundingOptions;
   readonly passwordHashing: PasswordHashing;
-  /** Signs tokens. Without it, members remember the tokens that they have issued. */
+  /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**
-   * Makes a backup outside the event loop, from the checkpoint that `checkpoint` writes to the live store's
-   * directory or from a later one. `answers` counts the requests that are served meanwhile. If the function
-   * is missing or returns undefined, the member makes the backup in slices. `isPartial`: omit damaged
-   * records.
+   * Creates a backup off the event loop, from the checkpoint that `checkpoint` writes to the live store's
+   * directory or from a later one. `responseCount` counts the requests served in the meantime. `isPartial`
+   * omits corrupt records. If this function is unset or returns undefined, the member creates the backup in
+   * time slices.
    */
   readonly openSnapshotFile?: (
     directory: string,
@@ -138,23 +138,23 @@ export interface MemberWorld {
   ) => Promise<SnapshotFile> | undefined;
   readonly observer?: MemberObserver;
   /**
-   * The member has stopped by itself: it was removed from the cluster (undefined), or something
-   * failed after which it must not go on.
+   * Called when the member stops on its own, either because it was removed from the cluster (`failure` is
+   * undefined) or after a fatal error.
    */
   readonly onStopped: (failure: Error | undefined) => void;
 }
 
-/** A follower that hears from no leader waits at least this many milliseconds before it campaigns. */
+/** The minimum time that a follower waits without leader contact before it campaigns. */
 export function electionTimeoutMs(settings: MemberSettings): number {
   return settings.tickMs * settings.electionTicks;
 }
 
-/** How long a request may take before its caller is told that its outcome is unknown (etcd's rule). */
+/** The request timeout, computed as in etcd. The outcome of a timed-out request is unknown. */
 export function requestTimeoutMs(settings: MemberSettings): number {
   return 5_000 + 2 * electionTimeoutMs(settings);
 }
 
-/** Shortest lease: one and a half election timeouts, in whole seconds (etcd's rule). */
+/** The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds, as in etcd. */
 export function leaseTtlSecondsMin(settings: MemberSettings): number {
   return Math.ceil((electionTimeoutMs(settings) * 3) / 2 / 1000);
 }

@@ -1,4 +1,4 @@
-/** Creates the services that answer clients and operators. */
+/** Factories for the services that handle client and operator requests. */
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import type { MemberCore } from "./member-core.ts";
@@ -20,7 +20,7 @@ import { Eraser } from "./space/eraser.ts";
 import type { ShortDisk } from "./space/short-disk.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
-/** The parts of a member that exist before its services. */
+/** The components of a member that are created before its services. */
 export interface MemberParts {
   readonly settings: MemberSettings;
   readonly world: MemberWorld;

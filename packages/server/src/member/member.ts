@@ -1,6 +1,6 @@
 /**
- * A running member: the core, and the services that clients and peers use. Created by `start`, which
- * returns as soon as the member takes part; `ready` resolves when it can serve clients.
+ * A running member: the core, plus the services used by clients and peers. `start` returns once the member is
+ * participating in Raft, and `ready` resolves once it can serve clients.
  */
 import { EtcdErrors } from "@kvorum/proto";
 import { isLackOfRoom } from "../env/lack-of-room.ts";
@@ -94,8 +94,8 @@ export class Member {
   #headerFields: HeaderFields | undefined;
 
   /**
-   * Loads or founds the member and starts it. Rejects with StartError for problems that an operator must
-   * solve, with CorruptionError and the engine's errors for a data directory that cannot be used.
+   * Loads or bootstraps the member and starts it. Rejects with StartError for problems that need operator
+   * action, and with CorruptionError or an engine error if the data directory is unusable.
    */
   static async start(settings: MemberSettings, world: MemberWorld): Promise<Member> {
     const started: { member?: Member } = {};
@@ -108,14 +108,14 @@ export class Member {
     started.member = member;
     opened.state.startHistory();
     tellOverruled(flagsOf(settings), opened.state.settings.texts, world.env.log);
-    // Measure the size before any status is answered, because etcdctl divides by it.
+    // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
     member.#core.connect();
     if (settings.checksCorruptionAtStart === true) await member.#corruptionCheck.checkAtStart();
     member.#core.start();
     member.#publisher.start();
     void member.#defragment(settings.defragmentGainBytesMin ?? 0);
-    // The last run may have applied this member's removal, and stopped before acting on it.
+    // The previous run may have applied this member's removal and stopped before acting on it.
     if (opened.state.cluster.isRemoved(member.identity.memberId)) member.#removed();
     return member;
   }
@@ -185,7 +185,7 @@ export class Member {
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
   }
 
-  /** Measures the live data, and defragments if that frees this many bytes; 0 means never. Never rejects. */
+  /** Measures live data, then defragments if that would free `gainBytesMin` (0 disables). Never rejects. */
   async #defragment(gainBytesMin: number): Promise<void> {
     await this.#space.live.refresh();
     if (gainBytesMin === 0) return;
@@ -196,7 +196,7 @@ export class Member {
     });
   }
 
-  /** Resolves once the cluster works and knows this member's name and client URLs. */
+  /** Resolves once this member's name and client URLs have been published through the log. */
   get ready(): Promise<void> {
     return this.#publisher.published;
   }
@@ -230,7 +230,7 @@ export class Member {
     return { index, term: stableLog.term(index) };
   }
 
-  /** When the newest revision was made, in ms since the Unix epoch; undefined if it is not known. */
+  /** When the latest revision was written, in ms since the Unix epoch, or undefined if unknown. */
   get lastWriteMs(): number | undefined {
     return this.#opened.state.origins.lastWriteMs;
   }
@@ -239,7 +239,7 @@ export class Member {
     return this.#core;
   }
 
-  /** Part of every response: the same object until the term changes. */
+  /** The header fields for every response. The object is cached until the term changes. */
   headerFields(): HeaderFields {
     const raftTerm = this.#core.node.term;
     if (this.#headerFields?.raftTerm !== raftTerm) {
@@ -263,19 +263,21 @@ export class Member {
     });
   }
 
-  /** Hands leadership over to another voter, if this member leads and there is one. Never rejects. */
+  /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
   async handOver(): Promise<void> {
     if (!this.#failed) await this.succession.handOver();
   }
 
-  /** Why this member cannot serve linearizable requests now, as far as it knows. */
+  /** The reason, if any is known, why this member cannot currently serve linearizable requests. */
   get hindrance(): string | undefined {
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
-    return this.succession.isDiskHanging ? "the disk does not sync the write-ahead log" : undefined;
+    return this.succession.isDiskHanging
+      ? "disk stall: the write-ahead log is not syncing"
+      : undefined;
   }
 
   /**
-   * Makes everything applied durable and releases the data directory. Requests under way are answered with
+   * Persists all applied state and releases the data directory. In-flight requests fail with
    * `server stopped`. Idempotent.
    */
   stop(): Promise<void> {
@@ -328,8 +330,8 @@ export class Member {
   }
 
   /**
-   * Waits for an election timeout before stopping: if this member leads, the others learn of the removal
-   * from it.
+   * Waits one election timeout before stopping so that, if this member is the leader, it can tell the others
+   * about the removal.
    */
   #removed(): void {
     const { clock, log } = this.#world.env;
@@ -339,8 +341,8 @@ export class Member {
       "local-member-id": formatId(this.identity.memberId),
       "data-dir": this.#opened.store.dataDirectory,
       remedy:
-        "delete the data directory, which is obsolete; to take part again, " +
-        'start with the line that "kvorumctl member invite" prints',
+        "delete the obsolete data directory; to rejoin, " +
+        'run the command that "kvorumctl member invite" prints',
     });
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#endWith(undefined));
   }
@@ -348,7 +350,7 @@ export class Member {
   #fail(error: unknown): void {
     if (this.#failed) return;
     this.#failed = true;
-    // A stop does not wait for room on the disk.
+    // Shutdown does not wait for free disk space.
     if (this.#stopping !== undefined && isLackOfRoom(error)) return;
     this.#endWith(error instanceof LostEntriesError ? this.#lostEntries(error) : toError(error));
   }
@@ -358,8 +360,8 @@ export class Member {
     const { advertisePeerURLs: peerURLs } = this.#world.founding;
     const id = this.identity.memberId;
     return new StartError(
-      `member ${formatId(id)} has lost data that it had confirmed (${message}): its data directory ` +
-        `(${this.#opened.store.dataDirectory}) was damaged, or is an older copy; ` +
+      `member ${formatId(id)} has lost data that it had acknowledged (${message}): its data directory ` +
+        `(${this.#opened.store.dataDirectory}) is corrupt or an older copy; ` +
         howToReplace({ id, name, peerURLs }),
     );
   }
@@ -479,7 +481,7 @@ export class Member {
   }
 }
 
-/** A stop does without what finds no room on the disk: it is in the log, or does not matter. */
+/** Ignores ENOSPC during shutdown. The unwritten data is either in the WAL or not needed. */
 async function unlessFull(work: Promise<void>): Promise<void> {
   try {
     await work;
