@@ -1,10 +1,10 @@
 /**
- * Opens a data directory, empty or not: loads the state machine and the log that continues it.
+ * Opens a data directory, which may be empty, and loads the state machine and the log that follows it.
  *
- *   store  →  applied index A, and everything up to it
- *   WAL    →  entries from somewhere at or below A + 1 on, and the hard state
+ *   store  →  the applied index A, and all state up to it
+ *   WAL    →  the hard state, and entries starting at or before A + 1
  *
- * The running member applies the entries above A again once they are known to be committed.
+ * The running member reapplies the entries after A once they are known to be committed.
  */
 import type { Env } from "../env/env.ts";
 import { formatId } from "../membership/member.ts";
@@ -39,14 +39,14 @@ export interface OpenedMember {
   readonly state: StateMachine;
   readonly wal: Wal;
   readonly stableLog: StableLog;
-  /** Members to connect to before the log names them. */
+  /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
 }
 
-/** So large that the WAL never refuses an entry: Raft bounds the entries in flight. */
+/** Large enough that the WAL never rejects an entry. Raft already bounds the entries in flight. */
 const WAL_QUEUE_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** Rejects with StartError for problems that an operator must solve, with CorruptionError for damaged files. */
+/** Rejects with StartError for problems that need operator action, and with CorruptionError for corrupt files. */
 export async function openMember(
   settings: MemberSettings,
   world: MemberWorld,
@@ -54,13 +54,13 @@ export async function openMember(
 ): Promise<OpenedMember> {
   const { dataDirectory } = world.founding;
   if (dataDirectory !== undefined) await refuseUnfinishedRestore(world.env.fs, dataDirectory);
-  // Open the store first: this takes the lock of the data directory.
+  // Open the store first, because that acquires the data directory lock.
   const store = await world.openStore();
   const measurements = new Measurements();
   let isRefused = false;
-  // Load both at the same time: one mostly waits for the disk while the other computes.
+  // Load the store and the WAL concurrently, to overlap disk I/O with CPU work.
   const loading = loadState(settings, world, store, (error) => {
-    // After a refused start the store is closed, which makes a resumed compaction fail.
+    // An aborted start closes the store, which makes a resumed compaction fail.
     if (!isRefused) onFatal(error);
   });
   const opening = openLog(settings, world, { measurements, store, loading });
@@ -114,8 +114,8 @@ interface Loading {
 }
 
 /**
- * Opens the log; undefined if there is none yet. Changes nothing on disk until store and log are known to
- * match.
+ * Opens the WAL, or returns undefined if there is none yet. Writes nothing until the store and the WAL are
+ * known to match.
  */
 async function openLog(
   settings: MemberSettings,
@@ -148,7 +148,7 @@ interface Loaded {
   readonly state: StateMachine;
 }
 
-/** The log waits for room when its disk is full. */
+/** Returns an environment in which WAL writes wait for free space when the disk is full. */
 function logEnv({ disks, env }: MemberWorld): Env {
   return disks === undefined ? env : { ...env, fs: disks.log.files };
 }
@@ -182,8 +182,7 @@ async function start(
     hardState,
     checkpoint: loaded.state.applied,
   });
-  // A new cluster has nobody to remove. This records the flag, so that the next start removes nobody
-  // either.
+  // A new cluster has no members to remove. Record the flag anyway, so that the next start ignores it.
   await forceOnce({ ...forceOptions(settings, world, loaded), force: async () => undefined });
   return { identity: { memberId, clusterId }, ...loaded, wal, stableLog, remotes };
 }
@@ -232,8 +231,8 @@ function forceOptions(
 }
 
 /**
- * Founds again for a log without entries: the first start was interrupted, or the member has joined but has
- * received nothing yet.
+ * Repeats the bootstrap when the log is empty: either the first start was interrupted, or the member joined
+ * but has not received any entries yet.
  */
 async function foundAgain(
   world: MemberWorld,

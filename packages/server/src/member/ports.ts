@@ -1,13 +1,12 @@
 /**
  * The interfaces between the member and the rest of the process.
  *
- * Inward: requests that `api/`, `http/` and `peer/` may make to a running member (`MemberPort` and its
- * parts). Outward: what the member needs from the network (`Transport`). These folders import nothing else
+ * Inbound: the requests that `api/`, `http/` and `peer/` can make to a running member (`MemberPort` and its
+ * parts). Outbound: the network as the member uses it (`Transport`). Those directories import nothing else
  * from `member/`, so the daemon and the simulator can run the same member in different environments.
  *
- * Responses have `header.revision` set if the operation has one. The caller adds cluster id, member id and
- * term from `headerFields()` (etcd fills headers at the same place). Every method rejects with an
- * `EtcdError` for anything that a client may see.
+ * Responses have `header.revision` set if the operation has one. As in etcd, the API layer adds the cluster
+ * ID, member ID and term, from `headerFields()`. Every client-visible failure is an `EtcdError`.
  */
 import type {
   AlarmRequest,
@@ -76,16 +75,16 @@ export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 export { KNOWN_SINCE, type NewRequestKind } from "./known-since.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
-/** A long range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
+/** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
 export interface LongRange extends RangeResponse {
-  /** Returns the whole encoded message. Call it only once; `kvs` are gone afterwards. */
+  /** Returns the whole encoded message. Call at most once, because it consumes `kvs`. */
   readonly encode: () => LongMessage;
 }
 
 export interface KvPort {
-  /** A long result may be a `LongRange`. */
+  /** A large result may be a `LongRange`. */
   range(request: RangeRequest, memory?: ReadMemory): Later<RangeResponse> | RangeResponse;
-  /** Chunks of one range at one revision; only the last chunk carries header, more and count. */
+  /** Streams a range at a single revision. Only the last chunk carries `header`, `more` and `count`. */
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse>;
   put(request: PutRequest): Later<PutResponse>;
   deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): Later<DeleteRangeResponse>;
@@ -96,7 +95,7 @@ export interface KvPort {
 export interface LeasePort {
   leaseGrant(request: LeaseGrantRequest): Later<LeaseGrantResponse>;
   leaseRevoke(request: LeaseRevokeRequest): Later<LeaseRevokeResponse>;
-  /** New TTL in seconds; rejects with `requested lease not found` for an unknown lease. */
+  /** Returns the new TTL in seconds. Rejects with `requested lease not found` for an unknown lease. */
   leaseRenew(id: bigint): Later<number>;
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
   leaseLeases(): Promise<LeaseLeasesResponse>;
@@ -126,17 +125,17 @@ export interface AuthPort {
   roleList(): Promise<AuthRoleListResponse>;
 }
 
-/** A backup being streamed: `etcd`'s snapshot file, digest included, in order. */
+/** A backup stream: the bytes of an etcd snapshot file, including its digest. */
 export interface BackupStream {
-  /** Bytes of the whole file, digest included; known before the first chunk. */
+  /** The file size including the digest. Known before the first chunk. */
   readonly totalBytes: number;
   /** Storage version, e.g. `3.7.0`. */
   readonly version: string;
-  /** Names the damaged records that the backup omits; empty if there are none. */
+  /** Lists the corrupt records omitted from the backup. Empty if there are none. */
   readonly leftOut: string;
   /** Chunks of any size; `return()` releases the frozen view. */
   readonly chunks: AsyncIterable<Buffer>;
-  /** Gives a chunk back, so that its memory can be reused. The next chunk may not come before that. */
+  /** Releases a chunk so that its memory can be reused. The next chunk may be withheld until then. */
   release(chunk: Buffer): void;
 }
 
@@ -145,10 +144,10 @@ export interface MaintenancePort {
   alarm(request: AlarmRequest): Promise<AlarmResponse>;
   hash(): Promise<HashResponse>;
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
-  /** Asks the engine to compact; the member goes on serving. */
+  /** Compacts the storage engine while the member keeps serving. */
   defragment(): Promise<void>;
   moveLeader(targetId: bigint): Promise<void>;
-  /** Reading the backup fails if records are damaged. With `isPartial` it omits them instead. */
+  /** The stream fails on corrupt records, unless `isPartial` is set, in which case it omits them. */
   backup(isPartial?: boolean): Promise<BackupStream>;
 }
 
@@ -164,11 +163,11 @@ export interface WatchStreamPort {
   create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number;
   /** Returns false if the stream has no such watcher. */
   cancel(watchId: number): boolean;
-  /** Answers with watch id −1 once every watcher of the stream is synced. */
+  /** Sends a progress response with watch ID −1 once every watcher on the stream is synced. */
   requestProgress(): void;
-  /** Call it when the sink has drained. */
+  /** Call when the sink has drained. */
   resume(): void;
-  /** Ends every watcher of the stream. */
+  /** Cancels every watcher on the stream. */
   close(): void;
 }
 
@@ -178,14 +177,14 @@ export interface WatchPort {
   readonly currentRevision: number;
 }
 
-/** The past of the keys: the service `kvorumpb.History`. */
+/** Key history: the `kvorumpb.History` service. */
 export interface HistoryPort {
   changes(request: ChangesRequest): AsyncIterable<ChangesResponse>;
   rangeAt(request: RangeAtRequest): AsyncIterable<RangeAtResponse>;
   revisionAt(request: RevisionAtRequest): Promise<RevisionAtResponse>;
   purge(request: PurgeRequest): Promise<PurgeResponse>;
   erase(request: EraseRequest): AsyncIterable<EraseResponse>;
-  /** True if the end of a lease has made the revision. Known until the revision is compacted. */
+  /** Reports whether a lease expiry created the revision. Available until the revision is compacted. */
   isExpiry(revision: number): boolean;
 }
 
@@ -194,25 +193,25 @@ export type IssuePass = (
   expiresMs: number,
 ) => Promise<Pick<JoinToken, "secret" | "authority" | "certificate">>;
 
-/** New members: the service `kvorumpb.Invitations`. */
+/** Joining members: the `kvorumpb.Invitations` service. */
 export interface InvitationPort {
-  /** `issue` makes the part of the token that the new member proves itself with, valid until a time. */
+  /** `issue` creates the token's credentials, with which the joining member authenticates until they expire. */
   create(request: InvitationCreateRequest, issue: IssuePass): Promise<InvitationCreateResponse>;
-  /** `isOpen`: clients need no certificate. Without users, new members then need no invitation. */
+  /** `isOpen` means clients need no certificate. If auth is also disabled, joining needs no invitation. */
   join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse>;
 }
 
-/** Settings for all members: the service `kvorumpb.Settings`. */
+/** Cluster-wide settings: the `kvorumpb.Settings` service. */
 export interface SettingsPort {
   change(request: SettingsChangeRequest): Promise<SettingsChangeResponse>;
   list(): Promise<SettingsListResponse>;
 }
 
-/** Another member that holds data of the cluster. */
+/** Another member that holds cluster data. */
 export interface MemberRelease {
   readonly id: bigint;
   readonly name: string;
-  /** The release of Kvorum that it runs, or ran last. A member that has never told any is one of the first. */
+  /** The Kvorum release that it runs or last ran. A member that never reported one runs the first release. */
   readonly release: string;
   readonly isConnected: boolean;
 }
@@ -221,17 +220,15 @@ export interface MemberRelease {
 export interface Credentials {
   readonly token: string | undefined;
   /**
-   * The name in its certificate. It counts only without a token, and only if the member accepts
-   * certificates as a sign-in.
+   * The name in the client certificate. Used only if there is no token and certificate authentication is
+   * enabled.
    */
   readonly certificateName: string | undefined;
 }
 
-/**
- * The origin of requests, which the history of the keys records. All requests of a connection share one object.
- */
+/** The source of a request, as recorded in key history. All requests on a connection share one object. */
 export interface ClientConnection {
-  /** `host:port`, or anything else if it is unknown. */
+  /** `host:port`, or an arbitrary string if the address is unknown. */
   readonly address: string;
   readonly certificateName: string | undefined;
 }
@@ -243,22 +240,22 @@ export interface MemberPort
     AuthPort,
     MaintenancePort,
     WatchPort {
-  /** True if authentication is switched on. */
+  /** True if authentication is enabled. */
   readonly isAuthEnabled: boolean;
   readonly history: HistoryPort;
   readonly invitations: InvitationPort;
   readonly settings: SettingsPort;
-  /** Waits until this member knows what the others have published. */
+  /** Returns the other members' releases, after catching up with what they have published. */
   releases(): Promise<readonly MemberRelease[]>;
-  /** Returns the member as this client may use it. Requests with invalid or expired credentials are refused. */
+  /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
   as(credentials: Credentials, client?: ClientConnection): MemberPort;
-  /** Returns the member for a client that need not authenticate. */
+  /** Returns the member scoped to a client that does not need to authenticate. */
   from(client: ClientConnection): MemberPort;
-  /** Throws if the client does not have the role `root`. For operations that are not requests to the member. */
+  /** Throws unless the client has the root role. For operations that are handled outside the member. */
   checkRoot(): void;
   /**
-   * Await it before any request of a client: another member may have signed the client in a moment ago, and
-   * this member may not know it yet. Undefined if there is nothing to wait for.
+   * Must be awaited before each client request, because the client may have just authenticated with another
+   * member and this one may not know the token yet. Returns undefined if no wait is needed.
    */
   recognized(): Later<void> | undefined;
   headerFields(): HeaderFields;
@@ -267,7 +264,7 @@ export interface MemberPort
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
   readonly isLearner: boolean;
-  /** Why the member cannot serve linearizable requests now, as far as it knows. */
+  /** The reason, if any is known, why the member cannot currently serve linearizable requests. */
   readonly hindrance: string | undefined;
   /**
    * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
@@ -276,11 +273,11 @@ export interface MemberPort
   onLeaderLost(listener: () => void): () => void;
 }
 
-/** One member's part in erasing purged values from the files of all. */
+/** One member's step in erasing purged values from all members' files. */
 export interface EraseStep {
   /** `settle`: apply the log and finish compactions. `erase`: rewrite the files. */
   readonly phase: "settle" | "erase";
-  /** The log up to here has the purge and the compaction. */
+  /** The log index that covers both the purge and the compaction. */
   readonly index: number;
   /** The store's compacted revision at that index; 0 if there is none. */
   readonly compactRevision: number;
@@ -294,59 +291,60 @@ export interface SegmentChunkRequest {
   readonly offset: number;
 }
 
-/** Requests between members, apart from Raft messages. They go over the peer port. */
+/** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
   promoteMember(id: bigint): Promise<void>;
   leaseRenew(id: bigint): Promise<number>;
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
-  /** False if the member's disk is nearly full. Members before 0.2.0 reject. */
+  /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasRoom(): Promise<boolean>;
   /**
-   * Starts the step unless it is running. Resolves to false if it takes longer than a request may: ask again then.
-   * Members before 0.3.0 reject this request and the next two with Unimplemented.
+   * Starts the step unless it is already running. Resolves to false if it does not finish within one request,
+   * in which case the caller should poll again. Members before 0.3.0 reject this request and the next two
+   * with Unimplemented.
    */
   erase(step: EraseStep): Promise<boolean>;
-  /** The member's history segments, without anything that the log up to `index` purges; none if it lags behind. */
+  /** Returns the member's history segments with all purges up to `index` applied, or none if it is lagging. */
   historySegments(index: number): Promise<OfferedSegment[]>;
-  /** The next bytes of a segment's file. Rejects if the segment is gone or has changed. */
+  /** Returns the next chunk of a segment file. Rejects if the segment was deleted or has changed. */
   historyChunk(request: SegmentChunkRequest): Promise<Uint8Array>;
 }
 
-/** The member as the peer port uses it. */
+/** The member interface used by the peer server. */
 export interface PeerHost extends PeerRequests, TransportReceiver {
   members(): Member[];
   isRemoved(id: bigint): boolean;
-  /** Distinguishes this cluster from another one that the same members have founded; undefined if unknown. */
+  /** Distinguishes this cluster from another bootstrapped by the same members. Undefined if unknown. */
   readonly originId: bigint | undefined;
   /** Cluster version, e.g. `3.7.0`; undefined until decided. */
   readonly clusterVersion: string | undefined;
-  /** The first release that knows all requests in the log. Earlier members would ignore some. */
+  /** The first release that supports every request in the log. Older members would ignore some. */
   readonly neededRelease: string;
-  /** Called when the peer `by` says that this member was removed from the cluster. */
+  /** Called when peer `by` reports that this member was removed from the cluster. */
   removedFromCluster(by: bigint): void;
-  /** Called when a member of another cluster answers at the URL of member `id`: once for each such member. */
+  /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
   foreignPeer(id: bigint, clusterId: bigint): void;
 }
 
-/** Receives what arrives from the network. */
+/** Handles incoming peer traffic. */
 export interface TransportReceiver {
-  /** Raft messages of one peer, in the order sent, and the origin id that the peer has stated. */
+  /** Receives one peer's Raft messages, in send order, with the origin ID that the peer reported. */
   receive(messages: Message[], originId?: bigint): void;
   /**
-   * Receives a peer's snapshot, in chunks that must not change afterwards. Resolves once the snapshot is
-   * durable here and handed to Raft.
+   * Receives a peer's snapshot. The chunks must not be modified afterward. Resolves once the snapshot is
+   * durable and has been passed to Raft.
    */
   receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Called when messages to this peer were dropped. */
   reportUnreachable(id: NodeId): void;
 }
 
-/** The network as the member sees it: unreliable, ordered per peer while a connection lasts. */
+/** The peer network: unreliable, but ordered per peer within a connection. */
 export interface Transport {
   /**
-   * Never blocks and never throws. Returns the messages that were certainly not sent, because their
-   * receiver is not connected or too much is queued for it. The other messages may arrive or be lost.
+   * Never blocks or throws. Returns the messages that were definitely not sent, because the peer is
+   * disconnected or its queue is full. The others may or may not be delivered.
    */
   send(messages: Message[]): Message[];
   /**
@@ -357,16 +355,13 @@ export interface Transport {
   addPeer(id: NodeId, peerURLs: readonly string[]): void;
   updatePeer(id: NodeId, peerURLs: readonly string[]): void;
   removePeer(id: NodeId): void;
-  /**
-   * Monotonic ms since which this peer's messages have been arriving without a break; undefined if none
-   * arrive.
-   */
+  /** The monotonic time since which this peer has been continuously active, or undefined if it is inactive. */
   activeSince(id: NodeId): number | undefined;
-  /** The peer's `--leader-priority`; 0 if it has not said any, as members of former releases. */
+  /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
   leaderPriority(id: NodeId): number;
-  /** The release of Kvorum that a connected peer runs; undefined while it is not connected. */
+  /** The Kvorum release that a peer runs, or undefined if it is not connected. */
   release(id: NodeId): string | undefined;
-  /** Sends requests to the given peer, over its peer URL. */
+  /** Returns a client for requests to the given peer. */
   peer(id: NodeId): PeerRequests | undefined;
   close(): Promise<void>;
 }

@@ -27,7 +27,7 @@ const requests: RaftRequest[] = [
 
 for (const request of requests) {
   const size = InternalRaftRequest.encode(wide(request)).length;
-  test(`raft request: ${request.kind} of ${size} bytes is encoded as in etcd, and decoded again`, () => {
+  test(`raft request: ${request.kind} of ${size} bytes encodes as in etcd and round-trips`, () => {
     const data = encodeRaftRequest(ID, request);
     assert.deepEqual(data, InternalRaftRequest.encode(wide(request)));
     const { id, request: read } = decodeRaftRequest(data);
@@ -38,14 +38,14 @@ for (const request of requests) {
   });
 }
 
-test("raft request: without a header, the id comes from the older field", () => {
+test("raft request: without a header, the ID comes from the legacy field", () => {
   const put = PutRequest.create({ key: bytes("k") });
   const { id, request } = decodeRaftRequest(InternalRaftRequest.encode(old({ put })));
   assert.equal(id, ID);
   assert.equal(request?.kind, "put");
 });
 
-test("raft request: an unknown request decodes as undefined, and truncated data is refused", () => {
+test("raft request: an unknown request decodes as undefined, and truncated data is rejected", () => {
   const data = InternalRaftRequest.encode(old({ authStatus: {} }));
   assert.deepEqual(decodeRaftRequest(data), { id: ID, request: undefined });
   const whole = encodeRaftRequest(ID, requests[0]!);

@@ -1,7 +1,7 @@
 /**
- * Requests in the form that the log stores: etcd's `InternalRaftRequest`, with exactly one request field
- * set. In memory a request is a kind and a message, because an object with a field for every kind costs
- * more than all the rest of a put.
+ * Requests as stored in the log: etcd's `InternalRaftRequest`, with exactly one request field set. In memory
+ * a request is a kind plus a message, because an object with a field for every kind would dominate the cost
+ * of a put.
  */
 import {
   type AlarmRequest,
@@ -46,29 +46,29 @@ import { ANONYMOUS, type Caller } from "../auth/caller.ts";
 import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
 
-/** A response that only says that the request succeeded. */
+/** A response that indicates only success. */
 export interface Done {
   readonly header: ResponseHeader;
 }
 
-/** A compaction is answered at once; its revisions are removed in the background. */
+/** A compaction responds immediately, and its revisions are removed in the background. */
 export interface CompactionOutcome {
   readonly header: ResponseHeader;
   /** Resolves when the compacted revisions are removed from the store. */
   readonly removed: Promise<void>;
 }
 
-/** A purge is answered when the past is gone from the disk of the answering member. */
+/** A purge responds once the purged history has been removed from the responding member's disk. */
 export interface PurgeOutcome {
   readonly header: ResponseHeader;
   /** Number of removed versions. */
   readonly removed: Promise<number>;
   readonly purge: Purge;
-  /** The purges that hid versions before this one. */
+  /** Earlier purges, which had already hidden some versions. */
   readonly earlier: readonly Purge[];
 }
 
-/** Requests that change users and roles, or switch authentication on or off. */
+/** Requests that change users and roles, or enable or disable authentication. */
 export interface AuthChanges {
   authEnable: { message: AuthEnableRequest; response: Done };
   authDisable: { message: AuthDisableRequest; response: Done };
@@ -85,7 +85,7 @@ export interface AuthChanges {
 
 export type AuthChangeKind = keyof AuthChanges;
 
-/** The requests that may be proposed, each with the response that applying it gives. */
+/** The requests that can be proposed, each with the response that applying it produces. */
 export interface RaftRequestKinds extends AuthChanges {
   put: { message: PutRequest; response: PutResponse };
   deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse };
@@ -106,14 +106,14 @@ export interface RaftRequestKinds extends AuthChanges {
 export type RaftRequestKind = keyof RaftRequestKinds;
 export type ApplyResponse = RaftRequestKinds[RaftRequestKind]["response"];
 
-/** One request; `kind` tells the type of `message`. */
+/** A request, discriminated by `kind`. */
 export type RaftRequest = {
   [K in RaftRequestKind]: {
     readonly kind: K;
     readonly message: RaftRequestKinds[K]["message"];
-    /** The caller, as the member that proposed the request knew it. */
+    /** The caller, as authenticated by the proposing member. */
     readonly caller: Caller;
-    /** When that member received it, in ms since the Unix epoch; undefined or 0 if it did not say. */
+    /** When the proposing member received it, in ms since the Unix epoch. Undefined or 0 if not recorded. */
     readonly timeMs?: number;
   };
 }[RaftRequestKind];
@@ -121,7 +121,7 @@ export type RaftRequest = {
 /** The decoded data of an entry. */
 export interface LoggedRequest {
   readonly id: bigint;
-  /** Undefined for a request that this version does not know; applying it does nothing. */
+  /** Undefined for a request that this release does not support. Applying it is a no-op. */
   readonly request: RaftRequest | undefined;
 }
 
@@ -179,7 +179,7 @@ const HEADER_TAG = tagOf(
   LENGTH_DELIMITED,
 );
 
-/** Expected lengths, which determine the room for the length prefixes. A wrong guess costs moving the bytes. */
+/** Expected lengths, used to reserve space for the length prefixes. A wrong guess costs a copy. */
 const HEADER_BYTES = 40;
 const MESSAGE_BYTES = 512;
 
@@ -191,7 +191,7 @@ export function encodeRaftRequest(id: bigint, request: RaftRequest): Buffer {
   const field = fieldByKind.get(kind);
   assert(field !== undefined, `no field for requests of kind ${kind}`);
   writer.reset();
-  // In order of field numbers, as Go writes them.
+  // Write fields in field-number order, as Go does.
   if (field.tag > HEADER_TAG) writeHeader(id, request);
   writer.uint32(field.tag);
   const mark = writer.fork(MESSAGE_BYTES);
@@ -211,7 +211,7 @@ function writeHeader(id: bigint, { caller, timeMs: time = 0 }: RaftRequest): voi
   writer.join(mark);
 }
 
-/** Throws `DecodeError`. The message refers to the memory of `data`. */
+/** Throws `DecodeError`. The returned message aliases `data`. */
 export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
   const reader = new BinaryReader(data);
   let id = 0n;

@@ -14,7 +14,7 @@ async function emptyBackend(): Promise<Backend> {
   return openBackend(await new MemoryEngines(fs).open("store"));
 }
 
-test("alarms are raised per member and kind, and survive a restart", async () => {
+test("alarms are tracked per member and type, and survive a restart", async () => {
   const backend = await emptyBackend();
   const alarms = await AlarmStore.load(backend);
   alarms.activate(1n, AlarmType.NOSPACE);

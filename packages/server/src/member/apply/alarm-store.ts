@@ -1,4 +1,4 @@
-/** Raised alarms, replicated: which member, and whether it is out of space or corrupt. */
+/** The replicated set of active alarms, each a member ID and a type (NOSPACE or CORRUPT). */
 import { AlarmMember, AlarmType } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
@@ -32,7 +32,7 @@ export class AlarmStore {
     return alarm === AlarmType.NONE ? all : all.filter((raised) => raised.alarm === alarm);
   }
 
-  /** Must be cheap: every write calls it, and alarms are rarely raised. */
+  /** Called on every write, so it must be cheap in the common case of no alarms. */
   isRaised(alarm: AlarmType): boolean {
     return this.#raised.size > 0 && this.list(alarm).length > 0;
   }
@@ -45,7 +45,7 @@ export class AlarmStore {
     return raised;
   }
 
-  /** Returns the removed alarm; undefined if it was not raised. */
+  /** Returns the removed alarm, or undefined if it was not active. */
   deactivate(memberID: bigint, alarm: AlarmType): AlarmMember | undefined {
     const raised = this.#raised.get(keyOf({ memberID, alarm }));
     if (raised === undefined) return undefined;

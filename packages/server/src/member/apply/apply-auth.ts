@@ -5,9 +5,9 @@ import type { StateMachine } from "./state-machine.ts";
 type AuthRequest = Extract<RaftRequest, { kind: AuthChangeKind | "authenticate" }>;
 
 /**
- * Changes users and roles, or switches authentication on or off. Throws an `EtcdError` if the change is
- * refused. Deleting a user or changing a password also invalidates the user's tokens, so the clients must
- * sign in again.
+ * Applies a change to users, roles or the auth-enabled flag. Throws an `EtcdError` if the change is rejected.
+ * Deleting a user or changing a password also invalidates the user's tokens, so clients must authenticate
+ * again.
  */
 export function applyAuthChange({ auth, tokens }: StateMachine, request: AuthRequest): void {
   switch (request.kind) {

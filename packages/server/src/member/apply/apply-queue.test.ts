@@ -24,7 +24,7 @@ function setUp(): Fixture {
   const slow: number[] = [];
   const applied = { index: 0 };
   const state = { isPaused: false, failsAt: 0, longAt: 0, longFails: false };
-  /** The work of an entry that takes a second. */
+  /** A long apply that takes one second. */
   const long = (index: number): LongApply => ({
     run: async () => {
       events.push(`${index} runs`);
@@ -59,7 +59,7 @@ function entries(from: number, to: number): Entry[] {
 
 const range = (from: number, to: number): string[] => entries(from, to).map((e) => String(e.index));
 
-test("entries that fit into a slice are applied at once, the rest later, in order and each once", async () => {
+test("entries that fit in a time slice are applied immediately and the rest later, in order and exactly once", async () => {
   const { queue, events, time } = setUp();
   queue.push(entries(1, 3), () => events.push("first done"));
   assert.deepEqual(events, [...range(1, 3), "first done"]);
@@ -79,7 +79,7 @@ test("the queue reads the clock after a few large entries", () => {
   assert.equal(events.length, 5, "five milliseconds of entries");
 });
 
-test("while a long entry is applied, later entries wait and earlier ones count as applied", async () => {
+test("during a long apply, later entries wait and earlier ones are reported as applied", async () => {
   const { queue, events, time, state, applied } = setUp();
   state.longAt = 3;
   queue.push(entries(1, 3), () => events.push("first done"));
@@ -92,7 +92,7 @@ test("while a long entry is applied, later entries wait and earlier ones count a
   assert.equal(applied.index, 5);
 });
 
-test("a slow pause is reported when applying continues", async () => {
+test("a slow stall is reported when applying resumes", async () => {
   const { clock, queue, slow, state } = setUp();
   for (const pauseMs of [100, 101]) {
     state.isPaused = true;
@@ -110,7 +110,7 @@ test("a slow pause is reported when applying continues", async () => {
   assert.deepEqual([other.slow, other.queue.slowTotal], [[1000], 1]);
 });
 
-test("a snapshot replaces the entries behind a long one, which runs to its end", async () => {
+test("a snapshot supersedes the entries after a long apply, which runs to completion", async () => {
   const { queue, events, time, state } = setUp();
   state.longAt = 1;
   queue.push(entries(1, 2), () => events.push("done"));
@@ -123,7 +123,7 @@ test("a snapshot replaces the entries behind a long one, which runs to its end",
   assert.deepEqual(events.filter((each) => each !== "no longer").slice(3), ["8", "9", "new done"]);
 });
 
-test("a long entry is not finished after the queue was stopped; one that fails is fatal", async () => {
+test("a long apply is not finished after stop, and a failed one is fatal", async () => {
   const stopped = setUp();
   stopped.state.longAt = 1;
   stopped.queue.push(entries(1, 2), () => stopped.events.push("done"));
@@ -137,7 +137,7 @@ test("a long entry is not finished after the queue was stopped; one that fails i
   assert.deepEqual(failed.events, ["1 runs", "fatal: no 1"]);
 });
 
-test("nothing is applied during a pause, and resuming continues with the next entry", async () => {
+test("nothing is applied while paused, and resuming continues with the next entry", async () => {
   const { queue, events, time, state } = setUp();
   queue.push(entries(1, 100), () => events.push("done"));
   const applied = events.length;
@@ -152,7 +152,7 @@ test("nothing is applied during a pause, and resuming continues with the next en
   assert.deepEqual(events, [...range(1, 100), "done", "101", "done too"]);
 });
 
-test("a snapshot replaces the queued entries: they are done without being applied", async () => {
+test("a snapshot supersedes queued entries, which complete without being applied", async () => {
   const { queue, events, time } = setUp();
   queue.push(entries(1, 100), () => events.push("done"));
   const applied = events.length;
@@ -164,7 +164,7 @@ test("a snapshot replaces the queued entries: they are done without being applie
   assert.deepEqual(events.slice(applied + 2), ["200", "done again"]);
 });
 
-test("an entry that cannot be applied ends the queue; so does stopping", async () => {
+test("the queue halts on an apply error or on stop", async () => {
   const { queue, events, state, time } = setUp();
   state.failsAt = 2;
   queue.push(entries(1, 3), () => events.push("done"));
@@ -179,7 +179,7 @@ test("an entry that cannot be applied ends the queue; so does stopping", async (
   assert.equal(other.events.length, applied);
 });
 
-test("a long entry may fail after the stop, because its store is closed", async () => {
+test("a long apply may fail after stop, because its store is closed", async () => {
   const { queue, events, state, time } = setUp();
   Object.assign(state, { longAt: 1, longFails: true });
   queue.push(entries(1, 2), () => events.push("done"));

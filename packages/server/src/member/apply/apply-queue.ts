@@ -1,20 +1,20 @@
 /**
- * Applies committed entries to the state machine, in order. It works in slices of a few milliseconds, so
- * that neither a long backlog nor a costly entry blocks the event loop.
+ * Applies committed entries to the state machine in order. It runs in time slices of a few milliseconds, so
+ * that neither a long backlog nor an expensive entry blocks the event loop.
  */
 import type { Clock } from "../../env/env.ts";
 import type { Entry } from "../../raft/messages.ts";
 
 /**
- * The work of an entry that takes many turns of the event loop. `run` prepares the change; `finish` makes
- * it take effect, in a single turn.
+ * An apply that spans multiple event-loop iterations. `run` prepares the change, and `finish` makes it take
+ * effect synchronously.
  */
 export interface LongApply {
   run(): Promise<void>;
   finish(): void;
 }
 
-/** Returns the same work, with `after` called in the same turn as `finish`. */
+/** Wraps `long` so that `after` runs synchronously after `finish`. */
 export function thenFinish(long: LongApply, after: () => void): LongApply {
   const finish = (): void => {
     long.finish();
@@ -31,24 +31,24 @@ interface Batch {
 export interface ApplyQueueOptions {
   readonly clock: Clock;
   /**
-   * Applies one entry, or returns the work if it takes many turns. It must not throw for bad client input,
-   * because a failure here ends the member.
+   * Applies one entry, or returns a `LongApply` if that takes multiple event-loop iterations. Must not throw
+   * on bad client input, because an error here is fatal to the member.
    */
   readonly apply: (entry: Entry) => LongApply | undefined;
   /** Called after each slice with the index of the last entry applied. */
   readonly onApplied: (index: number) => void;
   /** While this returns true, nothing is applied. Call `resume` once it returns false. */
   readonly isPaused: () => boolean;
-  /** A pause in applying counts as slow if it is longer than this. */
+  /** A stall longer than this counts as slow. */
   readonly slowMs: number;
-  /** Called when applying continues after a slow pause. */
+  /** Called when applying resumes after a slow stall. */
   readonly onSlow: (tookMs: number) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
-/** A slice ends with the first entry after this many milliseconds. */
+/** A time slice ends at the first clock check after this many milliseconds. */
 const SLICE_MS = 5;
-/** The queue reads the clock after this many entries, or after entries of this many bytes. */
+/** The queue checks the clock after this many entries or bytes. */
 const ENTRIES_PER_LOOK = 32;
 const BYTES_PER_LOOK = 16 * 1024;
 
@@ -58,9 +58,9 @@ export class ApplyQueue {
   /** Position in the first batch. */
   #next = 0;
   #scheduled = false;
-  /** The long entry that is being applied. */
+  /** The long apply in progress. */
   #long: Promise<void> | undefined;
-  /** Start of the current pause: `isPaused` is true, or an entry takes many turns. */
+  /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
   #heldSinceMs: number | undefined;
   #slowTotal = 0;
   #stopped = false;
@@ -73,12 +73,12 @@ export class ApplyQueue {
     return this.#batches.length === 0;
   }
 
-  /** Number of slow pauses, caused by the disk or by an entry that takes many turns. */
+  /** The number of slow stalls, caused by the disk or by a long apply. */
   get slowTotal(): number {
     return this.#slowTotal;
   }
 
-  /** Applies at once as many entries as fit into a slice. `done` is called when all `entries` are applied. */
+  /** Immediately applies as many entries as fit in a time slice. Calls `done` once all are applied. */
   push(entries: readonly Entry[], done: () => void): void {
     this.#batches.push({ entries, done });
     if (!this.#isBusy) this.#slice();
@@ -88,19 +88,19 @@ export class ApplyQueue {
     if (!this.#isBusy && !this.isEmpty) this.#slice();
   }
 
-  /** True if applying continues without a call to `resume`. */
+  /** True if applying will continue without a call to `resume`. */
   get #isBusy(): boolean {
     return this.#scheduled || this.#long !== undefined;
   }
 
-  /** Resolves when no long entry is being applied. */
+  /** Resolves when no long apply is in progress. */
   async longApplied(): Promise<void> {
     await this.#long;
   }
 
   /**
-   * Drops all queued entries, because a snapshot replaces them; they count as applied. A long entry that is
-   * already being applied runs to its end.
+   * Drops all queued entries, which a snapshot supersedes, and reports them as applied. A long apply that is
+   * already in progress runs to completion.
    */
   skipAll(): void {
     const skipped = this.#batches.splice(0);
@@ -154,7 +154,7 @@ export class ApplyQueue {
     this.#endBatch();
   }
 
-  /** The batch is done when its last entry is. */
+  /** Completes the first batch if its last entry has been applied. */
   #endBatch(): void {
     const batch = this.#batches[0];
     if (batch === undefined || this.#next < batch.entries.length) return;
@@ -171,7 +171,7 @@ export class ApplyQueue {
     this.#options.onSlow(heldMs);
   }
 
-  /** The entries before it are applied; the entries after it wait. */
+  /** Reports the preceding entries as applied, and blocks later entries until this one finishes. */
   #applyLong(long: LongApply, index: number): void {
     this.#options.onApplied(index - 1);
     const { clock } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * Carries out log entries on the state machine. Deterministic: it reads nothing but the entry and the
- * replicated state, so every member gets the same result, errors included.
+ * Applies log entries to the state machine. Applying is deterministic: it reads only the entry and the
+ * replicated state, so every member gets the same result, including errors.
  */
 import {
   AlarmRequest_AlarmAction,
@@ -41,9 +41,9 @@ import type { StateMachine } from "./state-machine.ts";
 const NO_RANGE_END = new Uint8Array(0);
 
 /**
- * Applies one request. Throws an EtcdError if the request is refused; the state is then unchanged.
- * `isLocal`: a client of this member waits for the response. A returned `LongDelete` is not done yet: the
- * caller runs and finishes it, and applies nothing else meanwhile.
+ * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected.
+ * `isLocal` means that a client of this member is waiting for the response. If a `LongDelete` is returned,
+ * the caller must run and finish it before applying anything else.
  */
 export function applyRequest(
   state: StateMachine,
@@ -128,7 +128,7 @@ function deleteRange(
 ): DeleteRangeResponse | LongDelete {
   refuseWhenCorrupt(state);
   const { store, clock, longDeleteKeysMin: keysMin } = state;
-  // Only the member that answers the client needs the deleted values.
+  // Only the member that responds to the client needs the deleted values.
   const wanted = isLocal || !request.prevKv ? request : { ...request, prevKv: false };
   return LongDelete.tryBegin(store, wanted, { clock, keysMin }) ?? applyDeleteRange(store, wanted);
 }
@@ -139,7 +139,7 @@ function compaction(state: StateMachine, request: CompactionRequest): Compaction
   return { header: header(state), removed };
 }
 
-/** Every version that was replaced or deleted until now leaves the history, or will not enter it. */
+/** Removes every version overwritten or deleted so far from the history, or prevents it from being archived. */
 function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutcome {
   refuseWhenCorrupt(state);
   const revision = state.store.currentRevision;
@@ -158,7 +158,7 @@ function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrant
   return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
 }
 
-/** Deletes the keys of the lease too: in order, and all in one revision. */
+/** Also deletes the lease's keys, in order and in a single revision. */
 function leaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
   refuseWhenCorrupt(state);
   const keys = state.lessor.revoke(request.ID);

@@ -1,4 +1,4 @@
-/** Damage can leave holes in a store, because LevelDB silently skips blocks that it cannot read. */
+/** Corruption can make records disappear, because LevelDB silently skips unreadable blocks. */
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -31,7 +31,7 @@ async function close(state: StateMachine): Promise<void> {
   await state.backend.close();
 }
 
-test("a store that has lost records is not accepted as complete", async () => {
+test("missing records in a store are detected", async () => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-census-"));
   const good = join(root, "good");
   const state = await load(good);

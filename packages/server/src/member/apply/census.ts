@@ -1,7 +1,7 @@
 /**
- * Every checkpoint records how many leases, members, alarms, users and roles exist. The counts reveal
- * missing records. Checksums reveal only changed ones: the storage engine does not verify its blocks, and
- * silently skips those that it cannot read.
+ * Every checkpoint records the number of leases, members, alarms, users and roles, in order to detect missing
+ * records. Checksums detect only modified records, and the storage engine does not verify its blocks and
+ * silently skips unreadable ones.
  */
 import type { AuthStore } from "../../auth/auth-store.ts";
 import type { Lessor } from "../../lease/lessor.ts";
@@ -31,7 +31,7 @@ function censusOf({ lessor, cluster, alarms, auth }: CensusSource): string {
   ].join(", ");
 }
 
-/** Call it in the turn in which a checkpoint begins. `counted` is undefined while the counts are unknown. */
+/** Call synchronously when a checkpoint starts. `counted` is undefined if the counts are unknown. */
 export function noteCensus(
   backend: Pick<Backend, "put" | "delete">,
   counted: CensusSource | undefined,
@@ -45,6 +45,6 @@ export function checkCensus(backend: Pick<Backend, "get">, counted: CensusSource
   const noted = backend.get(buckets.meta, KEY);
   const found = censusOf(counted);
   if (noted === undefined || Buffer.from(noted).equals(Buffer.from(found))) return;
-  const reason = `found ${found}; there were ${Buffer.from(noted).toString()}`;
+  const reason = `found ${found}; expected ${Buffer.from(noted).toString()}`;
   throw new CorruptionError("the store", "the last checkpoint", reason);
 }

@@ -1,4 +1,4 @@
-/** How a damaged record affects the log entries, the backups and the snapshots of a member. */
+/** How a corrupt record affects a member's log entries, backups and snapshots. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PutRequest } from "@kvorum/proto";
@@ -22,7 +22,7 @@ import { encodeApplied } from "./applied.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
 import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
 
-/** A store with the keys a, b and c. The newest version of b is damaged. */
+/** A store with keys a, b and c, in which the latest version of b is corrupt. */
 async function damagedStore(versionsOfB: number): Promise<TestStore> {
   const t = await TestStore.open();
   t.put("a", "a1");
@@ -60,7 +60,7 @@ function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest)
   };
 }
 
-test("an entry that needs a damaged value stops one member of several, and is refused in a cluster of one", async () => {
+test("an entry that needs a corrupt value stops a member of a larger cluster, and is rejected in a single-member cluster", async () => {
   const t = await damagedStore(1);
   const keepsValue = putRequest("b", "", { ignoreValue: true });
   assert.throws(
@@ -94,7 +94,7 @@ async function imageOf(view: FrozenView, leftOut?: VersionName[]): Promise<Buffe
   return image;
 }
 
-test("a backup that omits a damaged version does not show an older one instead", async () => {
+test("a backup that omits a corrupt version does not expose an older one", async () => {
   for (const isDeletedLater of [false, true]) {
     const t = await damagedStore(2);
     if (isDeletedLater) t.delete("b");
@@ -122,7 +122,7 @@ test("a backup that omits a damaged version does not show an older one instead",
   }
 });
 
-test("a damaged member leaves snapshots to another one; if there is none, it logs what they omit", async () => {
+test("a corrupt member delegates snapshots to another member, or logs the omitted records if there is none", async () => {
   const t = await damagedStore(1);
   const warnings: string[] = [];
   const sent: string[] = [];

@@ -1,4 +1,4 @@
-/** Applies committed entries one by one and answers the clients that wait for them. */
+/** Applies committed entries one at a time and responds to the clients waiting for them. */
 import { EtcdError } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -25,7 +25,7 @@ export interface EntryApplierOptions {
   readonly transport: Transport;
   readonly learnersMax: number;
   readonly log: Log;
-  /** Makes a membership change take effect in Raft; returns the resulting membership. */
+  /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   /** Called when this member has been removed from the cluster. */
   readonly onRemoved: () => void;
@@ -38,7 +38,7 @@ export class EntryApplier {
     this.#options = options;
   }
 
-  /** Call it once for each entry, in order, and not before a long one is finished. */
+  /** Call once per entry, in order, and only after any long apply has finished. */
   apply(entry: Entry): LongApply | undefined {
     const { state } = this.#options;
     const { index, term } = entry;
@@ -58,7 +58,7 @@ export class EntryApplier {
 
   #applyNormal({ data }: Entry): LongApply | undefined {
     const { proposals } = this.#options;
-    // An entry that was proposed here, and is still the same object, needs no decoding.
+    // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const own = proposals.findByData(data);
     if (own?.request !== undefined) return this.#applyRequest(own.id, own.request, own);
     const { id, request } = decodeRaftRequest(data);
@@ -66,7 +66,7 @@ export class EntryApplier {
     return this.#applyRequest(id, request, proposals.findById(id, data));
   }
 
-  /** `own` is the request of this member's client that waits for the response, if there is one. */
+  /** `pending` is the local proposal waiting for the response, if any. */
   #applyRequest(id: bigint, request: RaftRequest, own: Pending | undefined): LongApply | undefined {
     const { state, proposals } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.noteOrigin(id);
@@ -78,7 +78,7 @@ export class EntryApplier {
       response = applyRequest(state, request, own !== undefined);
     } catch (error) {
       if (error instanceof DamagedRecordError) this.#refuseDamaged(error);
-      // A refusal is part of the replicated result. Any other error is a bug: stop here.
+      // A rejection is part of the replicated result. Any other error is a bug and is fatal.
       if (!(error instanceof EtcdError)) throw error;
       if (own !== undefined) proposals.settle(own, undefined, error);
       return undefined;
@@ -91,9 +91,9 @@ export class EntryApplier {
   }
 
   /**
-   * The entry needs a record that is damaged on this member only. The other members carry the request out.
-   * Refusing it here would make this member's state differ from theirs, so the member stops. A cluster of
-   * one has no other state to differ from, and refuses the request.
+   * Handles an entry that needs a record that is corrupt on this member only. The other members will apply
+   * the request, so rejecting it here would cause divergence, and the member stops instead. A single-member
+   * cluster cannot diverge, so it rejects the request.
    */
   #refuseDamaged({ versions }: DamagedRecordError): void {
     const { state, log } = this.#options;
@@ -102,7 +102,7 @@ export class EntryApplier {
     if (confState.voters.length + confState.learners.length > 1) {
       throw new CannotApplyError(index + 1, damaged);
     }
-    log.error("refused a request that needs a damaged record", { index: index + 1, damaged });
+    log.error("rejected a request that needs a corrupt record", { index: index + 1, damaged });
   }
 
   #applyLong(work: LongDelete, request: RaftRequest, own: Pending | undefined): LongApply {

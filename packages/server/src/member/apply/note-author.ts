@@ -3,8 +3,8 @@ import type { RaftRequest } from "../raft-request.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 /**
- * Notes who made the newest revision, if the request has made one. Members of the first release do not say when they
- * received a request.
+ * Records the time and author of the latest revision, if the request created one. Requests proposed by the
+ * first release carry no timestamp.
  */
 export function noteAuthor(
   { store, origins }: StateMachine,
@@ -12,7 +12,7 @@ export function noteAuthor(
   revisionBefore: number,
 ): void {
   if (timeMs === 0) return;
-  // A backup has no timestamps. Each start of a member ties the restored revision to a time.
+  // Backups have no timestamps, so each member start associates the restored revision with a time.
   if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
     origins.observe(revisionBefore, timeMs);
   }

@@ -1,4 +1,4 @@
-/** A member fetches older history from another one. */
+/** A member backfills older history from another member. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stayAlive } from "../../env/stay-alive.ts";
@@ -41,7 +41,7 @@ async function backfill({ state }: Replica, source: SegmentSource): Promise<numb
   return count;
 }
 
-test("the history arrives with times, authors and the gaps of purges, and survives a power failure", async () => {
+test("backfilled history includes timestamps, authors and purge gaps, and survives a power failure", async () => {
   const { log, old, fresh } = await scene();
   await log.purge("pw");
   await old.past.reach();
@@ -54,7 +54,7 @@ test("the history arrives with times, authors and the gaps of purges, and surviv
   assert.deepEqual(await fresh.past.reach(), await old.past.reach());
 });
 
-test("a joined segment that overlaps the member's own is merged with them", async () => {
+test("a fetched segment that overlaps local segments is merged with them", async () => {
   const { log, old, fresh } = await scene();
   for (let round = 0; round < 2; round++) await writeRound(log);
   log.nowMs += DAY_MS / 12;
@@ -66,7 +66,7 @@ test("a joined segment that overlaps the member's own is merged with them", asyn
   assert.deepEqual(await fresh.fs.readdir("/history"), await old.fs.readdir("/history"));
 });
 
-test("a purge during the transfer discards it, even if the other member never answers", async () => {
+test("a purge discards a transfer in progress, even if the other member never responds", async () => {
   const { log, old, fresh } = await scene();
   log.followers.delete(old);
   const source = sourceOf(old);
@@ -81,7 +81,7 @@ test("a purge during the transfer discards it, even if the other member never an
   }
 });
 
-test("a damaged or interrupted transfer leaves nothing", async () => {
+test("a corrupt or interrupted transfer leaves nothing behind", async () => {
   const { log, old, fresh } = await scene();
   const source = sourceOf(old);
   const flipped: SegmentSource["read"] = async (segment, at) =>
@@ -105,7 +105,7 @@ test("a damaged or interrupted transfer leaves nothing", async () => {
   assert.equal(await backfill(fresh, source), 4);
 });
 
-test("nothing is fetched beyond the member's own limits", async () => {
+test("backfill respects the member's own retention limits", async () => {
   const small = await scene({ bytesMax: 800 });
   const count = await backfill(small.fresh, sourceOf(small.old));
   assert.ok(count > 0 && count < 4 && small.fresh.state.archive!.bytes <= 800, `${count} fetched`);

@@ -1,4 +1,4 @@
-/** What the history keeps, and when it goes. */
+/** History retention and expiry. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CompactionRequest, DeleteRangeRequest, PurgeRequest, PutRequest } from "@kvorum/proto";
@@ -15,7 +15,7 @@ import { DAY_MS, Replica, type ReplicaOptions } from "../testing/replica.ts";
 
 const MINUTE_MS = 60_000;
 
-/** A replica and its log, under a clock that the test moves. */
+/** A replica and its log, with a manual clock. */
 class Scene {
   nowMs = 1_800_000_000_000;
   replica!: Replica;
@@ -41,13 +41,13 @@ class Scene {
     return this.#apply({ kind: "put", message });
   }
 
-  /** All keys from `key` up to `end`. */
+  /** Deletes all keys from `key` up to `end`. */
   delete(key: string, end: string): Promise<number> {
     const range = { key: Buffer.from(key), rangeEnd: Buffer.from(end) };
     return this.#apply({ kind: "deleteRange", message: DeleteRangeRequest.create(range) });
   }
 
-  /** Compacts everything, and waits until it is done. */
+  /** Compacts everything and waits for completion. */
   async compact(): Promise<void> {
     const message = CompactionRequest.create({ revision: this.revision });
     await this.#apply({ kind: "compaction", message });
@@ -59,14 +59,17 @@ class Scene {
     await this.#apply({ kind: "historyPurge", message });
   }
 
-  /** The power fails, and the log is applied again. */
+  /** Simulates a power failure and replays the log. */
   async crash(): Promise<void> {
     await this.replica.crash(new Prng(1), "lost");
     await this.replica.catchUp(this.#log);
     await this.replica.state.store.compacted;
   }
 
-  /** The power fails when the last compaction has removed everything, and has not said so. */
+  /**
+   * Simulates a power failure after the last compaction removed its revisions but before it recorded
+   * completion.
+   */
   async crashBeforeEndOfCompaction(compactionBefore: number): Promise<void> {
     const { state } = this.replica;
     writeCompactRevision(state.backend, finishedCompactKey, compactionBefore);
@@ -82,7 +85,7 @@ class Scene {
   }
 }
 
-test("a prefix that was deleted yesterday is there in spite of many compactions, and gone two days later", async () => {
+test("a prefix deleted yesterday survives many compactions and expires two days later", async () => {
   const scene = await Scene.open();
   for (let i = 0; i < 5000; i++) await scene.put(`app/${i}`, `value ${i}`);
   const before = scene.revision;
@@ -109,7 +112,7 @@ test("a prefix that was deleted yesterday is there in spite of many compactions,
   assert.equal(revision, scene.revision);
 });
 
-test("a reader that relies on changes is told when they go before they are read", async () => {
+test("a reader gets an error if the changes it depends on expire before it reads them", async () => {
   const scene = await Scene.open();
   const from = await scene.put("key", "first");
   await scene.put("key", "second");
@@ -118,13 +121,13 @@ test("a reader that relies on changes is told when they go before they are read"
   scene.nowMs += 2 * DAY_MS;
   await scene.replica.tick();
   await assert.rejects(changesOf(scene.replica, { from, reach }), /compacted/);
-  // Who asks for all that is there gets what is left.
+  // A request for all available history returns whatever remains.
   assert.equal((await changesOf(scene.replica, { reach })).length, 1);
 });
 
-test("readers are answered while a compaction writes what it will drop", async () => {
+test("reads are served while a compaction archives the versions it will drop", async () => {
   let answer: string[] = [];
-  // The compaction goes on when the reader has its answer.
+  // The compaction continues once the read has returned.
   const ask = async (): Promise<void> => void (answer = await changesOf(scene.replica));
   const faults = (fs: FileSystem): FileSystem =>
     Object.assign(new FaultFileSystem(fs), {
@@ -137,7 +140,7 @@ test("readers are answered while a compaction writes what it will drop", async (
   assert.deepEqual(await changesOf(scene.replica), answer);
 });
 
-test("the oldest history goes when all of it is too large, and a compaction that is larger leaves none", async () => {
+test("the oldest history is evicted at the size limit, and an oversized compaction leaves none", async () => {
   const scene = await Scene.open({ bytesMax: 20_000 });
   const random = new Prng(7);
   const write = async (bytes: number): Promise<number> =>
@@ -156,7 +159,7 @@ test("the oldest history goes when all of it is too large, and a compaction that
   assert.equal((await scene.replica.past.reach()).revision, scene.revision);
 });
 
-test("a purge takes effect at once, and holds for later compactions", async () => {
+test("a purge takes effect immediately and applies to later compactions", async () => {
   const scene = await Scene.open();
   await scene.put("a", "a1");
   await scene.put("secret", "dropped");
@@ -171,7 +174,7 @@ test("a purge takes effect at once, and holds for later compactions", async () =
     );
   assert.deepEqual((await values()).sort(), known);
 
-  // It holds over crashes, and for the compaction that drops the rest.
+  // The purge survives crashes and applies to the compaction that drops the rest.
   await scene.replica.state.checkpoint();
   await scene.crash();
   await scene.put("secret", "later");
@@ -182,7 +185,7 @@ test("a purge takes effect at once, and holds for later compactions", async () =
   assert.deepEqual(scene.replica.state.purges.all, []);
 });
 
-test("damage in the history costs history alone", async () => {
+test("corruption in the history affects only the history", async () => {
   const scene = await Scene.open();
   for (let i = 0; i < 4; i++) {
     await scene.put("key", `value ${i}`);
@@ -200,7 +203,7 @@ test("damage in the history costs history alone", async () => {
   assert.deepEqual(scene.replica.errors, []);
 });
 
-test("on a full disk the history gives way, and compactions go on", async () => {
+test("on a full disk, history is dropped and compactions continue", async () => {
   let isFull = false;
   const faults = (fs: FileSystem): FileSystem =>
     new FaultFileSystem(fs, ({ kind }) =>
@@ -224,7 +227,7 @@ test("on a full disk the history gives way, and compactions go on", async () => 
   assert.deepEqual(scene.replica.errors, []);
 });
 
-test("a compaction keeps more than it should hold in memory", async () => {
+test("a compaction archives more data than it may buffer in memory", async () => {
   const scene = await Scene.open();
   const long = "-".repeat(1024 * 1024);
   const keys = "sphinxofblackquartz".split("");
@@ -243,7 +246,7 @@ test("a compaction keeps more than it should hold in memory", async () => {
   assert.deepEqual(scene.replica.errors, []);
 });
 
-test("a repeated compaction does not pass off what is left as the history that was lost", async () => {
+test("a repeated compaction does not present partial history as complete", async () => {
   let isFull = false;
   const faults = (fs: FileSystem): FileSystem =>
     new FaultFileSystem(fs, ({ kind }) =>
@@ -263,14 +266,14 @@ test("a repeated compaction does not pass off what is left as the history that w
   assert.deepEqual(scene.replica.errors, []);
 });
 
-test("history that the first release has begun to remove does not look complete", async () => {
+test("history partly compacted by the first release is not reported as complete", async () => {
   const scene = await Scene.open();
   const first = await scene.put("key", "1");
   await scene.compact();
   const lost = await scene.put("key", "2");
   await scene.put("key", "3");
   await scene.compact();
-  // The first release keeps nothing, and notes neither authors nor what it removes.
+  // The first release archives nothing, and records neither authors nor what it removes.
   const { store, backend } = scene.replica.state;
   backend.delete(buckets.meta, Buffer.from("removedToRev"));
   await scene.replica.fs.remove("/history");
@@ -282,7 +285,7 @@ test("history that the first release has begun to remove does not look complete"
   await assert.rejects(stateAt(scene.replica, lost), /compacted/);
 });
 
-test("a damaged version does not let the one before pass for it", async () => {
+test("the version before a corrupt one is not returned in its place", async () => {
   const scene = await Scene.open();
   const first = await scene.put("key", "1");
   const damaged = await scene.put("key", "2");
@@ -298,7 +301,7 @@ test("a damaged version does not let the one before pass for it", async () => {
   assert.deepEqual((await stateAt(scene.replica, damaged)).found, []);
 });
 
-test("the oldest history goes before a disk is full", async () => {
+test("the oldest history is evicted before the disk fills up", async () => {
   let freeBytes = 1e12;
   const space = async (): Promise<DiskSpace> => ({ totalBytes: 1e12, freeBytes });
   const faults = (fs: FileSystem): FileSystem => Object.assign(new FaultFileSystem(fs), { space });
@@ -317,7 +320,7 @@ test("the oldest history goes before a disk is full", async () => {
   assert.deepEqual(await scene.files, []);
 });
 
-test("without a retention nothing is kept, and what was kept before goes", async () => {
+test("with zero retention, nothing is archived and existing history is deleted", async () => {
   const scene = await Scene.open({ retentionMs: 0 });
   const first = await scene.put("key", "1");
   await scene.put("key", "2");
@@ -327,7 +330,7 @@ test("without a retention nothing is kept, and what was kept before goes", async
   await assert.rejects(stateAt(scene.replica, first), /compacted/);
 });
 
-test("the store forgets who made revisions that left nothing in it", async () => {
+test("the store discards the metadata of revisions that have no remaining versions", async () => {
   const scene = await Scene.open({ retentionMs: 0 });
   const old = await scene.put("old", "stays");
   for (let i = 1; i <= 60_000; i++) {

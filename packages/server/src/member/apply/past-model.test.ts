@@ -1,4 +1,4 @@
-/** The history of the keys against a recorded trace. */
+/** Checks key history against a recorded trace. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -15,7 +15,7 @@ import { changesOf, stateAt } from "../testing/questions.ts";
 import { Replica } from "../testing/replica.ts";
 
 const KEYS = 40;
-/** Each takes a second of CPU time. */
+/** Each seed takes one second of CPU time. */
 const seeds = (process.env["SEEDS"] ?? "1,2").split(",").map(Number);
 
 interface Step {
@@ -27,7 +27,7 @@ interface Step {
   readonly state: ReadonlyMap<string, string>;
 }
 
-/** A log of random requests, and what each revision has changed. */
+/** A log of random requests, with the changes made by each revision. */
 class Trace {
   readonly log: RaftRequest[] = [];
   readonly steps = new Map<number, Step>();
@@ -96,7 +96,7 @@ class Trace {
   }
 
   #add(request: Pick<RaftRequest, "kind" | "message">): string {
-    // The clocks of members differ.
+    // Simulate clock skew between members.
     const timeMs = this.nowMs - this.#random.nextInt(3000);
     const user = `user-${this.#random.nextInt(3)}`;
     const caller = { user, authRevision: 1, client: { address: "10.0.0.7", name: "" } };
@@ -160,7 +160,7 @@ async function compare(trace: Trace, replica: Replica, random: Prng): Promise<vo
 }
 
 for (const seed of seeds) {
-  test(`the past equals a recorded trace on every member, over compactions and crashes (seed ${seed})`, async () => {
+  test(`history matches the recorded trace on every member, across compactions and crashes (seed ${seed})`, async () => {
     const random = new Prng(seed);
     const trace = new Trace(random);
     const replicas = [

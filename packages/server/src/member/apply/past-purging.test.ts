@@ -1,4 +1,4 @@
-/** The history as readers see it after a purge or damage. */
+/** History reads after a purge or corruption. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bounded } from "../../history/archive/gaps.ts";
@@ -8,7 +8,7 @@ import { HistoryLog } from "../testing/history-log.ts";
 import { changesOf, stateAt, unknownAt } from "../testing/questions.ts";
 import type { Replica } from "../testing/replica.ts";
 
-/** `new previous` of each change. */
+/** Returns each change as "value previousValue". */
 async function values(replica: Replica): Promise<string[]> {
   return (await changesOf(replica)).map((one) => one.split(" ").slice(1, 3).join(" ").trim());
 }
@@ -53,7 +53,7 @@ test("purged versions are hidden and reported as unknown, before and after compa
   await check();
 });
 
-test("a purge that removes nothing makes nothing unknown, and others are clipped to the request", async () => {
+test("a purge that removes nothing reports no gap, and other gaps are clipped to the request", async () => {
   const log = new HistoryLog();
   const replica = await log.open();
   await log.put("a/1", "only");
@@ -80,7 +80,7 @@ test("a purged deletion stays hidden after a compaction to its own revision", as
   assert.deepEqual(await values(replica), []);
 });
 
-test("a purge during a read fails it only if it removes something that is still to come", async () => {
+test("a concurrent purge fails a read only if it removes versions that have not been returned yet", async () => {
   const log = new HistoryLog();
   const replica = await log.open();
   for (const key of "abcdefgh") await log.put(key, "old");
@@ -99,7 +99,7 @@ test("a purge during a read fails it only if it removes something that is still 
   await readAround("h");
 });
 
-test("a damaged record is unknown, and is not shown as a deletion", async () => {
+test("a corrupt record is reported as unknown, not as a deletion", async () => {
   const log = new HistoryLog();
   const replica = await log.open();
   const first = await log.put("key", "1");
@@ -117,7 +117,7 @@ test("a damaged record is unknown, and is not shown as a deletion", async () => 
   assert.deepEqual(await values(replica), ["key=1@1", "key=3@3"]);
 });
 
-test("too many gaps merge into fewer that cover them all", () => {
+test("excess gaps are merged into fewer gaps that cover them all", () => {
   const gaps = Array.from({ length: 5000 }, (_, at) => ({
     ...singleKey(`key${at}`),
     from: at,

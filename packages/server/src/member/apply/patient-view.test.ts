@@ -11,7 +11,7 @@ import { PatientView } from "./patient-view.ts";
 const ENTRY: EngineEntry = [Buffer.from("key"), Buffer.from("value")];
 const SOME_TURNS = 10;
 
-/** A view in which each read takes a millisecond. The first read finds something, later ones find nothing. */
+/** A view in which each read takes one millisecond. Only the first read returns data. */
 function slowView(clock: ManualClock): FrozenView {
   const close = (): Promise<void> => Promise.resolve();
   let reads = 0;
@@ -29,7 +29,7 @@ function slowView(clock: ManualClock): FrozenView {
 }
 
 interface Walk {
-  /** True if there was more. */
+  /** Resolves to true if the read returned data. */
   read(): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -47,7 +47,7 @@ const walks: { what: string; begin: (view: FrozenView) => Walk }[] = [
 ];
 
 for (const { what, begin } of walks) {
-  test(`reading ${what} waits while clients wait for their changes`, async () => {
+  test(`reading ${what} yields while client writes are pending`, async () => {
     const clock = new ManualClock();
     const foreground = new Foreground();
     const walk = begin(new PatientView(slowView(clock), clock, foreground));

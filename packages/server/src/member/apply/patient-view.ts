@@ -1,6 +1,6 @@
 /**
- * A frozen view for work that reads the whole store: a backup, a hash, a snapshot for another member. Each
- * read lets changes that clients wait for go first, so the work runs in slices.
+ * A frozen view for full scans of the store (backups, hashes, snapshots for other members). Each read yields
+ * to pending client writes, so the scan runs in time slices.
  */
 import type { Clock } from "../../env/env.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
@@ -52,8 +52,8 @@ export class PatientView implements FrozenView {
 }
 
 /**
- * Pauses after each read rather than before it: the caller processes the entries next, which is the costly
- * part.
+ * Yields after each read instead of before it, because the expensive part is the caller's processing of the
+ * entries.
  */
 class PatientIterator implements BucketIterator {
   readonly #inner: BucketIterator;
@@ -75,7 +75,7 @@ class PatientIterator implements BucketIterator {
   }
 }
 
-/** Pauses after each read, like `PatientIterator`. */
+/** Yields after each read, like `YieldingIterator`. */
 class PatientWalk implements RecordWalk {
   readonly #inner: RecordWalk;
   readonly #slicer: TurnSlicer;

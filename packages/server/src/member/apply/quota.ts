@@ -1,6 +1,6 @@
 /**
- * The space quota (`--quota-backend-bytes`). A request that would exceed it is refused and raises the
- * NOSPACE alarm for this member. The alarm is replicated, so it stops writes on every member until an
+ * The space quota (`--quota-backend-bytes`). A request that would exceed it is rejected and raises the
+ * NOSPACE alarm for this member. The alarm is replicated, so it blocks writes on every member until an
  * operator frees space and disarms it.
  */
 import type { LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } from "@kvorum/proto";
@@ -16,7 +16,7 @@ export function leaseGrantCost(_request: LeaseGrantRequest): number {
   return LEASE_BYTES;
 }
 
-/** The cost of the more expensive branch; operations in nested transactions count too. */
+/** Returns the cost of the more expensive branch, including nested transactions. */
 export function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure));
 }
@@ -30,10 +30,7 @@ function branchCost(operations: readonly RequestOp[]): number {
   return bytes;
 }
 
-/**
- * True if either branch of a transaction contains a put. Such transactions are refused while NOSPACE is
- * raised.
- */
+/** Reports whether either branch contains a put. Such transactions are rejected while NOSPACE is active. */
 export function hasPut(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].some(
     (operation) =>

@@ -1,4 +1,4 @@
-/** Lookups by time under wrong clocks and missing timestamps: the right revision, or a refusal. */
+/** With skewed clocks or missing timestamps, a lookup by time returns the right revision or an error. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterMemberAttrSetRequest, CompactionRequest, PutRequest } from "@kvorum/proto";
@@ -24,7 +24,7 @@ async function openMember() {
   return {
     clock,
     replica,
-    /** A minute later. */
+    /** Writes one minute later. */
     put: (stampOf = (nowMs: number): number => nowMs, key = "k") => {
       clock.nowMs += MINUTE_MS;
       const message = PutRequest.create({ key: Buffer.from(key), value: Buffer.from("v") });
@@ -40,7 +40,7 @@ async function openMember() {
   };
 }
 
-test("one write under a clock that is a day ahead leaves later times right", async () => {
+test("one write with a clock a day ahead does not affect later lookups", async () => {
   const { clock, replica, put, compact, at } = await openMember();
   const old = await put();
   const oldMs = clock.nowMs;
@@ -57,7 +57,7 @@ test("one write under a clock that is a day ahead leaves later times right", asy
   }
 });
 
-test("a lookup gives the true revision or refuses, whichever clock was wrong", async () => {
+test("a lookup returns the correct revision or fails, whichever clock was wrong", async () => {
   const { clock, put, compact, at } = await openMember();
   const random = new Prng(5);
   const trueTimes = new Map([[await put(), clock.nowMs]]);
@@ -79,7 +79,7 @@ test("a lookup gives the true revision or refuses, whichever clock was wrong", a
   assert.ok(refused > 30 && refused < 45, `${refused} refusals`);
 });
 
-test("a clock that was reset does not cost the times before it", async () => {
+test("a clock reset does not invalidate earlier timestamps", async () => {
   const { clock, put, at } = await openMember();
   const first = await put();
   const firstMs = clock.nowMs;
@@ -88,7 +88,7 @@ test("a clock that was reset does not cost the times before it", async () => {
   assert.equal(await at(firstMs + 1), first);
 });
 
-test("a write under a slow clock does not age the segment that ends with it", async () => {
+test("a write with a lagging clock does not make its segment expire early", async () => {
   const { replica, put, compact } = await openMember();
   await put();
   await put((nowMs) => nowMs - 40 * DAY_MS);
@@ -96,14 +96,14 @@ test("a write under a slow clock does not age the segment that ends with it", as
   assert.equal((await replica.past.reach()).revision, 0);
 });
 
-test("a request that waited for a leader contradicts nothing", async () => {
+test("a request that waited for a leader is not treated as clock skew", async () => {
   const { clock, put, at } = await openMember();
   await put();
   const last = await put((nowMs) => nowMs - MINUTE_MS - 5000);
   assert.equal(await at(clock.nowMs), last);
 });
 
-test("after a restore, times work from the start of a member on", async () => {
+test("after a restore, lookups work for times after the first member start", async () => {
   const { clock, replica, put, start, at } = await openMember();
   const restored = await put(() => 0);
   await start();
@@ -115,14 +115,14 @@ test("after a restore, times work from the start of a member on", async () => {
   await assert.rejects(at(startMs - 1), /compacted/);
 });
 
-test("a revision without a timestamp is not taken for a later one", async () => {
+test("a revision without a timestamp is not mistaken for a later one", async () => {
   const { clock, put, at } = await openMember();
   await put();
   await put(() => 0);
   await assert.rejects(at(clock.nowMs + 1), /revision 3 has no timestamp/);
 });
 
-test("changes are the same with either allowance, in both orders, across segments", async () => {
+test("changes are identical under either read budget, in both orders and across segments", async () => {
   const { replica, put, compact } = await openMember();
   const random = new Prng(3);
   for (let i = 0; i < 400; i++) {

@@ -35,7 +35,7 @@ async function run<T>(time: SimTime, promise: Promise<T>): Promise<T> {
   return promise;
 }
 
-test("a checkpoint of a replaced backend never counts for the snapshot that replaced it", async () => {
+test("a checkpoint of a replaced backend is never attributed to the snapshot that replaced it", async () => {
   const time = new SimTime();
   const clock = time.createClock();
   const errors: unknown[] = [];
@@ -59,7 +59,7 @@ test("a checkpoint of a replaced backend never counts for the snapshot that repl
     staged.checkpoint(() => encodeApplied(appliedAt(100))),
   );
 
-  // The snapshot takes over while one checkpoint is being written and two more wait.
+  // The snapshot is installed while one checkpoint is in flight and two more are queued.
   const first = state.checkpoint();
   const view = state.freeze();
   const second = state.checkpoint();
@@ -71,13 +71,13 @@ test("a checkpoint of a replaced backend never counts for the snapshot that repl
   assert.equal(decodeApplied(applied).index, 7);
   await (await view).close();
 
-  // The new backend takes checkpoints, and the old one closes without an error.
+  // The new backend accepts checkpoints, and the old one closes without error.
   assert.equal((await run(time, state.checkpoint()))?.index, 100);
   await run(time, old.close());
   assert.deepEqual(errors, []);
 });
 
-test("a store whose replacement was not completed is still whole", async () => {
+test("a store stays intact if its replacement does not complete", async () => {
   const time = new SimTime();
   const clock = time.createClock();
   const fs = new MemoryFileSystem({ clock, latencyMs: () => 50 });
@@ -91,7 +91,7 @@ test("a store whose replacement was not completed is still whole", async () => {
   state.lessor.grant(7n, 60);
   const staged = await run(time, openStore(clock));
 
-  // The second checkpoint begins when the snapshot has taken over in memory, but not yet on disk.
+  // The second checkpoint starts after the snapshot is installed in memory but before it is on disk.
   const first = state.checkpoint();
   const second = state.checkpoint();
   await run(time, state.replace(staged));
@@ -102,7 +102,7 @@ test("a store whose replacement was not completed is still whole", async () => {
   assert.equal(again.lessor.size, 1);
 });
 
-test("the checkpoint of a replaced and closed backend does not count as a failure", async () => {
+test("a checkpoint of a replaced and closed backend is not treated as a failure", async () => {
   const time = new SimTime();
   const clock = time.createClock();
   const [old, staged] = [

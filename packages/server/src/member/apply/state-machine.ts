@@ -1,6 +1,6 @@
 /**
- * All replicated state, in memory and backed by one store: keys, leases, users, membership, alarms. It
- * changes only when log entries are applied, and is replaced as a whole when a snapshot is installed.
+ * All replicated state (keys, leases, users, membership, alarms), held in memory and backed by one store. It
+ * changes only when log entries are applied, and is replaced entirely when a snapshot is installed.
  */
 import { AuthStore } from "../../auth/auth-store.ts";
 import { RequestRights } from "../../auth/request-rights.ts";
@@ -39,17 +39,17 @@ import { PatientView } from "./patient-view.ts";
 export interface StateMachineOptions {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** Leases are granted for at least this long. */
+  /** The minimum lease TTL. */
   readonly leaseTtlSecondsMin: number;
-  /** True if the leader saves the remaining time of leases. Default false. */
+  /** True if the leader checkpoints remaining lease TTLs. Default false. */
   readonly leaseCheckpoints?: boolean | undefined;
   /** An unused token expires after this time. Default 5 minutes. */
   readonly tokenTtlMs?: number | undefined;
-  /** Deletions of this many keys or more take many turns. Default `LONG_DELETE_KEYS_MIN`. */
+  /** Deletions of at least this many keys span multiple event-loop iterations. Default `LONG_DELETE_KEYS_MIN`. */
   readonly longDeleteKeysMin?: number | undefined;
-  /** Images of the key index. Without an image, a start reads the metadata of every key. */
+  /** Persisted images of the key index. Without one, startup reads the metadata of every key. */
   readonly images?: IndexImages;
-  /** Where and how long the versions that compactions drop are kept. By default, they are not. */
+  /** Where and for how long compacted versions are retained. By default they are discarded. */
   readonly history?: HistorySettings;
   readonly log?: Log;
   readonly onFatal: (error: unknown) => void;
@@ -60,8 +60,8 @@ export type HistorySettings = Pick<ArchiveOptions, "fs" | "directory"> & Archive
 const TOKEN_TTL_MS = 5 * 60 * 1000;
 
 /**
- * A backend and the log position of its content. They are kept together, so that a checkpoint of one
- * backend never records the position of another.
+ * A backend paired with its applied log position, so that a checkpoint of one backend never records the
+ * position of another.
  */
 interface Live {
   readonly backend: Backend;
@@ -70,16 +70,16 @@ interface Live {
 }
 
 export class StateMachine {
-  /** Counts the changes that clients of this member wait for; long work gives way to them. */
+  /** Counts pending client writes on this member. Background tasks yield to them. */
   readonly foreground: Foreground = new Foreground();
   readonly lessor: Lessor;
   readonly leaseClock: LeaseClock;
-  /** Tokens of signed-in users. The log replicates them, but snapshots do not contain them. */
+  /** Tokens of authenticated users. They are replicated through the log but not included in snapshots. */
   readonly tokens: SimpleTokens;
   readonly archive: Archive | undefined;
   readonly #options: StateMachineOptions;
   #live: Live;
-  /** True while `replace` loads another backend: the state in memory is then a mix of both. */
+  /** True while `replace` loads another backend. The in-memory state is then a mix of both. */
   #isReplacing = false;
   #store!: Store;
   #cluster!: Cluster;
@@ -130,7 +130,7 @@ export class StateMachine {
     state.#purges = new Purges(backend);
     state.#invitations = new Invitations(backend);
     state.#settings = new ClusterSettings(backend);
-    // Open the store last: it may resume a compaction at once, and nothing can be loaded after that.
+    // Open the store last, because it may immediately resume a compaction, after which nothing can be loaded.
     state.#store = await Store.open({
       backend,
       clock,
@@ -146,7 +146,7 @@ export class StateMachine {
     return state;
   }
 
-  /** Long work uses this clock to divide itself into turns. */
+  /** The clock that long-running operations use for time slicing. */
   get clock(): Clock {
     return this.#options.clock;
   }
@@ -175,17 +175,17 @@ export class StateMachine {
     return this.#auth;
   }
 
-  /** Checks the permissions for requests that touch keys. */
+  /** Permission checks for KV requests. */
   get rights(): RequestRights {
     return this.#rights;
   }
 
-  /** When each revision was made, and by whom. */
+  /** The time and author of each revision. */
   get origins(): Origins {
     return this.#origins;
   }
 
-  /** Keys whose past has been purged. */
+  /** The key ranges whose history has been purged. */
   get purges(): Purges {
     return this.#purges;
   }
@@ -194,7 +194,7 @@ export class StateMachine {
     return this.#invitations;
   }
 
-  /** The cluster sets these for all members, in place of their own flags. */
+  /** Cluster-wide settings, which override each member's flags. */
   get settings(): ClusterSettings {
     return this.#settings;
   }
@@ -203,20 +203,20 @@ export class StateMachine {
     return this.#live.applied;
   }
 
-  /** To be called when the member has accepted its data directory; compactions wait for it. */
+  /** Call once the member has accepted its data directory. Compactions are blocked until then. */
   startHistory(): void {
     const { state, compacted } = this.#store;
     void this.archive?.start(state, compactionMarks(this.backend), compacted);
   }
 
-  /** Call it after each entry. */
+  /** Call after applying each entry. */
   setApplied(applied: SnapshotMetadata): void {
     this.#live.applied = applied;
   }
 
   /**
-   * Makes everything applied so far durable, together with its log position, and returns that position.
-   * Returns undefined if another backend has replaced this one meanwhile.
+   * Persists all applied state together with its log position, and returns that position. Returns undefined
+   * if the backend was replaced in the meantime.
    */
   async checkpoint(): Promise<SnapshotMetadata | undefined> {
     const live = this.#live;
@@ -227,16 +227,15 @@ export class StateMachine {
         return this.#atCheckpoint(live);
       });
     } catch (error) {
-      // A replaced backend is closed, so the failure of its checkpoint does not matter.
+      // A replaced backend is closed, so its checkpoint errors can be ignored.
       if (live === this.#live) throw error;
     }
     return live === this.#live ? written : undefined;
   }
 
-  /** Called in the turn in which a checkpoint begins. Records that are put here become part of it. */
+  /** Called synchronously when a checkpoint starts. Records written here are included in it. */
   #atCheckpoint(live: Live): AppliedState {
-    // During a replacement the state in memory is not that of the backend on disk, so the counts are
-    // unknown.
+    // During a replacement the in-memory state does not match the backend, so the counts are unknown.
     const isOwn = live === this.#live && !this.#isReplacing;
     noteCensus(live.backend, isOwn ? this : undefined);
     if (isOwn) this.#origins.save();
@@ -244,8 +243,8 @@ export class StateMachine {
   }
 
   /**
-   * Makes a checkpoint and returns a view of exactly that state, to be read in slices. The caller closes
-   * it.
+   * Takes a checkpoint and returns a view of exactly that state, to be read in time slices. The caller must
+   * close it.
    */
   async freeze(): Promise<FrozenView> {
     const live = this.#live;
@@ -254,8 +253,8 @@ export class StateMachine {
   }
 
   /**
-   * Replaces the state by the content of another backend. Apply no entry meanwhile. The old backend stays
-   * open.
+   * Replaces the state with the contents of another backend. No entries may be applied in the meantime. The
+   * old backend stays open.
    */
   async replace(backend: Backend): Promise<void> {
     this.#isReplacing = true;
@@ -275,15 +274,15 @@ export class StateMachine {
     this.#settings = new ClusterSettings(backend);
     this.#noteTraces();
     checkCensus(backend, this);
-    // The entries that the snapshot replaces may have deleted users or changed passwords.
+    // The entries covered by the snapshot may have deleted users or changed passwords.
     this.tokens.forgetAll();
     this.#live = this.#adopt(backend);
     this.#isReplacing = false;
   }
 
   /**
-   * The builds before this one did not note which release their log needed. What they have set or invited remains, and
-   * a member that does not know it would differ from the others.
+   * Earlier builds did not record the minimum release that their log required. Infer it from the settings and
+   * invitations they wrote, since a member that does not support those would diverge.
    */
   #noteTraces(): void {
     if (this.#settings.texts.size > 0) this.#cluster.needRelease(KNOWN_SINCE.settingsChange);
@@ -299,7 +298,7 @@ export class StateMachine {
   #adopt(backend: Backend): Live {
     const live = { backend, applied: appliedOf(backend) };
     backend.onFatal((error) => {
-      // A replaced backend may fail while it waits for room on the disk.
+      // A replaced backend may fail while it waits for free disk space.
       if (live === this.#live) this.#options.onFatal(error);
     });
     return live;

@@ -28,7 +28,7 @@ function setUp(entries: readonly Entry[]) {
   });
   const saved: (HardState | undefined)[] = [];
   const append: Wal["append"] = async ({ hardState }) => void saved.push(hardState);
-  /** `answering`: id of the cluster that answers at the other member's URL. */
+  /** `respondingCluster` is the ID of the cluster that responds at the other member's URL. */
   const force = (answering?: bigint): Promise<void> =>
     forceNewCluster({
       identity: { memberId: 1n, clusterId: 7n },
@@ -41,7 +41,7 @@ function setUp(entries: readonly Entry[]) {
   return { force, saved, stableLog };
 }
 
-test("a removal that waits for the removed member's vote is committed", async () => {
+test("a pending removal that needs the removed member's vote is committed", async () => {
   const context = encodeMemberChange({ requestId: 0n, isPromote: false, member: memberOf(2n) });
   const removal = { type: "ConfChangeRemoveNode", nodeId: 2n, context, id: 0n } as const;
   const entry = { term: 2, index: 6, ...encodeConfChange(removal) };
@@ -54,7 +54,7 @@ test("a removal that waits for the removed member's vote is committed", async ()
   assert.equal(saved.length, 1);
 });
 
-test("members that still answer are not removed; answers from another cluster do not count", async () => {
+test("members that still respond are not removed, and responses from another cluster are ignored", async () => {
   const { force, saved, stableLog } = setUp([]);
   await assert.rejects(force(7n), { name: "StartError", message: /still answer \(http:\/\/m2\)/ });
   assert.deepEqual([stableLog.lastIndex(), saved.length], [5, 0]);

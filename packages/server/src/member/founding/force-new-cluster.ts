@@ -1,13 +1,12 @@
 /**
- * The last remaining member continues alone, with all its data: `--force-new-cluster`, and
- * `kvorumctl cluster rescue`. Both are for a cluster that has lost its quorum for good. Entries that the others
- * committed without this member are lost. All entries in this member's log count as committed, as if it had been
- * elected, because clients may have been told that they were (etcd drops the entries that it does not know to be
- * committed).
+ * Turns the surviving member into a single-member cluster with all its data. Used by `--force-new-cluster`
+ * and `kvorumctl cluster rescue` after permanent quorum loss. Entries committed without this member are lost.
+ * Every entry in its log is treated as committed, as if it had been elected, because clients may have seen
+ * them acknowledged. (etcd drops entries that it does not know to be committed.)
  *
- * The log gets entries that remove all other members. They belong to the next term, which distinguishes
- * them from entries that the last leader may have written at the same indexes and sent to others. From then
- * on this member refuses every former member that it knows of.
+ * Entries that remove all other members are appended to the log. They use the next term, to distinguish them
+ * from entries that the last leader may have replicated to others at the same indexes. This member then
+ * rejects every former member that it knows of.
  */
 import type { Env } from "../../env/env.ts";
 import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
@@ -34,17 +33,17 @@ export interface LoneMember {
   readonly env: Pick<Env, "log">;
 }
 
-/** The membership that the store knows, and the entry up to which it does. */
+/** The membership in the store, and the applied position that it reflects. */
 export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
 
 export interface ForcedMember extends LoneMember {
-  /** Asks the member at a peer URL about its cluster. */
+  /** Fetches the cluster membership from a peer URL. */
   readonly fetchMembership: FoundingOptions["fetchMembership"];
 }
 
 /**
- * Does nothing for a member that is alone already. Rejects with StartError if this member itself was
- * removed, or if others still answer: they would continue as the same cluster, or stop as removed members.
+ * A no-op if this is already the only member. Rejects with StartError if this member was removed, or if other
+ * members still respond, since they would either continue as the same cluster or stop as removed members.
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log } = member;
@@ -55,8 +54,8 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
 }
 
 /**
- * Durably removes all other members from the cluster. Does nothing for a member that is alone already, so that it can
- * be repeated. Rejects with StartError if this member itself was removed.
+ * Durably removes all other members from the cluster. Idempotent. Rejects with StartError if this member was
+ * itself removed.
  */
 export async function removeOthers({ identity, state, log, env }: LoneMember): Promise<void> {
   const { memberId } = identity;
@@ -73,8 +72,8 @@ export async function removeOthers({ identity, state, log, env }: LoneMember): P
   if (own.isLearner) changes.unshift(changeOf("ConfChangeAddNode", own));
   const known = stableLog.initialState().hardState;
   const last = stableLog.lastIndex();
-  // The log may already hold the removal of the others, uncommitted because their votes are missing: an
-  // operator asked for it after they were lost, or an earlier start with this flag was interrupted.
+  // The log may already contain the removals, uncommitted for lack of quorum: an operator requested them
+  // after the members were lost, or an earlier start with this flag was interrupted.
   if (changes.length === 0 && known.commit === last) return;
   const term = known.term + 1;
   const entries = changes.map(
@@ -89,7 +88,7 @@ export async function removeOthers({ identity, state, log, env }: LoneMember): P
   stableLog.append(entries);
   stableLog.setHardState(hardState);
   if (changes.length === 0) return;
-  env.log.warn("forced a new cluster of this member alone", {
+  env.log.warn("forced a new single-member cluster", {
     "removed-member-ids": [...members.keys()].map(formatId),
   });
 }
@@ -108,12 +107,12 @@ async function refuseWhileOthersAnswer(
   const answering = answers.filter((url) => url !== undefined);
   if (answering.length === 0) return;
   throw new StartError(
-    `--force-new-cluster would remove members that still answer (${answering.join(", ")}): ` +
-      "start without it if the cluster works, or stop them first if it is lost",
+    `--force-new-cluster would remove members that are still responding (${answering.join(", ")}): ` +
+      "start without it if the cluster is healthy, or stop them first if it has lost quorum",
   );
 }
 
-/** The members of the cluster after the log is applied up to `last`, by default all of it. */
+/** Returns the membership after applying the log up to `last`, which defaults to the whole log. */
 export function membersAfter(
   state: ReplicatedMembers,
   stableLog: Pick<StableLog, "entries" | "lastIndex">,

@@ -1,8 +1,7 @@
 /**
- * `--force-new-cluster` takes effect only at the first start that has it. Otherwise a flag left in a unit
- * file would act at every restart, and remove the members that have joined since. A file in the data
- * directory records that the last start had the flag. A start without the flag deletes the file, so that
- * the flag can take effect again.
+ * `--force-new-cluster` takes effect only on the first start with the flag. Otherwise a flag left in a unit
+ * file would remove newly joined members on every restart. A marker file in the data directory records that
+ * the last start had the flag. Starting without the flag deletes the marker, so that it can be used again.
  */
 import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
@@ -13,7 +12,7 @@ export interface ForceOptions {
   readonly env: Pick<Env, "fs" | "log">;
   /** True if this start has the flag. */
   readonly isAsked: boolean;
-  /** The directory of the file that records the flag. */
+  /** The directory of the marker file. */
   readonly directory: string;
   /** Removes the other members. If a crash interrupts it, the next start repeats it. */
   readonly force: () => Promise<void>;
@@ -24,8 +23,8 @@ export async function forceOnce({ env, isAsked, directory, force }: ForceOptions
   const path = `${directory}/${NAME}`;
   const wasAsked = (await tryStat(fs, path)) !== undefined;
   if (isAsked && wasAsked) {
-    log.warn("--force-new-cluster is ignored: the last start had it, too", {
-      remedy: "remove the flag; if the cluster is lost once more, start without it, then with it",
+    log.warn("ignoring --force-new-cluster: the previous start also used it", {
+      remedy: "remove the flag; to force a new cluster again, start once without it, then with it",
     });
   } else if (isAsked) {
     await force();
