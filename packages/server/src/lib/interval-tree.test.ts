@@ -15,7 +15,7 @@ const commandArb = fc.record({
   end: endArb,
 });
 
-test("the tree finds what a list of intervals finds, after any adds and removes", () => {
+test("queries match a linear scan after any sequence of inserts and removals", () => {
   fc.assert(
     fc.property(fc.array(commandArb, { maxLength: 300, size: "max" }), (commands) => {
       const tree = new IntervalTree<number>();
@@ -47,7 +47,7 @@ test("the tree finds what a list of intervals finds, after any adds and removes"
   );
 });
 
-test("a hundred thousand disjoint intervals stay shallow enough to search", () => {
+test("a tree of 100,000 disjoint intervals stays shallow enough to search", () => {
   const tree = new IntervalTree<number>();
   for (let i = 0; i < 100_000; i++) {
     const start = String(i).padStart(6, "0");

@@ -1,9 +1,9 @@
 /**
- * Half-open intervals of strings, each with a value, which are found by a point in them. An undefined end
- * stands for no upper bound. Each interval has one value: a second `set` replaces it.
+ * A map from half-open string intervals to values, queried by a point. An undefined end means no upper bound.
+ * Each interval has one value; a second `set` replaces it.
  *
- * A treap ordered by (start, end); each node knows the highest end below it, so a search leaves out
- * subtrees that end before the point: O(log n) for each interval found.
+ * It is a treap ordered by (start, end). Each node stores the maximum end in its subtree, so a search skips
+ * subtrees that end before the point, and costs O(log n) per interval found.
  */
 import { Prng } from "./prng.ts";
 
@@ -12,7 +12,7 @@ interface Node<V> {
   readonly end: string | undefined;
   readonly priority: number;
   value: V;
-  /** The highest end of this node and all below it. */
+  /** The maximum end in this node's subtree. */
   endMax: string | undefined;
   left: Node<V> | undefined;
   right: Node<V> | undefined;
@@ -41,7 +41,7 @@ export class IntervalTree<V> {
     this.#root = this.#set(this.#root, start, end, value);
   }
 
-  /** True when the interval was there. */
+  /** Returns true if the interval existed. */
   delete(start: string, end: string | undefined): boolean {
     const before = this.#size;
     this.#root = this.#delete(this.#root, start, end);
@@ -132,7 +132,7 @@ function rotateLeft<V>(node: Node<V>, right: Node<V>): Node<V> {
   return updated(right);
 }
 
-/** All of `left` is below all of `right`. */
+/** Every interval in `left` must sort before every interval in `right`. */
 function merge<V>(left: Node<V> | undefined, right: Node<V> | undefined): Node<V> | undefined {
   if (left === undefined || right === undefined) return left ?? right;
   if (left.priority < right.priority) {

@@ -1,6 +1,6 @@
 /**
- * The token that `kvorumctl member invite` prints and `kvorum --join` takes: everything that a new machine
- * must know to find its cluster, and to be let in.
+ * The token that `kvorumctl member invite` prints and `kvorum --join` accepts. It holds everything that a new
+ * host needs to find its cluster and be admitted.
  */
 import { quote, ValueError } from "./value-error.ts";
 
@@ -13,19 +13,19 @@ export interface JoinToken {
   readonly expiresMs: number;
   /** The new member's name. */
   readonly name: string;
-  /** SHA-256 of the authority's certificate, in hexadecimal; empty in a cluster without TLS. */
+  /** The SHA-256 of the CA certificate in hexadecimal. Empty if the cluster does not use TLS. */
   readonly authority: string;
   /**
-   * Lets the new member in where clients need a certificate; in DER, and empty elsewhere. Its key is `secret`,
-   * so that the token stays short.
+   * A DER client certificate for the joining member if the cluster requires client certificates, otherwise
+   * empty. Its private key is `secret`, which keeps the token short.
    */
   readonly certificate: Uint8Array;
 }
 
-/** Tells a token from a URL; the digit is the version of what follows. */
+/** Distinguishes a token from a URL. The digit is the format version. */
 const PREFIX = "kvorum1_";
 
-/** Short names, because people copy the text. */
+/** The serialized form. Field names are short because users copy the token by hand. */
 interface Packed {
   readonly e: readonly string[];
   readonly c: string;
@@ -57,7 +57,7 @@ export function encodeJoinToken(token: JoinToken): string {
   return PREFIX + Buffer.from(JSON.stringify(packed)).toString("base64url");
 }
 
-/** Throws `ValueError` for a text that was cut off or changed on its way. */
+/** Throws `ValueError` if the text is truncated or malformed. */
 export function parseJoinToken(text: string): JoinToken {
   try {
     const bytes = Buffer.from(text.slice(PREFIX.length), "base64url");
@@ -75,7 +75,7 @@ export function parseJoinToken(text: string): JoinToken {
   } catch (cause) {
     const start = quote(`${text.slice(0, 16)}…`);
     throw new ValueError(
-      `--join: the token ${start} is not whole; copy the line of kvorumctl member invite again`,
+      `--join: the token ${start} is truncated or malformed; copy the output of kvorumctl member invite again`,
       { cause },
     );
   }

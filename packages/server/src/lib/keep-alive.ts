@@ -1,5 +1,5 @@
 /**
- * Options for sockets, because the other machine may vanish without closing the connection. After this much
- * silence the system probes the connection every second, and closes it when ten probes have had no answer.
+ * TCP keepalive options, needed because a remote host may disappear without closing the connection. After
+ * this idle time the kernel probes the connection every second, and closes it after ten unanswered probes.
  */
 export const TCP_KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 150_000 } as const;

@@ -19,7 +19,7 @@ async function sorted(keys: readonly string[]): Promise<string[]> {
   return Array.from(await keyOrder(pack(keys), noPause), (at) => keys[at]!);
 }
 
-test("equal keys stay in order, however many and however long", async () => {
+test("the sort is stable for any number and length of equal keys", async () => {
   for (const length of [1, 5000]) {
     const keys = Array.from({ length: 200 }, (_none, at) =>
       (at % 3 === 0 ? "b" : "a").repeat(length),
@@ -37,7 +37,7 @@ test("equal keys stay in order, however many and however long", async () => {
   );
 });
 
-test("keys come in the order of their bytes", async () => {
+test("keys are sorted in byte order", async () => {
   const prefixArb = fc.constantFrom("", "a", "registry/", "registry/pods/");
   const tailArb = fc.uint8Array({ maxLength: 3 });
   const keyArb = fc.tuple(prefixArb, tailArb).map(([head, tail]) => head + bytesToKey(tail));
@@ -49,7 +49,7 @@ test("keys come in the order of their bytes", async () => {
   );
 });
 
-test("keys of which each begins with the one before are sorted, however many", async () => {
+test("any number of keys that each extend the previous key are sorted", async () => {
   const keys = Array.from({ length: 7000 }, (_none, at) => Buffer.alloc(at + 1, "a"));
   const bytes = Buffer.concat(keys.toReversed());
   let end = 0;
@@ -67,7 +67,7 @@ test("keys of which each begins with the one before are sorted, however many", a
   assert.ok(pauses > 100, `${pauses} pauses`);
 });
 
-test("the length of keys does not matter for the memory that sorting them takes", async () => {
+test("the memory needed for sorting does not depend on key length", async () => {
   const packed = pack(Array.from({ length: 20_000 }, () => "k".repeat(2000)));
   const bytesBefore = process.memoryUsage().arrayBuffers;
   let bytes = 0;
@@ -78,7 +78,7 @@ test("the length of keys does not matter for the memory that sorting them takes"
   assert.ok(bytes < 50_000_000, `${bytes} bytes`);
 });
 
-test("more keys than one piece are sorted too, with pauses", async () => {
+test("inputs larger than one chunk are sorted, yielding in between", async () => {
   const keys = Array.from({ length: 50_000 }, (_none, at) => `k${(at * 2_654_435_761) % 2 ** 32}`);
   let pauses = 0;
   const order = await keyOrder(pack(keys), () => {
@@ -92,7 +92,7 @@ test("more keys than one piece are sorted too, with pauses", async () => {
   assert.ok(pauses > 4, `${pauses} pauses`);
 });
 
-test("many keys of few values are sorted with the rest, equal ones in order", async () => {
+test("many duplicates of a few keys are sorted stably among the other keys", async () => {
   const prng = new Prng(7);
   const common = ["a", "ab", "ab\0", "abc", "b\xff"];
   const keys = Array.from({ length: 120_000 }, () =>

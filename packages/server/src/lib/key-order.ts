@@ -1,23 +1,24 @@
 /**
- * Sorts many keys that lie one after the other in memory. The result is an order of positions; the keys stay where they
- * are, and none becomes an object.
+ * Sorts many keys that are packed in one buffer. The result is a permutation of key indexes: the keys are not
+ * moved, and no per-key objects are allocated.
  *
- * Waiting for memory costs most, because every order but the first jumps between the keys. So many keys are distributed
- * by two bytes at a time, and fewer are sorted by V8 itself, as numbers that have the next bytes of each key.
+ * Cache misses dominate the cost, because every pass after the first accesses the keys out of order. Large
+ * ranges are therefore radix-sorted two bytes at a time, and smaller ones are sorted natively by V8 as
+ * numbers that hold the next bytes of each key.
  */
 import { COMMON_MAX, type PackedKeys, type Run, RunSorter } from "./key-run.ts";
 
-/** Gives the event loop a turn when the work has held it long enough. */
+/** Yields to the event loop once the current time slice is used up. */
 export type Pause = () => Promise<void>;
 
-/** A key goes on with one of 256 bytes, or ends. */
+/** At each offset, a key either has one of 256 byte values or has ended. */
 const CHOICES = 257;
-/** One bucket takes the keys that have the same next two bytes. */
+/** One bucket per combination of the next two bytes. */
 const BUCKETS = CHOICES * CHOICES;
-/** More keys are worked on in pieces, with pauses. */
+/** Larger ranges are processed in chunks of this many keys, yielding in between. */
 const PIECE = 16_384;
 
-/** The positions of the keys in ascending order of the keys; equal ones stay in order of position. */
+/** Returns the key indexes in ascending key order. The sort is stable. */
 export async function keyOrder(keys: PackedKeys, pause: Pause): Promise<Uint32Array> {
   const sorter = new KeySorter(keys);
   await sorter.sort(pause);
@@ -59,7 +60,7 @@ class KeySorter {
     await pause();
   }
 
-  /** Puts keys with the same next two bytes together, and leaves them to `runs`. */
+  /** Runs one radix pass: groups the keys by their next two bytes and pushes the groups onto `runs`. */
   async #distribute(run: Run, runs: Run[], pause: Pause): Promise<void> {
     const { start, end, depth } = run;
     const ends = new Uint32Array(BUCKETS);
@@ -78,14 +79,14 @@ class KeySorter {
     addBuckets(runs, ends, start, depth);
   }
 
-  /** Passes the next bytes if all keys have them in common, which is usual for the keys of one application. */
+  /** Skips the next bytes that all keys share, which is typical of the keys of one application. */
   async #passCommon(run: Run, pause: Pause): Promise<Run> {
     const { start, end, depth } = run;
     let common = COMMON_MAX;
     await inPieces(run, pause, (from, to) => {
       common = this.#runs.commonBytes(start, from, to, depth, common);
     });
-    // Whole steps of two bytes.
+    // Round down to a multiple of two bytes.
     return { start, end, depth: depth + common - (common % 2) };
   }
 
@@ -122,12 +123,12 @@ async function inPieces(
   }
 }
 
-/** Returns true if the keys of the bucket end there, and hence are equal. */
+/** Returns true if the keys in this bucket end here, and are therefore equal. */
 function isEnd(bucket: number): boolean {
   return bucket % CHOICES === 0;
 }
 
-/** Leaves buckets that are not sorted yet to `runs`, small ones together. */
+/** Pushes the buckets that still need sorting onto `runs`, merging small adjacent ones. */
 function addBuckets(runs: Run[], ends: Uint32Array, start: number, depth: number): void {
   let first = start;
   let from = start;
@@ -145,7 +146,7 @@ function addBuckets(runs: Run[], ends: Uint32Array, start: number, depth: number
   if (from > first) runs.push({ start: first, end: from, depth });
 }
 
-/** Turns counts into the places at which the buckets end. */
+/** Converts bucket counts to end offsets, in place. */
 function toEnds(counts: Uint32Array, start: number): void {
   let end = start;
   for (let bucket = 0; bucket < BUCKETS; bucket++) {

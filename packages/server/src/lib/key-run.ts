@@ -1,40 +1,43 @@
-/** Sorts runs of a few thousand keys, as numbers that have the next bytes of each key. */
+/** Sorts runs of up to a few thousand keys by packing the next bytes of each key into a number. */
 
 /** Key `i` is `bytes[starts[i], ends[i])`. */
 export interface PackedKeys {
   readonly bytes: Uint8Array;
   readonly starts: Uint32Array;
-  /** As long as `starts`. */
+  /** Has the same length as `starts`. */
   readonly ends: Uint32Array;
 }
 
-/** The places [start, end), whose keys agree before `depth`. */
+/** A range [start, end) of the sort order whose keys share their first `depth` bytes. */
 export interface Run {
   readonly start: number;
   readonly end: number;
   readonly depth: number;
 }
 
-/** Fewer keys are sorted by insertion. */
+/** Ranges of up to this many keys use insertion sort. */
 const INSERTION_MAX = 20;
-/** Bytes that keys have in common are passed, up to this many at a time. */
+/** The maximum number of common prefix bytes that are skipped in one step. */
 export const COMMON_MAX = 256;
-/** Bytes of a key in a word. The lowest byte of the word is their number, or higher if the key goes on. */
+/**
+ * The number of key bytes in a word. The word's lowest byte holds their count, or a higher value if the key
+ * continues.
+ */
 const WORD_BYTES = 3;
-/** Where the halves of a 64-bit number lie, which depends on the processor. */
+/** The indexes of the two halves of a 64-bit number, which depend on the CPU's byte order. */
 const HIGH = new Uint8Array(Uint32Array.of(1).buffer)[0]!;
 const LOW = 1 - HIGH;
 
 export class RunSorter {
   readonly #keys: PackedKeys;
-  /** Positions of the keys. */
+  /** The key indexes in their current sort order. */
   readonly #order: Uint32Array;
-  /** Each number has the next word of a key in its upper half, and the position of the key in the lower one. */
+  /** Each number holds a key's next word in its upper half and the key's index in its lower half. */
   readonly #numbers: BigUint64Array;
-  /** Gives access to the halves of the numbers, in the same memory. */
+  /** A 32-bit view of `#numbers`. */
   readonly #halves: Uint32Array;
 
-  /** Runs have at most `keysMax` keys. */
+  /** A run may have at most `keysMax` keys. */
   constructor(keys: PackedKeys, order: Uint32Array, keysMax: number) {
     this.#keys = keys;
     this.#order = order;
@@ -42,7 +45,7 @@ export class RunSorter {
     this.#halves = new Uint32Array(this.#numbers.buffer);
   }
 
-  /** Sorts by the next word. Leaves longer runs of keys that agree in it to `runs`. */
+  /** Sorts the run by its next word. Pushes large groups of keys with an equal word onto `runs`. */
   sort({ start, end, depth }: Run, runs: Run[]): void {
     const order = this.#order;
     const halves = this.#halves;
@@ -59,13 +62,13 @@ export class RunSorter {
       if (!isLast) continue;
       const [from, to] = [first, place + 1];
       first = to;
-      // Keys that end in the word are equal.
+      // Keys that end within the word are equal.
       if (to - from === 1 || (word & 255) <= WORD_BYTES) continue;
       const next = depth + WORD_BYTES;
       if (to - from <= INSERTION_MAX) {
         this.#insertionSort(from, to, next);
       } else {
-        // Keys that have a whole word in common often have more.
+        // Keys that all share a word often share a longer prefix.
         const isWhole = to - from === end - start;
         const common = isWhole ? this.commonBytes(start, start, end, next, COMMON_MAX) : 0;
         runs.push({ start: from, end: to, depth: next + common });
@@ -73,7 +76,10 @@ export class RunSorter {
     }
   }
 
-  /** Returns how many bytes the keys at [start, end) have in common with the one at `first`, up to `max`. */
+  /**
+   * Returns the length of the prefix after `depth` that the keys at [start, end) share with the key at
+   * `first`, up to `max`.
+   */
   commonBytes(first: number, start: number, end: number, depth: number, max: number): number {
     const { bytes, starts, ends } = this.#keys;
     const model = this.#order[first]!;
@@ -90,7 +96,7 @@ export class RunSorter {
     return common;
   }
 
-  /** The next bytes of a key as a number that sorts as they do, shorter keys first. */
+  /** Returns the next bytes of a key as a number with the same sort order. Shorter keys sort first. */
   #wordAt(position: number, depth: number): number {
     const { bytes, starts, ends } = this.#keys;
     const at = starts[position]! + depth;
@@ -116,7 +122,7 @@ export class RunSorter {
     }
   }
 
-  /** Compares two keys that agree before `depth`. */
+  /** Compares two keys that share their first `depth` bytes. */
   #isLess(left: number, right: number, depth: number): boolean {
     const { bytes, starts, ends } = this.#keys;
     const from = starts[left]! + depth;

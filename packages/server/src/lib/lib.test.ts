@@ -38,14 +38,14 @@ function slowCrc32c(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-test("crc32c gives the published check values", () => {
+test("crc32c matches the published check values", () => {
   assert.equal(crc32c(Buffer.from("123456789")), 0xe306_9283);
   assert.equal(crc32c(new Uint8Array(32)), 0x8a91_36aa);
   assert.equal(crc32c(new Uint8Array(32).fill(255)), 0x62a8_ab43);
   assert.equal(crc32c(new Uint8Array(0)), 0);
 });
 
-test("crc32c agrees with the bitwise definition, in pieces and in parts", () => {
+test("crc32c matches the bitwise definition, incrementally and on subranges", () => {
   const longer = fc.uint8Array({ maxLength: 500, size: "max" });
   fc.assert(
     fc.property(longer, longer, fc.nat(20), (a, b, cut) => {
@@ -58,7 +58,7 @@ test("crc32c agrees with the bitwise definition, in pieces and in parts", () => 
   );
 });
 
-test("bytes compare as their keys and as Buffer does", () => {
+test("byte strings compare like their map keys and like Buffer", () => {
   fc.assert(
     fc.property(anyBytes, anyBytes, (a, b) => {
       const order = Math.sign(compareBytes(a, b));
@@ -71,7 +71,7 @@ test("bytes compare as their keys and as Buffer does", () => {
   );
 });
 
-test("integers survive their bytes, and the order of bytes is theirs", () => {
+test("integers round-trip, and their encoding preserves order", () => {
   fc.assert(
     fc.property(
       fc.maxSafeNat(),
@@ -94,7 +94,7 @@ test("integers survive their bytes, and the order of bytes is theirs", () => {
   );
 });
 
-test("numbers that are not safe are refused on the way in and out", () => {
+test("unsafe integers are rejected when encoding and decoding", () => {
   const bytes = new Uint8Array(8);
   for (const value of [-1, 1.5, 2 ** 53, Number.NaN]) {
     assert.throws(() => putUint64(bytes, 0, value), { name: "InvariantError" });
@@ -104,7 +104,7 @@ test("numbers that are not safe are refused on the way in and out", () => {
   assert.throws(() => getUint64(bytes, 0), { name: "InvariantError" });
 });
 
-test("prefixEnd is the first key behind all keys with the prefix", () => {
+test("prefixEnd is the first key after all keys with the prefix", () => {
   assert.deepEqual(prefixEnd(Uint8Array.of(1, 2)), Uint8Array.of(1, 3));
   const prefix = Buffer.from([1, 255]);
   assert.deepEqual(prefixEnd(prefix), Uint8Array.of(2));
@@ -112,7 +112,10 @@ test("prefixEnd is the first key behind all keys with the prefix", () => {
   assert.equal(prefixEnd(Uint8Array.of(255, 255)), undefined);
 });
 
-/** Adds a number, takes the first item (undefined), or removes the item at a share of the rest. */
+/**
+ * Each step pushes a number, pops the first item (undefined), or deletes the item at a given fraction of the
+ * remaining items.
+ */
 const heapScripts = fc.array(
   fc.oneof(
     fc.integer(),
@@ -122,7 +125,7 @@ const heapScripts = fc.array(
   { maxLength: 200 },
 );
 
-test("a heap gives its items back in order, without those that have left", () => {
+test("a heap pops its items in order, except for deleted ones", () => {
   fc.assert(
     fc.property(heapScripts, (script) => {
       const heap = new Heap<{ of: number; place: number }>((a, b) => a.of < b.of);
@@ -152,7 +155,7 @@ test("a heap gives its items back in order, without those that have left", () =>
   );
 });
 
-test("deleting an item that has left a heap removes no other item", () => {
+test("deleting an item that is no longer in the heap removes no other item", () => {
   const heap = new Heap<{ of: number; place: number }>((a, b) => a.of < b.of);
   const items = [1, 2, 3].map((of) => ({ of, place: 0 }));
   for (const item of items) heap.push(item);
@@ -166,7 +169,7 @@ test("deleting an item that has left a heap removes no other item", () => {
   heap.delete(first!);
 });
 
-test("a queue gives what is due, without what was taken out", () => {
+test("a due queue returns the due items, except for deleted ones", () => {
   const queue = new DueQueue<string>();
   const [late, early, gone] = [queue.add("late", 20), queue.add("early", 10), queue.add("gone", 5)];
   queue.delete(gone);
@@ -206,7 +209,7 @@ test("a ring buffer is a bounded queue", () => {
   );
 });
 
-test("the generator repeats itself for a seed, and only then", () => {
+test("the generator produces the same sequence only for the same seed", () => {
   const draw = (seed: number | bigint): number[] => {
     const prng = new Prng(seed);
     return Array.from({ length: 5 }, () => prng.nextUint32());
@@ -217,7 +220,7 @@ test("the generator repeats itself for a seed, and only then", () => {
   assert.deepEqual(draw(1), [...draw(1)]);
 });
 
-test("the generator is about uniform", () => {
+test("the generator is approximately uniform", () => {
   const prng = new Prng(42);
   const counts = new Array<number>(10).fill(0);
   for (let at = 0; at < 20_000; at++) {
@@ -242,14 +245,14 @@ test("a deferred is settled from outside", async () => {
   await assert.rejects(bad.promise, /no/);
 });
 
-test("codes of system errors are found, anything thrown becomes an error", () => {
+test("errorCode extracts system error codes, and toError converts any thrown value", () => {
   assert.equal(errorCode(Object.assign(new Error("x"), { code: "EIO" })), "EIO");
   assert.equal(errorCode(new Error("x")), undefined);
   assert.equal(errorCode("EIO"), undefined);
   assert.equal(toError("x").message, "x");
 });
 
-test("a native crc32c is used for long data, unless it is wrong", () => {
+test("a native crc32c is used for long inputs, unless its results are wrong", () => {
   const long = Uint8Array.from({ length: 5000 }, (_none, at) => at);
   const expected = crc32c(long, 5, 100, 4900);
   const slow = (bytes: Uint8Array, seed: number): number => {
@@ -267,7 +270,7 @@ test("a native crc32c is used for long data, unless it is wrong", () => {
   assert.equal(crc32c(long, 5, 100, 4900), expected);
 });
 
-test("a varint has seven bits a byte, on both sides of what fits into 31 bits", () => {
+test("a varint holds seven bits per byte, both below and above 2^31", () => {
   const numbers = [0, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 5, Number.MAX_SAFE_INTEGER];
   for (const number of numbers) {
     const bytes = Buffer.alloc(9);

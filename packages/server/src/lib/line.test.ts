@@ -18,7 +18,7 @@ const inOrder = (line: Line<Item>): number[] => {
   return ids;
 };
 
-test("a line behaves like a set while items come, leave and come again", () => {
+test("a queue behaves like a set as items are added, removed and added again", () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.record({ push: fc.nat(60) }) },
     { weight: 3, arbitrary: fc.record({ leave: fc.nat(60) }) },
@@ -52,7 +52,7 @@ test("a line behaves like a set while items come, leave and come again", () => {
   );
 });
 
-test("deleting an item of another line changes nothing", () => {
+test("deleting an item of another queue changes nothing", () => {
   const [here, there] = [new Line<Item>(), new Line<Item>()];
   const [first, second] = [new Item(1), new Item(2)];
   here.push(first);

@@ -1,21 +1,21 @@
-/** An item of a line. It can be in only one line at a time. */
+/** An item of a `FifoQueue`. It can be in only one queue at a time. */
 export interface InLine {
-  /** For `Line` alone. */
+  /** The item's slot in the queue. Only `FifoQueue` may use it. */
   place: number;
 }
 
-/** Shorter lines are not compacted. */
+/** Shorter queues are not compacted. */
 const LENGTH_MIN = 16;
 
 /**
- * A first-in first-out queue from which any item can be removed. It replaces a Set where items come and go
- * often: a Set then replaces its table again and again, and each old table points to the next. An old table
- * that the garbage collector has promoted keeps all later ones, and their items, in memory until the next full
- * collection.
+ * A FIFO queue from which any item can be removed. Use it instead of a `Set` when items are added and removed
+ * frequently: a `Set` then keeps replacing its hash table, and each old table points to the next. Once the
+ * garbage collector has promoted an old table, it keeps all later tables and their items alive until the next
+ * full collection.
  */
 export class Line<T extends InLine> {
   #slots: (T | undefined)[] = [];
-  /** Where the first item may be, and where the next one goes. */
+  /** The occupied slots lie in [`#start`, `#end`). The next item goes to `#end`. */
   #start = 0;
   #end = 0;
   #size = 0;
@@ -24,7 +24,7 @@ export class Line<T extends InLine> {
     return this.#size;
   }
 
-  /** Adds an item at the end. It must not be in a line. */
+  /** Appends an item, which must not be in a queue. */
   push(item: T): void {
     if (this.#end === this.#slots.length) this.#makeRoom();
     item.place = this.#end;
@@ -33,14 +33,14 @@ export class Line<T extends InLine> {
     this.#size += 1;
   }
 
-  /** Removes an item; does nothing if it is not in this line. */
+  /** Removes an item. Does nothing if it is not in this queue. */
   delete(item: T): void {
     if (this.#slots[item.place] !== item) return;
     this.#slots[item.place] = undefined;
     this.#left();
   }
 
-  /** Removes and returns the first item; undefined if the line is empty. */
+  /** Removes and returns the first item, or undefined if the queue is empty. */
   shift(): T | undefined {
     while (this.#start < this.#end) {
       const item = this.#slots[this.#start];
@@ -54,7 +54,7 @@ export class Line<T extends InLine> {
     return undefined;
   }
 
-  /** Visits the items in order. Visited items may be removed meanwhile; none may be added. */
+  /** Visits the items in order. The callback may remove visited items, but must not add any. */
   forEach(visit: (item: T) => void): void {
     for (let place = this.#start; place < this.#end; place++) {
       const item = this.#slots[place];
@@ -69,7 +69,7 @@ export class Line<T extends InLine> {
     this.#end = 0;
   }
 
-  /** Compacts a line that is at least half empty; any other line grows with the next item. */
+  /** Compacts the queue if at least half of its slots are empty. Otherwise the next push grows it. */
   #makeRoom(): void {
     if (this.#end < LENGTH_MIN || this.#size > this.#end / 2) return;
     const items = this.#slots.filter((item) => item !== undefined);

@@ -1,9 +1,9 @@
-/** Items of a chunk. */
+/** The number of items per chunk. */
 const CHUNK = 8192;
 
 /**
- * A list that only grows, for millions of items. An array moves all of its items when it grows, and blocks the event loop
- * for tens of milliseconds.
+ * An append-only list for millions of items. A plain array copies all of its items when it grows, which
+ * blocks the event loop for tens of milliseconds.
  */
 export class LongList<T> {
   readonly #newChunk: () => { [at: number]: T };
@@ -25,13 +25,13 @@ export class LongList<T> {
     this.#length++;
   }
 
-  /** The item at a position below `length`. */
+  /** Returns the item at `position`, which must be less than `length`. */
   at(position: number): T {
     return this.#chunks[Math.floor(position / CHUNK)]![position % CHUNK]!;
   }
 }
 
-/** A long list of numbers, which the garbage collector passes over. */
+/** A chunked list of numbers, stored in typed arrays that the garbage collector does not scan. */
 export class LongNumbers extends LongList<number> {
   constructor() {
     super(() => new Float64Array(CHUNK));

@@ -1,29 +1,29 @@
-/** Memory that may be in use until bytes that lie in it are sent. */
+/** Memory that must not be reused until the bytes borrowed from it have been sent. */
 export interface LentMemory {
   readonly keptBytes: number;
   release(): void;
 }
 
-/** A message too long for one buffer; its bytes are produced while it is sent. */
+/** A message too large for one buffer. Its bytes are produced as it is sent. */
 export interface LongMessage {
   readonly length: number;
-  /** Memory that the message keeps until its last byte is taken. */
+  /** The memory that the message retains until its last byte is consumed. */
   readonly keptBytes: number;
-  /** Writes the next `end - start` bytes to `target[start, end)`. Each byte can be taken once. */
+  /** Writes the next `end - start` bytes to `target[start, end)`. Each byte can be consumed only once. */
   take(target: Buffer, start: number, end: number): void;
   /**
-   * Takes up to `count` of the next bytes, and returns them where they lie. Undefined if they must be copied by
-   * `take`.
+   * Consumes up to `count` of the next bytes and returns them without copying. Returns undefined if they must
+   * be copied with `take`.
    */
   readonly lend?: (count: number) => Buffer | undefined;
   /**
-   * Where lent bytes lie, once the last byte is taken: to be released when they are sent. Undefined if they never
-   * change.
+   * The memory behind the borrowed bytes, available once the last byte is consumed. Release it after they
+   * have been sent. Undefined if the bytes are immutable.
    */
   readonly lentMemory?: LentMemory | undefined;
 }
 
-/** The whole message, which must not have been taken from before. */
+/** Returns the whole message as one buffer. None of it may have been consumed yet. */
 export function bytesOf(message: Uint8Array | LongMessage): Uint8Array {
   if (message instanceof Uint8Array) return message;
   const bytes = Buffer.allocUnsafe(message.length);
@@ -31,7 +31,7 @@ export function bytesOf(message: Uint8Array | LongMessage): Uint8Array {
   return bytes;
 }
 
-/** A message that is the one field of another, which begins with `head`. */
+/** Wraps a message as the only field of an outer message that starts with `head`. */
 export class EnclosedMessage implements LongMessage {
   readonly length: number;
   readonly #inner: LongMessage;

@@ -1,19 +1,19 @@
 /**
- * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so its checks and texts
- * are followed for everything that an operator is likely to mistype.
+ * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so this parser follows
+ * Go's checks and error messages for the mistakes that an operator is likely to make.
  */
 import { quote, ValueError } from "./value-error.ts";
 
 export type UrlScheme = "http" | "https" | "unix" | "unixs";
 
-/** One checked URL. `text` is what is advertised, compared, sorted and hashed into member ids. */
+/** A validated URL. `text` is the form that is advertised, compared, sorted and hashed into member ids. */
 export interface MemberUrl {
   readonly scheme: UrlScheme;
   /** Without brackets; empty for `http://:2380`. */
   readonly hostname: string;
-  /** As written, may be empty; always empty for unix sockets. */
+  /** The port as written, possibly empty. Always empty for unix sockets. */
   readonly port: string;
-  /** The socket's file for unix and unixs, else empty. */
+  /** The socket path for unix and unixs URLs, otherwise empty. */
   readonly socketPath: string;
   readonly text: string;
 }
@@ -61,7 +61,7 @@ function splitHostPort(text: string): { hostname: string; port: string } | undef
   return plain === null ? undefined : { hostname: plain[1] ?? "", port: plain[2] ?? "" };
 }
 
-/** Throws `ValueError` with etcd's text. */
+/** Throws `ValueError` with etcd's message. */
 export function parseUrl(raw: string): MemberUrl {
   const input = raw.trim();
   const { scheme, rest } = splitScheme(input);
@@ -87,7 +87,7 @@ function compareText(a: MemberUrl, b: MemberUrl): number {
   return a.text < b.text ? -1 : 1;
 }
 
-/** A comma separated list, sorted, each URL once. Throws `ValueError`. */
+/** Parses a comma-separated list, and returns the URLs sorted and deduplicated. Throws `ValueError`. */
 export function parseUrlList(text: string): MemberUrl[] {
   const urls = text.split(",").map(parseUrl).sort(compareText);
   return urls.filter((url, index) => url.text !== urls[index - 1]?.text);

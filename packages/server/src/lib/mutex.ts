@@ -1,13 +1,13 @@
-/** Runs asynchronous work one piece at a time, in the order of the calls. */
+/** Runs asynchronous tasks one at a time, in call order. */
 export class Mutex {
   #last: Promise<void> = Promise.resolve();
 
-  /** Resolves when all work so far has ended. Never rejects. */
+  /** Resolves when all tasks queued so far have settled. Never rejects. */
   get idle(): Promise<void> {
     return this.#last;
   }
 
-  /** A failure goes to the caller alone; later work runs all the same. */
+  /** A failure is reported only to the caller; later tasks still run. */
   run<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#last.then(work);
     this.#last = done.then(ignore, ignore);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PartsMessage } from "./parts-message.ts";
 
-test("parts are one message, however it is taken, and its end is told once", () => {
+test("the parts read as one message at any step size, and completion is reported once", () => {
   const parts = ["", "abc", "", "d", "efghij", ""].map((text) => Buffer.from(text));
   for (let step = 1; step <= 10; step++) {
     let ends = 0;

@@ -1,6 +1,6 @@
 import type { LongMessage } from "./long-message.ts";
 
-/** A message whose bytes lie in several buffers. */
+/** A message whose bytes are spread over several buffers. */
 export class PartsMessage implements LongMessage {
   readonly length: number;
   readonly keptBytes: number;
@@ -10,7 +10,7 @@ export class PartsMessage implements LongMessage {
   #offset = 0;
   readonly #onTaken: () => void;
 
-  /** `onTaken` is called when the last byte has been taken; never, if the message is abandoned. */
+  /** `onTaken` is called once the last byte has been consumed. It is not called if the message is abandoned. */
   constructor(parts: readonly Uint8Array[], onTaken: () => void) {
     this.#parts = parts.filter((part) => part.length > 0);
     this.length = parts.reduce((bytes, part) => bytes + part.length, 0);

@@ -1,6 +1,6 @@
 /**
- * A small seeded generator (sfc32) for simulation, tests and jitter. Same seed, same sequence, on
- * every machine. Not for secrets.
+ * A small seeded generator (sfc32) for simulation, tests and jitter. A seed produces the same sequence on
+ * every machine. Not cryptographically secure.
  */
 export class Prng {
   #a: number;

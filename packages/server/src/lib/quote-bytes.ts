@@ -1,4 +1,4 @@
-/** A key in quotes, readable for people. Bytes that are not UTF-8 are escaped one by one. */
+/** Quotes a key for display. If it is not valid UTF-8, it is escaped byte by byte. */
 export function quoteBytes(value: Uint8Array): string {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   const text = bytes.toString();

@@ -11,7 +11,7 @@ function recorder() {
   };
 }
 
-test("a reply tells its listener in the same turn, once", () => {
+test("a reply notifies its listener synchronously, exactly once", () => {
   const reply = new Reply<number>();
   const listener = recorder();
   reply.listen(listener);
@@ -23,14 +23,14 @@ test("a reply tells its listener in the same turn, once", () => {
   assert.ok(reply.isSettled);
 });
 
-test("a reply that has come already is passed to a new listener at once", () => {
+test("a settled reply notifies a new listener immediately", () => {
   const error = new Error("refused");
   const listener = recorder();
   Reply.rejected(error).listen(listener);
   assert.deepEqual(listener.seen, [["failure", error]]);
 });
 
-test("a reply can be awaited, before and after it comes, and more than once", async () => {
+test("a reply can be awaited repeatedly, before and after it settles", async () => {
   const reply = new Reply<string>();
   const early = reply.then((text) => `${text}!`);
   reply.resolve("yes");
@@ -40,7 +40,7 @@ test("a reply can be awaited, before and after it comes, and more than once", as
   assert.equal(await Reply.rejected(new Error("no")).catch(() => "caught"), "caught");
 });
 
-test("a reply and a promise can be listened to alike", async () => {
+test("listenTo accepts both a reply and a promise", async () => {
   const listener = recorder();
   const reply = new Reply<number>();
   listenTo(reply, listener);

@@ -1,13 +1,13 @@
-/** Takes the outcome of a `Reply`. */
+/** Receives the outcome of a `Reply`. */
 export interface ReplyListener<T> {
   onReply(value: T): void;
   onFailure(error: unknown): void;
 }
 
 /**
- * An answer that comes later: a cheap promise, for places where tens of thousands a second are under way. It
- * has one listener, which is called synchronously when the answer comes. Other code awaits the reply, or calls
- * `then`, which creates a promise. A failure without a listener is not reported.
+ * A lightweight promise for paths that handle tens of thousands of results per second. It has a single
+ * listener, which is called synchronously when the reply settles. Other code can await the reply or call
+ * `then`, which creates a real promise. A rejection without a listener is not reported.
  */
 export class Reply<T> implements PromiseLike<T> {
   #outcome: "open" | "resolved" | "rejected" = "open";
@@ -26,7 +26,7 @@ export class Reply<T> implements PromiseLike<T> {
     return this.#outcome !== "open";
   }
 
-  /** The first outcome counts; later ones are ignored. */
+  /** Only the first outcome takes effect; later ones are ignored. */
   resolve(value: T): void {
     if (this.isSettled) return;
     this.#outcome = "resolved";
@@ -41,7 +41,7 @@ export class Reply<T> implements PromiseLike<T> {
     this.#tell();
   }
 
-  /** Sets the one listener. It is called at once if the answer has come already. */
+  /** Sets the single listener. It is called immediately if the reply has already settled. */
   listen(listener: ReplyListener<T>): void {
     this.#listener = listener;
     if (this.isSettled) this.#tell();
@@ -70,14 +70,14 @@ export class Reply<T> implements PromiseLike<T> {
   }
 }
 
-/** An answer that comes later, as a promise or a reply. */
+/** An asynchronous result: a promise or a `Reply`. */
 export type Later<T> = Promise<T> | Reply<T>;
 
 export function isLater<T>(value: T | Later<T>): value is Later<T> {
   return value instanceof Reply || value instanceof Promise;
 }
 
-/** Passes the outcome of `later` to `listener`; that of a reply synchronously. */
+/** Passes the outcome of `pending` to `listener`, synchronously in the case of a `Reply`. */
 export function listenTo<T>(later: Later<T>, listener: ReplyListener<T>): void {
   if (later instanceof Reply) later.listen(listener);
   else {

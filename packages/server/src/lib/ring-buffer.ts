@@ -1,8 +1,8 @@
 import { assert } from "./assert.ts";
 
 /**
- * A first-in first-out queue of at most `capacity` items, which never moves its items. Memory grows in powers
- * of two as needed and is kept.
+ * A FIFO queue of at most `capacity` items that does not shift its items on removal. Its storage grows in
+ * powers of two as needed and does not shrink.
  */
 export class RingBuffer<T> {
   readonly capacity: number;
@@ -24,7 +24,7 @@ export class RingBuffer<T> {
     return this.#size >= this.capacity;
   }
 
-  /** Adds at the end. The caller checks `isFull` first. */
+  /** Appends an item. The caller must check `isFull` first. */
   push(item: T): void {
     assert(this.#size < this.capacity, `ring buffer is full: ${this.capacity} items`);
     if (this.#size === this.#slots.length) this.#grow();
@@ -42,7 +42,7 @@ export class RingBuffer<T> {
     return item;
   }
 
-  /** The item `index` places after the oldest, left in place. */
+  /** Returns the item at `index`, counted from the oldest, without removing it. */
   at(index: number): T | undefined {
     return index >= 0 && index < this.#size
       ? this.#slots[(this.#head + index) & (this.#slots.length - 1)]

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Sampler } from "./sampler.ts";
 
-test("of 350 events in a second, the first hundred and two more pass; the next second begins anew", () => {
+test("of 350 events in a second, the first 100 and two more are sampled, and the count resets in the next second", () => {
   const sampler = new Sampler();
   const passed = (atMs: number): number =>
     Array.from({ length: 350 }, () => sampler.takes(atMs)).filter(Boolean).length;

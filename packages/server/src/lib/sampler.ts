@@ -1,4 +1,4 @@
-/** Lets the first events of each second pass, and then one in so many, as etcd's log does. */
+/** Samples events as etcd's logger does: the first `FIRST` events of each second, then every `THEREAFTER`-th. */
 const FIRST = 100;
 const THEREAFTER = 100;
 const SECOND_MS = 1000;
@@ -7,7 +7,7 @@ export class Sampler {
   #second = 0;
   #count = 0;
 
-  /** Whether an event at this time passes. */
+  /** Counts an event at this time, and reports whether it is sampled. */
   takes(nowMs: number): boolean {
     const second = Math.floor(nowMs / SECOND_MS);
     if (second !== this.#second) {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SlabArena } from "./slab-arena.ts";
 import { SlabPool } from "./slab-pool.ts";
 
-test("pieces of any size do not overlap, and their memory is used again after the release", () => {
+test("allocations of any size do not overlap, and their memory is reused after release", () => {
   const pool = new SlabPool(100, 10);
   const arena = new SlabArena(pool);
   const sizes = [60, 40, 1, 0, 99, 250, 3, 100];
@@ -18,7 +18,7 @@ test("pieces of any size do not overlap, and their memory is used again after th
   assert.equal(new Set(again).size, 20);
 });
 
-test("a pool keeps slabs of its size only, and not too many", () => {
+test("a pool retains a limited number of slabs, and only of its own size", () => {
   const pool = new SlabPool(100, 2);
   const slabs = [Buffer.alloc(100), Buffer.alloc(99), Buffer.alloc(100), Buffer.alloc(100)];
   const given = [...slabs];

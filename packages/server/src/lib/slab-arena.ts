@@ -1,17 +1,17 @@
 import type { SlabPool } from "./slab-pool.ts";
 
-/** Allots pieces of memory from the slabs of a pool, and gives all of them back at once. */
+/** Allocates memory from pooled slabs, and frees all allocations at once. */
 export class SlabArena {
   readonly #pool: SlabPool;
   readonly #slabs: Buffer[] = [];
-  /** Used bytes of the last slab. */
+  /** The number of bytes used in the last slab. */
   #used = 0;
 
   constructor(pool: SlabPool) {
     this.#pool = pool;
   }
 
-  /** A piece of `bytes` bytes, which may still hold old data. Valid until `release`. */
+  /** Allocates `bytes` bytes, which are not zeroed. The buffer is valid until `release`. */
   allot(bytes: number): Buffer {
     const slab = this.#slabs.at(-1);
     if (slab === undefined || this.#used + bytes > slab.length) {
@@ -23,18 +23,18 @@ export class SlabArena {
     return this.#slabs.at(-1)!.subarray(start, this.#used);
   }
 
-  /** Memory that the slabs take. */
+  /** The total size of the slabs. */
   get slabBytes(): number {
     return this.#slabs.reduce((bytes, slab) => bytes + slab.length, 0);
   }
 
-  /** Leaves the slabs, with all pieces, to the caller, and begins anew. */
+  /** Transfers ownership of the slabs, with all allocations in them, to the caller, and resets the arena. */
   handOver(): Buffer[] {
     this.#used = 0;
     return this.#slabs.splice(0);
   }
 
-  /** Gives all pieces back; none may be used any more. */
+  /** Returns the slabs to the pool, which invalidates all allocations. */
   release(): void {
     this.#pool.giveAll(this.#slabs);
     this.#used = 0;

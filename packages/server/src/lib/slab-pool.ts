@@ -1,22 +1,22 @@
-/** Reuses pieces of memory of one size, because new ones cost the kernel and the garbage collector time. */
+/** A pool of fixed-size buffers. Reusing them avoids allocation costs in the kernel and the garbage collector. */
 export class SlabPool {
   readonly slabBytes: number;
   readonly #slabsMax: number;
   readonly #free: Buffer[] = [];
 
-  /** Keeps up to `slabsMax` unused slabs. */
+  /** Retains up to `slabsMax` free slabs. */
   constructor(slabBytes: number, slabsMax: number) {
     this.slabBytes = slabBytes;
     this.#slabsMax = slabsMax;
   }
 
-  /** A slab, or memory of exactly `bytes` bytes if a slab is too small. */
+  /** Returns a slab, or a new buffer of exactly `bytes` bytes if a slab is too small. */
   take(bytes = 0): Buffer {
     if (bytes > this.slabBytes) return Buffer.allocUnsafeSlow(bytes);
     return this.#free.pop() ?? Buffer.allocUnsafeSlow(this.slabBytes);
   }
 
-  /** Takes back all slabs, and empties the list. */
+  /** Returns all of `slabs` to the pool and empties the array. */
   giveAll(slabs: Buffer[]): void {
     for (const slab of slabs) {
       this.give(slab);
@@ -25,7 +25,8 @@ export class SlabPool {
   }
 
   /**
-   * Takes back a slab; neither the caller nor holders of views may use it any more. Other sizes are not kept.
+   * Returns a slab to the pool. The slab and its views must not be used afterward. Buffers of other sizes are
+   * dropped.
    */
   give(slab: Buffer): void {
     if (this.#free.length < this.#slabsMax && slab.length === this.slabBytes) this.#free.push(slab);

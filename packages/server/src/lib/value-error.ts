@@ -1,9 +1,9 @@
-/** A value from an operator or client is refused; the message is the reason. */
+/** An invalid value from an operator or client. The message gives the reason. */
 export class ValueError extends Error {
   override readonly name: string = "ValueError";
 }
 
-/** A text as Go's `%q` prints it. */
+/** Quotes a string like Go's `%q`. */
 export function quote(text: string): string {
   return JSON.stringify(text);
 }

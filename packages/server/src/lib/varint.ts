@@ -1,11 +1,11 @@
-/** Unsigned LEB128 of safe integers: seven bits a byte, the lowest first. */
+/** Unsigned LEB128 encoding of safe integers: seven bits per byte, least significant first. */
 
 /** Enough for any number below 2^56. */
 export const VARINT_BYTES_MAX = 8;
 
 const INT_MAX = 0x7fff_ffff;
 
-/** Writes at `start`, where there must be room; returns the position after the number. */
+/** Writes at `start` and returns the offset after the number. The buffer must be large enough. */
 export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
   let at = start;
   let rest = value;
@@ -13,7 +13,7 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
     bytes[at++] = (rest % 128) | 128;
     rest = Math.floor(rest / 128);
   }
-  // Most numbers are small, and a shift takes less time than a division.
+  // Most numbers are small, and a shift is faster than a division.
   for (; rest >= 128; rest >>= 7) {
     bytes[at++] = (rest & 127) | 128;
   }
@@ -21,7 +21,7 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
   return at;
 }
 
-/** Reads one number after the other. */
+/** Reads consecutive varints. */
 export class VarintReader {
   readonly bytes: Uint8Array;
   /** Position of the next byte; callers may change it. */
@@ -32,7 +32,7 @@ export class VarintReader {
     this.at = at;
   }
 
-  /** Returns −1 if there is no number here. */
+  /** Returns −1 if there is no valid varint at the current position. */
   next(): number {
     const first = this.bytes[this.at];
     if (first !== undefined && first < 128) {

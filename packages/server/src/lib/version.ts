@@ -3,16 +3,16 @@
 /** The release of Kvorum. A test compares it with package.json. */
 export const KVORUM_VERSION = "0.3.0";
 
-/** The etcd release whose behaviour Kvorum follows; clients ask for it and compare it. */
+/** The etcd release whose behavior Kvorum follows. Clients query and compare this version. */
 export const ETCD_VERSION = "3.7.1";
 
-/** The etcd storage schema of the records that Kvorum keeps and backs up. */
+/** The etcd storage schema of the records that Kvorum stores and backs up. */
 export const STORAGE_VERSION = "3.7.0";
 
-/** The cluster version that this release speaks: its minor with patch 0. */
+/** The cluster version of this release: the etcd minor version with patch 0. */
 export const CLUSTER_VERSION = "3.7.0";
 
-/** True if a cluster version is that of an older release, which a backup may have brought. */
+/** Reports whether a cluster version predates this release's, as one restored from a backup may. */
 export function isOlderVersion(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   const [ownMajor = 0, ownMinor = 0] = CLUSTER_VERSION.split(".").map(Number);
@@ -22,7 +22,7 @@ export function isOlderVersion(version: string): boolean {
 /** The first release of Kvorum. Its members do not report their release. */
 export const FIRST_VERSION = "0.1.0";
 
-/** The lowest of several releases, compared by their three numbers. A suffix is ignored. */
+/** Returns the lowest version, comparing major, minor and patch numerically. A suffix is ignored. */
 export function lowestVersion(versions: readonly [string, ...string[]]): string {
   const parts = (version: string): number[] => version.split(".").map((part) => parseInt(part, 10));
   return versions.reduce((lowest, version) => {
@@ -32,12 +32,12 @@ export function lowestVersion(versions: readonly [string, ...string[]]): string 
   });
 }
 
-/** Whether a release of Kvorum is older than another one. */
+/** Reports whether one Kvorum release is older than another. */
 export function isReleaseBefore(release: string, other: string): boolean {
   return lowestVersion([other, release]) !== other;
 }
 
-/** The answer to `/version`. `release` is the lowest release of Kvorum among the members, if it is known. */
+/** Builds the response body of `/version`. `release` is the lowest Kvorum release among the members, if known. */
 export function versionDocument(clusterVersion: string | undefined, release?: string): string {
   return JSON.stringify({
     etcdserver: ETCD_VERSION,

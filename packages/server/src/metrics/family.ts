@@ -1,15 +1,15 @@
 /**
- * Metrics are read on request: there is no registry and no global state. Each part of the program keeps plain
- * numbers, and a function makes metric families of them.
+ * Metrics are collected on request; there is no registry or global state. Each component maintains plain
+ * numbers, and a function converts them to metric families.
  */
 import type { Histogram } from "./histogram.ts";
 
-/** The labels of one sample in wire form, made by `labels`; where there are many samples, only once. */
+/** The labels of one sample in wire format, built by `labels`. Build them once where there are many samples. */
 export type Labels = string & { readonly "made by labels()": true };
 
 export type Samples<T> = readonly (readonly [labels: Labels, value: T])[];
 
-/** One metric: a value, or one for each set of labels. */
+/** A metric family: a single value, or one value per label set. */
 export type Family =
   | {
       readonly type: "counter" | "gauge";
@@ -24,7 +24,7 @@ export type Family =
       readonly samples: Samples<Histogram>;
     };
 
-/** Values come from a bounded set, never from clients, because each one adds a time series. */
+/** Label values must come from a bounded set, never from clients, because each one adds a time series. */
 export function labels(values: Readonly<Record<string, string>>): Labels {
   const pairs = Object.entries(values).map(([name, value]) => `${name}="${escapeValue(value)}"`);
   return pairs.join(",") as Labels;
@@ -40,7 +40,7 @@ function toSamples<T>(value: T | Samples<T>): Samples<T> {
   return Array.isArray(value) ? (value as Samples<T>) : [[NO_LABELS, value as T]];
 }
 
-/** A value that only grows while the process lives. */
+/** A value that never decreases during the lifetime of the process. */
 export function counter(name: string, help: string, value: number | Samples<number>): Family {
   return { type: "counter", name, help, samples: toSamples(value) };
 }

@@ -1,10 +1,7 @@
-/** Counts values between bounds, and their sum, with a few comparisons for each value. */
+/** Counts observations in buckets and tracks their sum. An observation costs a few comparisons. */
 export class Histogram {
   readonly bounds: readonly number[];
-  /**
-   * For each bound, the number of values up to it and above the one before; the last counts those above all
-   * bounds.
-   */
+  /** Non-cumulative counts, one per upper bound. The last element counts the values above all bounds. */
   readonly #counts: number[];
   #sum = 0;
 
@@ -26,14 +23,14 @@ export class Histogram {
     this.#sum += value;
   }
 
-  /** For each bound the number of values up to it, and at the end the number of all values. */
+  /** Returns the cumulative count for each bound, followed by the total count. */
   totals(): number[] {
     let total = 0;
     return this.#counts.map((count) => (total += count));
   }
 }
 
-/** `count` bounds, each twice the one before. */
+/** Returns `count` exponential bucket bounds, each twice the previous one. */
 export function doublingBounds(first: number, count: number): number[] {
   return Array.from({ length: count }, (_none, place) => first * 2 ** place);
 }

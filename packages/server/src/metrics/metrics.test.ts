@@ -4,7 +4,7 @@ import { counter, gauge, histogram, labels } from "./family.ts";
 import { doublingBounds, Histogram } from "./histogram.ts";
 import { formatFamilies } from "./text-format.ts";
 
-test("a histogram counts a value equal to a bound below it, and values above all bounds last", () => {
+test("histogram bounds are inclusive, and values above all bounds go to the last bucket", () => {
   const seconds = new Histogram(doublingBounds(0.5, 3));
   for (const value of [0, 0.5, 0.51, 2, 7]) seconds.observe(value);
   assert.deepEqual(seconds.bounds, [0.5, 1, 2]);
@@ -12,13 +12,13 @@ test("a histogram counts a value equal to a bound below it, and values above all
   assert.equal(seconds.sum, 10.01);
 });
 
-test("bounds of milliseconds are written as short as they are meant", () => {
+test("millisecond bounds are written without floating-point noise", () => {
   const bounds = doublingBounds(0.0001, 16).map(String);
   assert.deepEqual(bounds.slice(0, 5), ["0.0001", "0.0002", "0.0004", "0.0008", "0.0016"]);
   assert.equal(bounds.at(-1), "3.2768");
 });
 
-test("families are written in the order of their names, with help and type", () => {
+test("families are written in name order, with help and type", () => {
   const seconds = new Histogram([0.25]);
   seconds.observe(0.125);
   seconds.observe(1);
@@ -45,11 +45,11 @@ wait_seconds_count{to="a"} 2
   );
 });
 
-test("a family without samples is left out, as a reader takes a lone head for a metric", () => {
+test("a family without samples is omitted, because a parser would take its header for a metric", () => {
   assert.equal(formatFamilies([gauge("nothing", "None.", [])]), "");
 });
 
-test("characters that would end a line or a label early are escaped", () => {
+test("characters that would terminate a line or a label are escaped", () => {
   const text = formatFamilies([gauge("odd", "a\\b\nc", [[labels({ name: 'say "\\"\n' }), 1]])]);
   assert.equal(text.split("\n")[0], "# HELP odd a\\\\b\\nc");
   assert.equal(text.split("\n")[2], 'odd{name="say \\"\\\\\\"\\n"} 1');

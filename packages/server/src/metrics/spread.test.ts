@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Spread } from "./spread.ts";
 
-test("a spread has the bounds, the average and the standard deviation of its values", () => {
+test("running statistics track the minimum, maximum, average and standard deviation", () => {
   const spread = new Spread();
   assert.deepEqual([spread.count, spread.standardDeviation], [0, 0]);
   for (const value of [2, 4, 4, 4, 5, 5, 7, 9]) spread.observe(value);

@@ -1,11 +1,11 @@
-/** Summarizes values without keeping them. */
+/** Running statistics over a stream of values, without storing the values. */
 export class Spread {
   count = 0;
   last = 0;
   average = 0;
   minimum: number = Infinity;
   maximum: number = -Infinity;
-  /** The sum of the squared distances from the average (Welford's method). */
+  /** The sum of squared deviations from the mean (Welford's method). */
   #squares = 0;
 
   get standardDeviation(): number {

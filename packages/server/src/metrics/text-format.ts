@@ -1,10 +1,10 @@
-/** Prometheus' text format, version 0.0.4. */
+/** The Prometheus text format, version 0.0.4. */
 import type { Family, Labels } from "./family.ts";
 import type { Histogram } from "./histogram.ts";
 
 export const TEXT_FORMAT = "text/plain; version=0.0.4; charset=utf-8";
 
-/** Families may come in any order, each once; those without samples are left out. */
+/** Families may be in any order, but must be unique. Families without samples are omitted. */
 export function formatFamilies(families: readonly Family[]): string {
   return families
     .filter(({ samples }) => samples.length > 0)

@@ -9,7 +9,7 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { compareFiles } from "./compare-files.ts";
 
-/** A version of a key; a deletion without a value. */
+/** Returns a version of a key, or a tombstone if there is no value. */
 function version(main: number, key: string, value?: string): BucketEntry {
   const pair = { key: Buffer.from(key), value: Buffer.from(value ?? ""), modRevision: main };
   return {
@@ -33,7 +33,7 @@ async function differences(before: BucketEntry[], after: BucketEntry[]): Promise
   );
 }
 
-test("keys that were added, changed and removed are found in order", async () => {
+test("added, changed and removed keys are reported in key order", async () => {
   const common = [version(2, "same", "1"), version(3, "gone", "2"), version(4, "b", "3")];
   const later = [version(5, "gone"), version(6, "b", "4"), version(7, "a", "5")];
   assert.deepEqual(await differences(common, [...common, ...later]), [
@@ -43,7 +43,7 @@ test("keys that were added, changed and removed are found in order", async () =>
   ]);
 });
 
-test("the same values in files of two clusters are no difference", async () => {
+test("equal values in files from two clusters are not reported", async () => {
   const [one, other] = [
     [version(2, "a", "1"), version(3, "b", "1")],
     [version(3, "a", "1"), version(2, "b", "2")],

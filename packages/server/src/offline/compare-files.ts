@@ -1,6 +1,7 @@
 /**
- * Finds the keys that differ between two snapshot files. A file has versions in the order of their revisions, so each
- * is read twice: to find the newest version of each key, and to load those that may differ.
+ * Finds the keys that differ between two snapshot files. A file stores versions in revision order, so each
+ * file is read twice: first to find the latest version of each key, then to load the versions that may
+ * differ.
  */
 import { KeyValue } from "@kvorum/proto";
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
@@ -12,7 +13,7 @@ import { isTombstoneKey } from "../mvcc/revision.ts";
 import { readVerified } from "./verified-snapshot.ts";
 import { walk } from "./walk-file.ts";
 
-/** A key, and its newest version in each file: undefined where the key does not exist. */
+/** A key and its latest version in each file. A version is undefined if the key does not exist in that file. */
 export interface FileDifference {
   readonly key: Uint8Array;
   readonly before: KeyValue | undefined;
@@ -25,7 +26,7 @@ interface Newest {
   readonly checksum: number;
 }
 
-/** The newest version of each key. */
+/** Returns the latest version of each key. */
 async function newestVersions(source: RandomAccessSource): Promise<Map<string, Newest>> {
   const newest = new Map<string, Newest>();
   await walk(source, (bucket, { key, value }) => {
@@ -37,7 +38,7 @@ async function newestVersions(source: RandomAccessSource): Promise<Map<string, N
   return newest;
 }
 
-/** The keys that one file has, and the other one does not have in the same version. */
+/** Returns the keys of `own` that are missing from `other` or have a different version there. */
 function unlike(own: ReadonlyMap<string, Newest>, other: ReadonlyMap<string, Newest>): string[] {
   return [...own.keys()].filter((key) => {
     const [a, b] = [own.get(key), other.get(key)];
@@ -54,14 +55,14 @@ async function load(
   const found = new Map<string, KeyValue>();
   await walk(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key || !wanted.has(bytesToKey(key))) return;
-    // The entry's memory is used again.
+    // Copy the value, because the entry's buffer is reused.
     const version = KeyValue.decode(Buffer.from(value));
     found.set(bytesToKey(version.key), version);
   });
   return found;
 }
 
-/** In the order of keys. Leases, and how often a key was written, do not count. */
+/** Returns the differences in key order. Only values are compared, not leases or version counts. */
 export function compareFiles(
   fs: FileSystem,
   before: string,

@@ -1,4 +1,4 @@
-/** Reclaims disk space of deleted data in the data directory of a member that does not run. */
+/** Reclaims the disk space of deleted data in the data directory of a stopped member. */
 import type { Env } from "../env/env.ts";
 import type { Engines } from "../storage/engine.ts";
 import { openStoreDir, requireStore } from "../storage/store-dir.ts";
@@ -9,7 +9,10 @@ export interface Defragmented {
   readonly bytesAfter: number;
 }
 
-/** Throws for a directory without a store, and like `openStoreDir`, for example for one that is in use. */
+/**
+ * Throws if the directory has no store. Also throws the errors of `openStoreDir`, for example if the
+ * directory is in use.
+ */
 export async function defragmentStore(
   { env, engines }: { readonly env: Env; readonly engines: Engines },
   dataDir: string,
@@ -20,7 +23,7 @@ export async function defragmentStore(
   try {
     const bytesBefore = await backend.sizeBytes();
     await backend.defragment();
-    // The member must be able to go on from here, whenever this process ends.
+    // Fix the ownership first, so that the member can start no matter when this process exits.
     await env.fs.handOver?.(store.directory);
     await store.accept();
     return { bytesBefore, bytesAfter: await backend.sizeBytes() };

@@ -25,14 +25,14 @@ const stored = gunzipSync(
   readFileSync(join(import.meta.dirname, "../backup/testdata/etcd-3.7.1.db.gz")),
 );
 
-test("a file saved by etcd 3.7.1 has the hash that etcdutl 3.7.1 gave it", async () => {
+test("the hash of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {
   const fs = await diskWith(stored);
   const expected = { hash: 2_251_919_026, hashRevision: 7, compactRevision: 3 };
   assert.deepEqual(await readHashKv(fs, "/file.db", 0), expected);
   assert.deepEqual(await readHashKv(fs, "/file.db", 7), expected);
 });
 
-test("a revision that cannot be read is told in etcd's words", async () => {
+test("an unreadable revision is reported with etcd's message", async () => {
   const fs = await diskWith(stored);
   await assert.rejects(readHashKv(fs, "/file.db", 2), {
     message: "mvcc: required revision has been compacted",
@@ -42,7 +42,7 @@ test("a revision that cannot be read is told in etcd's words", async () => {
   });
 });
 
-test("versions after the revision, and old ones of a compaction, do not count", async () => {
+test("versions after the revision and compacted versions are not hashed", async () => {
   const record = (main: number, key: string, value: string) => ({
     key: encodeRevisionKey({ main, sub: 0, isTombstone: false }),
     value: KeyValue.encode(KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value) })),

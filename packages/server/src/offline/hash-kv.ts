@@ -1,6 +1,6 @@
 /**
- * Computes the HashKV of a snapshot file; the member it was taken from gives the same. It walks the file three
- * times: to find the compact revision, to find the last version of each key, and to compute the hash.
+ * Computes the HashKV of a snapshot file, which equals that of the member it was taken from. Reads the file
+ * three times: to find the compact revision, to find the latest version of each key, and to compute the hash.
  */
 import { KeyValue } from "@kvorum/proto";
 import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
@@ -24,7 +24,7 @@ const MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 
-/** The revisions that a member would know after loading the file. */
+/** The compact and current revisions that a member would have after loading the file. */
 class History {
   compactRevision = -1;
   currentRevision = 1;
@@ -39,7 +39,7 @@ class History {
     }
   }
 
-  /** The revision to hash at. Throws with etcd's texts for one that cannot be read. */
+  /** Resolves the revision to hash at. Throws with etcd's messages if it is compacted or in the future. */
   revision(asked: number): number {
     const current = Math.max(this.currentRevision, this.compactRevision);
     if (asked > 0 && asked < this.compactRevision) {
@@ -50,7 +50,7 @@ class History {
   }
 }
 
-/** The last version of each key at a revision, by the key of its record. */
+/** Tracks the record key of each key's latest version as of a revision. */
 class Latest {
   readonly #byKey = new Map<string, string>();
   readonly #revision: number;
@@ -66,13 +66,13 @@ class Latest {
     else this.#byKey.set(userKey, bytesToKey(key));
   }
 
-  /** The records that a compaction keeps; as in etcd, an empty set keeps everything. */
+  /** The records that a compaction keeps. As in etcd, an empty set keeps everything. */
   kept(): ReadonlySet<string> {
     return new Set(this.#byKey.values());
   }
 }
 
-/** `revision` 0 stands for the newest. Throws `CorruptionError` for a file that is not a sound image. */
+/** A `revision` of 0 means the latest. Throws `CorruptionError` if the file is not a valid image. */
 export async function readHashKv(
   fs: FileSystem,
   path: string,

@@ -4,8 +4,8 @@ import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import type { BucketImport } from "./store-import.ts";
 
 /**
- * Hands every entry of a snapshot file to the import, in one walk that also checks the file's structure. Throws
- * `CorruptionError`, and the errors of the import.
+ * Passes every entry of a snapshot file to the import, in one pass that also validates the file's structure.
+ * Throws `CorruptionError` and the import's errors.
  */
 export async function importBuckets(source: RandomAccessSource, to: BucketImport): Promise<void> {
   const image = await ImageReader.open(source);

@@ -1,6 +1,7 @@
 /**
- * Work on files without a running member: the part of the server's code that a command line needs. Each function loads
- * what it needs itself, because loading all of it would take longer than most of the work.
+ * Offline operations on files, without a running member: the part of the server code that the CLI needs. Each
+ * function imports its dependencies lazily, because loading all of them would take longer than most
+ * operations.
  */
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
@@ -25,7 +26,7 @@ export type { SnapshotStatus } from "./status.ts";
 
 const ROOT = 0;
 
-/** Files that root writes get the owner of the directory, so that the member can go on there. */
+/** Files written as root get the owner of their directory, so that the member can still use them. */
 async function openWorld(logLevel: LogLevel): Promise<RescueWorld> {
   const { classicLevels } = await import("../storage/level/level-twin.ts");
   const own = createNodeEnv({ logLevel });
@@ -33,27 +34,30 @@ async function openWorld(logLevel: LogLevel): Promise<RescueWorld> {
   return { env, engines: classicLevels(env) };
 }
 
-/** The status of a snapshot file. Throws for a file that is missing or not a sound image. */
+/** Returns the status of a snapshot file. Throws if the file is missing or not a valid image. */
 export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
   const { readStatus } = await import("./status.ts");
   return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path);
 }
 
-/** The hash of a snapshot file's history at a revision, 0 for the newest. Like etcdutl, it ignores the digest. */
+/**
+ * Returns the hash of a snapshot file's history at a revision (0 for the latest). Like etcdutl, it ignores
+ * the digest.
+ */
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
   const { readHashKv } = await import("./hash-kv.ts");
   return readHashKv(createNodeEnv({ logLevel: "warn" }).fs, path, revision);
 }
 
-/** The keys that differ between two snapshot files, in order. Throws as `snapshotStatus`. */
+/** Returns the keys that differ between two snapshot files, in order. Throws like `snapshotStatus`. */
 export async function compareSnapshots(before: string, after: string): Promise<FileDifference[]> {
   const { compareFiles } = await import("./compare-files.ts");
   return compareFiles(createNodeEnv({ logLevel: "warn" }).fs, before, after);
 }
 
 /**
- * Builds the data directory of a member of a new cluster from a snapshot file of etcd or Kvorum. A failure
- * leaves nothing behind. Errors have etcdutl's texts where it has one.
+ * Builds the data directory of a member of a new cluster from an etcd or Kvorum snapshot file. A failure
+ * leaves no files behind. Errors use etcdutl's messages where they exist.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
@@ -66,27 +70,31 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
 }
 
 /**
- * Reclaims disk space of deleted data in a data directory, whose member must not run. Throws for a directory
- * that is not a member's or is in use. Only root may name a directory of another user.
+ * Reclaims the disk space of deleted data in a stopped member's data directory. Throws if it is not a
+ * member's directory or is in use. Only root may defragment a directory owned by another user.
  */
 export async function defragmentDataDir(dataDir: string): Promise<Defragmented> {
   const { defragmentStore } = await import("./defragment.ts");
   return defragmentStore(await openWorld("warn"), dataDir);
 }
 
-/** A rescue shows what is left of a cluster that has lost its quorum, and goes on with it. */
+/**
+ * A planned recovery of a cluster that has lost its quorum: the recoverable state, and the action that
+ * recovers it.
+ */
 export interface Rescue {
   readonly remains: Remains;
   /**
-   * Makes a cluster of one of the newest survivor, and keeps the others from starting again. May be repeated after an
-   * interruption. Rejects if a member runs again, or if the directory has changed.
+   * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from
+   * restarting. Can be rerun after an interruption. Rejects if a member is running again or the directory has
+   * changed.
    */
   readonly carryOut: () => Promise<void>;
 }
 
 /**
- * Reads the data directories of stopped members, and writes nothing. Rejects as `findSurvivors`. `certificate`: shown
- * to members that might still run.
+ * Reads the data directories of stopped members without modifying them. Rejects like `findSurvivors`.
+ * `certificate` is presented to members that might still be running.
  */
 export async function openRescue(
   places: readonly DataPlace[],

@@ -7,7 +7,7 @@ import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
 import { etcdSnapshot, Machine, worldOf } from "./testing/restore-machine.ts";
 
-/** Yields a machine for each file system change at which a restore can be killed. */
+/** Yields one machine for each file system mutation at which a restore can be killed. */
 async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
   for (let n = 0, isDone = false; !isDone; n++) {
     const machine = await Machine.with(etcdSnapshot());
@@ -57,7 +57,7 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
   }
 }
 
-test("a rerun keeps a log that a member has written to", async () => {
+test("a rerun preserves a log that a member has written to", async () => {
   for await (const machine of killedRestores("/wal")) {
     if (!(await hasWal(machine.env.fs, "/wal"))) continue;
     const { wal } = await openWal(machine.env, "/wal");

@@ -1,7 +1,8 @@
 /**
- * Makes a restore atomic. It locks the data directory, builds `member` in a staging directory, and commits with one
- * rename. Staging is inside the data directory, which may be a mount point. A separate WAL directory cannot be part
- * of that rename, so its log is written first, and the next run removes it if the commit did not follow.
+ * Makes a restore atomic. It locks the data directory, builds `member` in a staging directory, and commits
+ * with a single rename. The staging directory is inside the data directory, which may be a mount point. A
+ * separate WAL directory cannot be part of that rename, so its log is written first, and the next run removes
+ * it if the commit never happened.
  */
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -20,7 +21,10 @@ import { preparedName } from "../wal/segment-allocator.ts";
 import { listSegments } from "../wal/segment-files.ts";
 import { readWal } from "../wal/wal-reader.ts";
 
-/** Creates the directory `path` and locks it; undefined if the lock is held. The result unlocks and removes it. */
+/**
+ * Creates and locks the directory `path`. Resolves to a function that unlocks and removes it, or to undefined
+ * if the lock is already held.
+ */
 export type TryLock = (path: string) => Promise<(() => Promise<void>) | undefined>;
 
 export interface Directories {
@@ -28,9 +32,9 @@ export interface Directories {
   readonly walDir: string;
 }
 
-/** A file in the staging directory with the path of the separate WAL directory that the restore writes to. */
+/** A file in the staging directory that records the path of the separate WAL directory being written. */
 const WAL_RECORD = "WAL-DIR";
-/** A directory with only these counts as empty. A new ext4 volume has `lost+found`. */
+/** A directory that contains only these entries is considered empty. A new ext4 volume has `lost+found`. */
 const IGNORED: ReadonlySet<string> = new Set(["lost+found", RESTORE_LOCK, RESTORE_STAGING]);
 
 export class RestoreTargets {
@@ -40,7 +44,7 @@ export class RestoreTargets {
   readonly #staged: Directories;
   /** Undefined if the log is inside `member`. */
   readonly #separateWal: string | undefined;
-  /** Steps that release what was acquired, in order of acquisition. */
+  /** Cleanup steps for the acquired locks, in order of acquisition. */
   readonly #releases: (() => Promise<void>)[] = [];
 
   constructor(fs: FileSystem, tryLock: TryLock, { dataDir, walDir }: Directories) {
@@ -56,11 +60,14 @@ export class RestoreTargets {
     };
   }
 
-  /** Commits what `write` has durably written. Rejects with `ValueError` if a target is locked or not empty. */
+  /**
+   * Runs `write`, which must write durably, and commits its output. Rejects with `ValueError` if a target is
+   * locked or not empty.
+   */
   async fill(write: (staged: Directories) => Promise<void>): Promise<void> {
     const [dataDir, walDir] = [this.#dataDir, this.#separateWal];
     const isRerun = await hasUnfinishedRestore(this.#fs, dataDir).catch(() => false);
-    // Directories of a member are refused before a lock is created in them.
+    // Reject a member's directories before creating a lock in them.
     if (!isRerun) await this.#requireEmpty(false);
     try {
       await this.#lock(dataDir);
@@ -88,7 +95,8 @@ export class RestoreTargets {
       await fs.rename(`${staging}/member`, `${this.#dataDir}/member`);
     } catch (error) {
       await this.#rollBack();
-      // A directory in which a member refused to start stays so until a restore succeeds.
+      // On a rerun, keep the staging directory, so that a member still refuses to start here until a restore
+      // succeeds.
       if (!isRerun) await fs.remove(staging);
       throw error;
     }
@@ -103,7 +111,7 @@ export class RestoreTargets {
     const unlock = await this.#tryLock(path);
     if (unlock === undefined) {
       throw new ValueError(
-        `another restore into ${quote(directory)} is running: wait for it to end`,
+        `another restore into ${quote(directory)} is running: wait for it to finish`,
       );
     }
     this.#releases.push(async () => {
@@ -116,7 +124,7 @@ export class RestoreTargets {
   /** The messages are etcdutl's. */
   async #requireEmpty(isRerun: boolean): Promise<void> {
     const [fs, dataDir, walDir] = [this.#fs, this.#dataDir, this.#separateWal];
-    // A start that was refused since the first run may have added files, such as the certificates of --auto-tls.
+    // A failed member start since the first run may have added files, such as the --auto-tls certificates.
     const isUsable = isRerun
       ? await hasUnfinishedRestore(fs, dataDir)
       : await isEmpty(fs, dataDir, walDir);
@@ -128,7 +136,7 @@ export class RestoreTargets {
     }
   }
 
-  /** Removes what this run or an earlier one has written and not committed. */
+  /** Removes the uncommitted output of this run or an earlier one. */
   async #rollBack(): Promise<void> {
     const [fs, staging, walDir] = [this.#fs, this.#staged.dataDir, this.#separateWal];
     if ((await tryStat(fs, `${staging}/member`)) === undefined) return;
@@ -146,7 +154,7 @@ function isSamePath(a: string, b: string): boolean {
   return pathWithin(a, b)?.length === 0;
 }
 
-/** A missing directory is empty. `other`, the restore's other target, may be inside it. */
+/** A missing directory is considered empty. `other`, the restore's other target, may be nested inside it. */
 async function isEmpty(
   fs: FileSystem,
   directory: string,
@@ -160,7 +168,10 @@ async function isEmpty(
   }
 }
 
-/** Keeps a log that a member has written to: the directory may have been reused since the interrupted restore. */
+/**
+ * Preserves a log that a member has written to: the directory may have been reused since the interrupted
+ * restore.
+ */
 async function removeUnusedWal(fs: FileSystem, walDir: string): Promise<void> {
   if (await hasWal(fs, walDir)) {
     const { entries, hardState } = (await readWal(fs, walDir)).content;

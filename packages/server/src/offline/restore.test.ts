@@ -26,7 +26,7 @@ function texts({ kvs }: RangeResponse): [key: string, value: string][] {
 
 const LEASE_ID = 0x58eea2023e165a07n;
 
-test("a file of etcd becomes the state of a member of a new cluster", async () => {
+test("an etcd snapshot is restored as a member of a new cluster", async () => {
   const machine = await Machine.with(etcdSnapshot());
   await machine.restore();
   const state = await machine.load();
@@ -65,7 +65,7 @@ test("a file of etcd becomes the state of a member of a new cluster", async () =
   ]);
 });
 
-test("the log begins after the founding, so that no member can be built without the data", async () => {
+test("the log starts after the bootstrap entries, so that no member can be built without the restored data", async () => {
   const machine = await Machine.with(etcdSnapshot());
   await machine.restore();
   const { log } = await machine.load();
@@ -90,7 +90,7 @@ test("all members of the new cluster restore the same cluster", async () => {
   assert.deepEqual([ids.size, clusters.size], [2, 1]);
 });
 
-test("a bumped revision is the store's, and all before it is compacted", async () => {
+test("a bumped revision becomes the store's revision, and all earlier ones are compacted", async () => {
   const machine = await Machine.with(etcdSnapshot());
   await machine.restore({ bumpRevision: 1_000_000n, markCompacted: true });
   const state = await machine.load();
@@ -99,7 +99,10 @@ test("a bumped revision is the store's, and all before it is compacted", async (
   assert.equal(texts(range(state, "a")).length, 3, "the keys themselves stay");
 });
 
-/** The record that `etcdutl snapshot restore --bump-revision` leaves, and `more` buckets. */
+/**
+ * Returns a snapshot with the record that `etcdutl snapshot restore --bump-revision` writes, plus `more`
+ * buckets.
+ */
 function bumpedSnapshot(more: readonly BucketSource[] = []): Promise<Buffer> {
   const revision = encodeRevisionKey({ main: 500, sub: 0, isTombstone: false });
   const sources: BucketSource[] = [
@@ -110,7 +113,7 @@ function bumpedSnapshot(more: readonly BucketSource[] = []): Promise<Buffer> {
   return openSnapshotStream(sources).then(({ chunks }) => collect(chunks));
 }
 
-test("the record that etcdutl leaves for a bump is no key, but counts for hashes", async () => {
+test("etcdutl's revision bump record is not a key, but is included in hashes", async () => {
   const machine = await Machine.with(await bumpedSnapshot());
   await machine.restore();
   const { store } = await machine.load();
@@ -120,8 +123,7 @@ test("the record that etcdutl leaves for a bump is no key, but counts for hashes
   const { hash } = await store.hashByRevision(0);
   const ofNothing = crc32c(Buffer.from("key"));
   assert.equal(hash, crc32c(record, ofNothing));
-  // Members of the first release do not have the record of a bumped revision. Their hash must match all the
-  // same.
+  // Members of the first release lack the record of a bumped revision. Their hash must still match.
   assert.equal((await store.hashByRevision(0, true)).hash, ofNothing);
   const txn = store.beginWrite();
   txn.put(Buffer.from("k"), Buffer.from("v"), 0n);
@@ -135,7 +137,7 @@ test("the record that etcdutl leaves for a bump is no key, but counts for hashes
   assert.deepEqual(await both(), before);
 });
 
-test("a new cluster decides its own version, whatever downgrade the file had planned", async () => {
+test("a new cluster decides its own version and ignores a downgrade planned in the file", async () => {
   const downgrade = Buffer.from('{"target-version":"3.6.0","enabled":true}');
   const ofCluster = memoryBucket("cluster", [
     { key: Buffer.from("clusterVersion"), value: Buffer.from("3.6.0") },
@@ -148,7 +150,7 @@ test("a new cluster decides its own version, whatever downgrade the file had pla
   assert.equal(backend.get(buckets.cluster, Buffer.from("downgrade")), undefined);
 });
 
-test("what a cluster has set for all its members counts in the new one", async () => {
+test("cluster-wide settings carry over to the new cluster", async () => {
   const text = '{"quota-backend-bytes":"8GiB"}';
   const ofCluster = memoryBucket("cluster", [
     { key: Buffer.from("clusterVersion"), value: Buffer.from("3.7.0") },
@@ -189,14 +191,14 @@ const refusals: { what: string; options: Partial<RestoreOptions>; message: strin
 ];
 
 for (const { what, options, message } of refusals) {
-  test(`a restore with ${what} is refused and leaves nothing behind`, async () => {
+  test(`a restore with ${what} is rejected and leaves nothing behind`, async () => {
     const machine = await Machine.with(etcdSnapshot());
     await assert.rejects(machine.restore(options), { message });
     assert.deepEqual(await machine.env.fs.readdir("/"), ["file.db"]);
   });
 }
 
-test("an altered file is refused, unless its hash is not to be checked", async () => {
+test("an altered file is rejected unless the hash check is skipped", async () => {
   const snapshot = etcdSnapshot();
   snapshot[snapshot.length - 1]! ^= 1;
   const machine = await Machine.with(snapshot);
@@ -206,7 +208,7 @@ test("an altered file is refused, unless its hash is not to be checked", async (
   assert.equal((await machine.load()).store.currentRevision, 7);
 });
 
-test("a file without hash is refused, unless its hash is not to be checked", async () => {
+test("a file without a hash is rejected unless the hash check is skipped", async () => {
   const machine = await Machine.with(etcdSnapshot().subarray(0, -32));
   await assert.rejects(machine.restore(), {
     message: "snapshot missing hash but --skip-hash-check=false",
@@ -215,14 +217,14 @@ test("a file without hash is refused, unless its hash is not to be checked", asy
   assert.equal((await machine.load()).store.keysTotal, 3);
 });
 
-test("a file that ends early is refused and leaves nothing behind", async () => {
+test("a truncated file is rejected and leaves nothing behind", async () => {
   const machine = await Machine.with(etcdSnapshot().subarray(0, 4 * 4096));
   await machine.env.fs.mkdir("/data", 0o700);
   await assert.rejects(machine.restore({ skipHashCheck: true }), /truncated/);
   assert.deepEqual(await machine.env.fs.readdir("/data"), []);
 });
 
-test("a data directory is not restored into twice", async () => {
+test("a second restore into the same data directory is rejected", async () => {
   const machine = await Machine.with(etcdSnapshot());
   await machine.restore();
   await assert.rejects(machine.restore(), {
@@ -256,7 +258,7 @@ test("the cluster id depends on the restored data and the revision bump, and on 
   assert.equal(await idOf(await withEntry("cluster", "clusterVersion", "3.6.0")), ids[1]);
 });
 
-test("directories with only lost+found count as empty, and keep it", async () => {
+test("directories with only lost+found are considered empty, and lost+found is preserved", async () => {
   const machine = await Machine.with(etcdSnapshot());
   const { fs } = machine.env;
   for (const volume of ["/data", "/wal"]) await createPrivateDirectory(fs, `${volume}/lost+found`);

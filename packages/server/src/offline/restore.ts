@@ -1,12 +1,11 @@
 /**
- * Turns a snapshot file into the data directory of a member of a new cluster. Every member named in
+ * Turns a snapshot file into the data directory of a member of a new cluster. Every member in
  * `initialCluster` restores the same file and reaches the same state: the file's keys, leases, alarms and
- * users, a new membership, and a log that begins after the entries that would have founded the cluster. The log
- * does not hold those entries, so a member that joins later cannot be built from the log alone, without the
- * restored data.
+ * users, a new membership, and a log that starts after the bootstrap entries. Because the log omits those
+ * entries, a member that joins later cannot be built from the log alone and must receive the restored data.
  *
- * The cluster id depends on the restored data, so that members with other data, or with none, are refused as members
- * of another cluster.
+ * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
+ * belonging to another cluster.
  */
 import { DigestSource } from "../backup/digest.ts";
 import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
@@ -39,15 +38,18 @@ export interface RestoreOptions {
   readonly dataDir: string;
   /** Must be empty or missing. Empty: inside `dataDir`. */
   readonly walDir: string;
-  /** `name=url,name=url,…`, as the daemon's `--initial-cluster`. */
+  /** `name=url,name=url,…`, as in the daemon's `--initial-cluster`. */
   readonly initialCluster: string;
   readonly initialClusterToken: string;
   readonly initialAdvertisePeerUrls: readonly string[];
-  /** Accepts a file without a digest or with a wrong one, such as a file copied from a data directory. */
+  /** Accepts a file with a missing or wrong digest, such as a file copied from a data directory. */
   readonly skipHashCheck: boolean;
   /** Added to the revision of the last write; 0 leaves that revision unchanged. */
   readonly bumpRevision: bigint;
-  /** Must be true with a bump, and false without. Everything up to the new revision then reads as compacted. */
+  /**
+   * Must be true if and only if the revision is bumped. All revisions up to the new one then read as
+   * compacted.
+   */
   readonly markCompacted: boolean;
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
 }
@@ -56,7 +58,7 @@ export interface RestoreWorld {
   readonly env: Env;
   readonly engines: Engines;
   readonly tryLock: TryLock;
-  /** Creates the files of an engine in a directory, which exists and is empty. */
+  /** Creates the storage engine's files in an existing, empty directory. */
   readonly startImport: (directory: string) => BucketImport;
 }
 
@@ -98,8 +100,8 @@ function foundingOf(options: RestoreOptions): Promise<Founding> {
 }
 
 /**
- * Computes the digest while the import reads the file. If the file is not as it was saved, the digest error is
- * reported, whatever error the import had.
+ * Computes the digest while the import reads the file. A digest mismatch takes precedence over any error from
+ * the import.
  */
 async function writeVerifiedStore(
   world: RestoreWorld,
@@ -119,7 +121,7 @@ interface StoreContent {
   readonly founding: Founding;
 }
 
-/** Resolves to `founding` with the id of the restored cluster. */
+/** Resolves to `bootstrap` with the id of the restored cluster. */
 async function writeStore(
   world: RestoreWorld,
   options: RestoreOptions,
@@ -153,7 +155,7 @@ async function importFile(source: RandomAccessSource, into: BucketImport): Promi
   }
 }
 
-/** Writes the records that the file does not have, and the checkpoint of the founded cluster. */
+/** Writes the records that the file lacks, and the checkpoint of the bootstrapped cluster. */
 async function foundCluster(
   backend: Backend,
   options: RestoreOptions,
@@ -162,7 +164,7 @@ async function foundCluster(
   const changes = founding.entries.map((entry) =>
     decodeMemberChange(decodeConfChangeV1(entry.data).context),
   );
-  // The cluster version is left to the first leader, whose request gives the cluster its origin id.
+  // The first leader sets the cluster version, and its request also assigns the cluster's origin id.
   const cluster = await Cluster.load(backend);
   bumpRevision(backend, options, revision);
   for (const change of changes) {
@@ -173,14 +175,14 @@ async function foundCluster(
   await backend.checkpoint(() => applied);
 }
 
-/** The point of the log at which the cluster has been founded. */
+/** Returns the log position and membership right after bootstrap. */
 function appliedAfter({ hardState }: Founding, changes: readonly MemberChange[]): SnapshotMetadata {
   const voters = changes.map(({ member }) => member.id);
   const confState = { ...createConfState(), voters };
   return { index: hardState.commit, term: hardState.term, confState };
 }
 
-/** The store takes its revision from the newest record or compaction mark, whichever is higher. */
+/** The store derives its revision from the latest record or the compaction mark, whichever is higher. */
 function bumpRevision(backend: Backend, options: RestoreOptions, latest: number): void {
   if (options.bumpRevision === 0n || !options.markCompacted) return;
   const bumped = BigInt(latest) + options.bumpRevision;

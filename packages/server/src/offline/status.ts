@@ -1,4 +1,4 @@
-/** The status of a snapshot file, after the checks that a restore makes. */
+/** Computes the status of a snapshot file, applying the same checks as a restore. */
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "../backup/snapshot-status.ts";
 import type { FileSystem } from "../env/file-system.ts";

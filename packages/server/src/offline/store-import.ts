@@ -1,10 +1,9 @@
 /**
- * Creates the files of a store's engine from a snapshot file. Records have etcd's form on both sides, except
- * the history of the keys, which the store keeps in two parts.
+ * Creates the storage engine's files from a snapshot file. Records keep etcd's format, except for the key
+ * history, which the store splits into two parts.
  *
- * The file's members, its cluster version, a planned downgrade and the position in the Raft log belong to the
- * cluster that it was taken from, and are left out. What that cluster had set for all its members counts in the new one,
- * too.
+ * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster
+ * and are omitted. Cluster-wide settings carry over to the new cluster.
  */
 import { BUCKET_NAME } from "../backup/buckets/names.ts";
 import { ContentDigest } from "../backup/content-digest.ts";
@@ -17,7 +16,7 @@ import { type Bucket, buckets } from "../storage/buckets.ts";
 import type { EngineFill } from "../storage/engine.ts";
 import { StoreFill } from "../storage/store-fill.ts";
 
-/** Bytes that are collected before they go to the engine; they fit into a CPU's cache. */
+/** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;
 
 /** Buckets that are copied without changes. */
@@ -36,20 +35,20 @@ const COMPACT_MARKS: ReadonlySet<string> = new Set(
 export interface Imported {
   /** The main revision of the last write, or 0 if there was none. */
   readonly revision: number;
-  /** Covers the entries that were imported, and none of those left out. */
+  /** The digest of the imported entries. Omitted entries are not included. */
   readonly digest: Uint8Array;
 }
 
-/** Takes a snapshot file's entries. */
+/** Consumes the entries of a snapshot file. */
 export interface BucketImport {
   /**
-   * Takes the next entries of a bucket, in order of key. Resolves when it can take more and no longer needs
-   * these. Rejects with `CorruptionError` or `DecodeError`, or when an earlier write has failed.
+   * Imports the next entries of a bucket, in key order. Resolves when it is ready for more and is done with
+   * these. Rejects with `CorruptionError` or `DecodeError`, or if an earlier write has failed.
    */
   write(bucket: string, entries: readonly EntrySlice[]): Promise<void>;
   /** Resolves when everything is durable. */
   finish(): Promise<Imported>;
-  /** To be called at the end, also after a failure. */
+  /** Must always be called, even after a failure. */
   close(): Promise<void>;
 }
 
@@ -57,7 +56,7 @@ export class StoreImport implements BucketImport {
   readonly #engine: EngineFill;
   readonly #store: StoreFill;
   readonly #digest = new ContentDigest();
-  /** Bytes of entries that the engine does not have yet. */
+  /** The size of the buffered entries that have not been written to the engine. */
   #collected = 0;
   #revision = 0;
   #skippedTo: Uint8Array | undefined;
@@ -123,7 +122,7 @@ export class StoreImport implements BucketImport {
   }
 }
 
-/** The store's bucket for an entry of the file's bucket `name`; undefined if the entry is left out. */
+/** Returns the store bucket for an entry of the file's bucket `name`, or undefined if the entry is omitted. */
 function destinationOf(name: string, key: Uint8Array): Bucket | undefined {
   if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) return buckets.cluster;
   if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {

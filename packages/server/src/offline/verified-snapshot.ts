@@ -4,7 +4,10 @@ import { FileSource, type RandomAccessSource } from "../backup/random-access-sou
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 
-/** Resolves to the result of `read` unless the digest is wrong. A copy of etcd's database file has none, and passes. */
+/**
+ * Resolves to the result of `read`, or rejects if the digest is wrong. A copy of etcd's database file has no
+ * digest and is accepted.
+ */
 export async function readVerified<T>(
   fs: FileSystem,
   path: string,

@@ -1,10 +1,12 @@
-/** Reads a snapshot file from its first entry to its last. */
 import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
 import { ImageReader } from "../backup/bolt/image-reader.ts";
 import { PageUse } from "../backup/bolt/page-use.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 
-/** Calls `visit` with every entry of a bucket, in order, and checks the file's structure. */
+/**
+ * Calls `visit` for every entry of every bucket of a snapshot file, in order, and validates the file's
+ * structure.
+ */
 export async function walk(
   source: RandomAccessSource,
   visit: (bucket: string, entry: BucketEntry) => void,

@@ -1,18 +1,18 @@
-/** Finds members of a cluster that still run. A rescue beside them would split the cluster. */
+/** Detects members of a cluster that are still running. A recovery while they run would cause a split brain. */
 import { quorumOf } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import type { Member } from "../../membership/member.ts";
 import type { Survivor } from "./survivor.ts";
 
 /**
- * A peer URL tells this of the process behind it; undefined if there is none. `unknown`: it speaks TLS, and wants a
- * certificate first.
+ * The result of probing a peer URL. Undefined if no member is listening. `unknown` means a TLS server that
+ * requires a client certificate.
  */
 export type PeerAnswer = { readonly clusterId: bigint } | "unknown" | undefined;
 
 export type AskPeer = (url: string) => Promise<PeerAnswer>;
 
-/** Rejects with ValueError if any member that the survivors know still runs. */
+/** Rejects with `ValueError` if any member known to the surviving members is still running. */
 export async function refuseWhileAnswering(
   survivors: readonly Survivor[],
   ask: AskPeer,
@@ -41,13 +41,13 @@ export async function refuseWhileAnswering(
   throw new ValueError(
     votes >= quorumOf(voters.length)
       ? `the cluster still has its quorum (${names.join(", ")}): start the other members as before`
-      : `members still run (${names.join(", ")}): stop them, and name their data directories too`,
+      : `members are still running (${names.join(", ")}): stop them and pass their data directories too`,
   );
 }
 
 function strangerText({ member, url }: { member: Member; url: string }): string {
   return (
-    `something answers at ${url}, the peer URL of ${member.name || "a member"}, and wants a certificate: ` +
-    "stop it, or give a member's certificate by --cert and --key"
+    `a server at ${url}, the peer URL of ${member.name || "a member"}, requires a client certificate: ` +
+    "stop it, or pass a member's certificate with --cert and --key"
   );
 }

@@ -4,7 +4,7 @@ import { startPeer } from "../../peer/testing/peer-fixture.ts";
 import { Authority } from "../../tls/testing/authority.ts";
 import { peerAsker } from "./ask-peer.ts";
 
-test("a member that wants a certificate is noticed, and tells its cluster to those that have one", async () => {
+test("a member that requires a certificate is detected, and reports its cluster id to a client that has one", async () => {
   const authority = new Authority();
   const { cert, key } = authority.issue();
   const peer = await startPeer({ id: 2n, tls: { cert, key, ca: authority.cert } });
@@ -13,7 +13,7 @@ test("a member that wants a certificate is noticed, and tells its cluster to tho
   assert.equal(typeof answer === "object" && typeof answer.clusterId, "bigint");
 });
 
-test("a closed port is no member, and neither is one that speaks no TLS where TLS is expected", async () => {
+test("a closed port or a plaintext server at a TLS URL is not a member", async () => {
   const peer = await startPeer({ id: 2n });
   const ask = peerAsker(() => ({}));
   assert.equal(await ask("https://127.0.0.1:1"), undefined);

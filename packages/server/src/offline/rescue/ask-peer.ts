@@ -1,4 +1,4 @@
-/** Asks whether a member runs at a peer URL. */
+/** Probes a peer URL for a running member. */
 import { errorCode } from "../../lib/error-code.ts";
 import { isSecureUrl, parseUrl } from "../../lib/member-url.ts";
 import { Dialer, type SecureOptions } from "../../peer/dialer.ts";
@@ -8,8 +8,8 @@ import type { AskPeer } from "./answering.ts";
 const TIMEOUT_MS = 1_000;
 
 /**
- * Trusts every server, because nothing secret is sent, and a wrong answer only prevents a rescue. Members with TLS
- * may answer only to those that show a certificate.
+ * Skips server verification, because nothing secret is sent and a false response can only prevent a recovery.
+ * Members that use TLS may require a client certificate.
  */
 export function peerAsker(secureOptions: SecureOptions): AskPeer {
   const dialer = new Dialer(() => ({ ...secureOptions(), rejectUnauthorized: false }));
@@ -22,7 +22,7 @@ export function peerAsker(secureOptions: SecureOptions): AskPeer {
   };
 }
 
-/** True if a server has broken off the connection, rather than that there is none. */
+/** True if a server accepted and then aborted the connection, as opposed to no server listening. */
 function isRefusal(error: unknown): boolean {
   const code = errorCode(error) ?? "";
   return code === "ECONNRESET" || code === "EPIPE" || code.includes("ALERT");
