@@ -1,19 +1,19 @@
-/** Which releases the peers run, and whether they know all requests in the log. */
+/** Tracks the release of each peer, and whether it supports every request type in the Raft log. */
 import type { RefusedMember } from "@kvorum/proto";
 import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { NodeId } from "../raft/messages.ts";
 import { formatHex } from "./identity.ts";
 
 export class PeerReleases {
-  /** The peers have said these of themselves when they last connected. */
+  /** The release that each peer reported when it last connected. */
   readonly #told = new Map<NodeId, string>();
-  /** Releases of the peers that were refused last time. */
+  /** The releases of the peers whose last connection attempt was rejected. */
   readonly #refused = new Map<NodeId, string>();
   readonly #needed: () => string;
-  /** The last release that was found to be new enough, and for what. */
+  /** Caches the last successful comparison in `supportsLog`. */
   #sufficient = { needed: "", release: "" };
 
-  /** `needed` returns the first release that knows all requests in the log. */
+  /** `needed` returns the earliest release that supports every request type in the log. */
   constructor(needed: () => string) {
     this.#needed = needed;
   }
@@ -23,7 +23,7 @@ export class PeerReleases {
     this.#refused.delete(id);
   }
 
-  /** The release was too old. */
+  /** Records that a peer was rejected because its release is too old. */
   refused(id: NodeId, release: string): void {
     this.#refused.set(id, release);
   }
@@ -37,12 +37,12 @@ export class PeerReleases {
     return this.#told.get(id);
   }
 
-  /** A peer that has not said its release may have been taken back to an earlier one. */
+  /** An unknown release counts as too old, because the peer may have been downgraded. */
   knowsLog(release: string | undefined): boolean {
     const needed = this.#needed();
     if (needed === FIRST_VERSION) return true;
     if (release === undefined) return false;
-    // The question comes with every message, and comparing releases takes a microsecond.
+    // This runs for every message, and comparing releases takes a microsecond.
     if (this.#sufficient.needed !== needed || this.#sufficient.release !== release) {
       if (isReleaseBefore(release, needed)) return false;
       this.#sufficient = { needed, release };

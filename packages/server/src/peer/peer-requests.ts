@@ -18,17 +18,17 @@ import { PATHS } from "./protocol.ts";
 export interface PeerRequestsOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
-  /** The peer. */
+  /** The id of the peer. */
   readonly to: bigint;
   readonly urls: readonly string[];
   readonly timeoutMs: number;
-  /** For requests that can be repeated. */
+  /** Pooled connections, used only for idempotent requests. */
   readonly connections: PeerConnections;
 }
 
 type Send = (url: string, call: PeerCall) => Promise<PeerReply>;
 
-/** Tries the peer's URLs in turn until one answers; rejects with the last failure. */
+/** Tries the peer's URLs in order until one succeeds. Rejects with the last error. */
 async function post(
   options: PeerRequestsOptions,
   path: string,

@@ -1,4 +1,4 @@
-/** One remote member: its URLs, our stream to it, and the connections for requests. */
+/** One remote member: its URLs, our Raft stream to it, and the connection pool for requests. */
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerRequests } from "../member/ports.ts";
 import type { Message } from "../raft/messages.ts";
@@ -12,22 +12,21 @@ import { Traffic } from "./traffic.ts";
 export interface PeerOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
-  /** URLs at which the peer can reach us, in case it does not know us yet. */
+  /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly ownUrls: readonly string[];
   /** Our `--leader-priority`. */
   readonly leaderPriority: number;
-  /** Timeout of a request. */
   readonly requestTimeoutMs: number;
-  /** How long the peer may leave our stream unanswered. */
+  /** The stream is considered dead if nothing is received for this long. */
   readonly streamSilenceMs: number;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when messages to this peer were dropped. */
   readonly onUnreachable: () => void;
   readonly onRemoved: () => void;
-  /** The peer belongs to this other cluster. */
+  /** Called with the peer's cluster id if the peer belongs to a different cluster. */
   readonly onForeign: (clusterId: bigint) => void;
-  /** The peer has accepted our stream. */
+  /** Called when the peer accepts our stream. */
   readonly onUp: () => void;
 }
 
@@ -83,17 +82,17 @@ export class Peer {
     this.#requests = this.#createRequests();
   }
 
-  /** The URL for the next snapshot; each attempt tries another one. Undefined if the peer has no URL. */
+  /** Returns the URL for the next snapshot upload, in round-robin order, or undefined if the peer has no URL. */
   nextUploadUrl(): string | undefined {
     return this.#urls[this.#uploads++ % this.#urls.length];
   }
 
-  /** Returns false if no message was sent. */
+  /** Returns false if the messages were dropped. */
   send(messages: readonly Message[]): boolean {
     const sent = this.#outgoing.send(messages);
     if (sent) this.traffic.sent += messages.length;
     else this.traffic.unsent += messages.length;
-    // Raft needs to hear of an outage once, not of each message lost in it.
+    // Report an outage to Raft once, not for every dropped message.
     if (!sent && !this.#unreachableReported) this.#options.onUnreachable();
     this.#unreachableReported = !sent;
     return sent;

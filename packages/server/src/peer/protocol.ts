@@ -24,49 +24,49 @@ export const HEADERS = {
   clusterId: "x-etcd-cluster-id",
   /** Hexadecimal; see `PeerIdentity`. */
   originId: "x-cluster-origin",
-  /** Hexadecimal id of the member that sends. */
+  /** The sender's member id, in hexadecimal. */
   from: "x-server-from",
-  /** Hexadecimal id of the member that the sender believes it is talking to. */
+  /** The intended recipient's member id, in hexadecimal. */
   to: "x-raft-to",
-  /** The sender's release of Kvorum. Members of the first release do not send it. */
+  /** The sender's Kvorum release. Not sent by 0.1.0. */
   version: "x-kvorum-version",
-  /** In a refusal: the first release that the refusing member's cluster accepts. */
+  /** Sent with a rejection: the earliest release that the cluster accepts. */
   neededVersion: "x-kvorum-needed-version",
-  /** The sender's `--leader-priority`. Members of the first release do not send it. */
+  /** The sender's `--leader-priority`. Not sent by 0.1.0. */
   leaderPriority: "x-leader-priority",
-  /** Peer URLs of the member that sends, separated by commas. */
+  /** The sender's peer URLs, comma-separated. */
   ownUrls: "x-peerurls",
 } as const;
 
-/** The receiver knows that the sender was removed from the cluster. */
+/** The sender has been removed from the cluster. */
 export const STATUS_REMOVED = 410;
-/** The receiver belongs to another cluster, or is another member. */
+/** The receiver belongs to a different cluster, or is not the intended member. */
 export const STATUS_MISMATCH = 412;
-/** The sender's release does not know all that the cluster has in its log. */
+/** The sender's release does not support every request type in the cluster's log. */
 export const STATUS_TOO_OLD = 426;
 
-/** An idle stream carries a link heartbeat this often. */
+/** The interval between link heartbeats on a stream. */
 export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;
-/** A peer has this long to accept a stream. */
+/** How long to wait for a peer to accept a stream. */
 export const DIAL_TIMEOUT_MS = 5_000;
-/** Unsent bytes on one stream beyond which messages are dropped; Raft repeats those that matter. */
+/** Messages are dropped once a stream has this many unsent bytes. Raft retransmits what it needs. */
 export const STREAM_BUFFERED_BYTES_MAX: number = 64 * 1024 * 1024;
-/** Limit for the message before a snapshot, which holds a position and the ids of the members. */
+/** Maximum size of the Raft message that precedes a snapshot. It holds only a log position and the member ids. */
 export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 1024 * 1024;
-/** A connection has this long to send the head of a request. */
+/** Timeout for receiving the headers of a request. */
 export const HEAD_TIMEOUT_MS = 10_000;
-/** A small request has this long to be sent and answered. */
+/** Timeout for receiving and responding to any request other than a snapshot upload. */
 export const REQUEST_TIMEOUT_MS = 60_000;
-/** The upload of a snapshot may pause for this long. A sender that died must not block other snapshots. */
+/** Idle timeout for connections to the peer port, so that a dead snapshot sender cannot block other snapshots. */
 export const SILENCE_MS = 30_000;
-/** The server keeps an idle connection for this long. */
+/** How long the server keeps an idle keep-alive connection open. */
 export const KEEP_ALIVE_MS = 5_000;
 /**
- * The client keeps it for less, so that it never sends a request on a connection that the server is
- * closing.
+ * How long the client keeps an idle connection. Shorter than `KEEP_ALIVE_MS`, so that it never sends a
+ * request on a connection that the server is closing.
  */
 export const IDLE_CONNECTION_MS = 3_000;
-/** Limit of connections to the peer port, if the process has enough file descriptors. */
+/** Maximum number of connections to the peer port, provided the process has enough file descriptors. */
 export const CONNECTIONS_MAX = 1024;
-/** Limit for a request body on the peer port, except for snapshots. */
+/** Maximum size of a request body on the peer port, except for snapshots. */
 export const REQUEST_BYTES_MAX: number = 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
- * Logs which peers the peer port has refused, and why. Refused peers ask again every second or more often,
- * so each refusal is logged again only after a while.
+ * Logs which peers the peer port rejected, and why. Rejected peers retry at least once a second, so repeats
+ * of the same rejection are rate-limited.
  */
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
@@ -10,7 +10,7 @@ import { HEADERS, STATUS_REMOVED, STATUS_TOO_OLD } from "./protocol.ts";
 import { ownUrlsOf, releaseOf } from "./stated-by-peer.ts";
 
 const SILENCE_MS = 60_000;
-/** The log remembers this many refusals, and forgets all of them when there are more. */
+/** Maximum number of distinct rejections tracked. The map is cleared when it is full. */
 const KNOWN_MAX = 256;
 
 export interface RefusalLogOptions {
@@ -22,7 +22,7 @@ export interface RefusalLogOptions {
 
 export class RefusalLog {
   readonly #options: RefusalLogOptions;
-  /** When each refusal was logged last. */
+  /** When each distinct rejection was last logged. */
   readonly #named = new Map<string, number>();
 
   constructor(options: RefusalLogOptions) {
@@ -45,13 +45,13 @@ export class RefusalLog {
       log.warn("request cluster ID mismatch", fields);
     } else if (isForeign(headers, identity)) {
       log.warn(
-        "a peer belongs to another cluster, founded anew with the same members and token",
+        "peer belongs to a different cluster that was bootstrapped with the same members and token",
         fields,
       );
     } else if (status === STATUS_REMOVED) {
-      log.warn("refused a removed member", fields);
+      log.warn("rejected a removed member", fields);
     } else if (status === STATUS_TOO_OLD) {
-      log.warn("refused a member whose release does not know all that is in the log", {
+      log.warn("rejected a member whose release does not support all entries in the log", {
         ...fields,
         "remote-peer-urls": ownUrlsOf({ headers }),
         "remote-peer-release": releaseOf({ headers }),
@@ -59,11 +59,11 @@ export class RefusalLog {
         remedy: `install Kvorum ${host.neededRelease} or newer on that member, and restart it`,
       });
     } else {
-      log.warn("a peer expects another member at this member's URL", {
+      log.warn("peer expects a different member at this member's URL", {
         ...fields,
         "wanted-member-id": to === undefined ? "" : formatHex(to),
         remedy:
-          "if the wanted member has replaced this one, this data directory is obsolete: " +
+          "if the expected member has replaced this one, this data directory is obsolete: " +
           "delete it, and start with --initial-cluster-state=existing",
       });
     }

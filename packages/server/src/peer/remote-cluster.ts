@@ -1,6 +1,6 @@
 /**
- * Asks a member of a cluster for the cluster's id and members. A new member needs them before it joins or
- * founds a cluster.
+ * Fetches the cluster id and member list from a remote member. A new member needs them before it joins or
+ * bootstraps a cluster.
  */
 import { decodeMembers } from "../membership/member-codec.ts";
 import type { Member } from "../membership/member.ts";
@@ -14,7 +14,7 @@ export interface RemoteCluster {
   readonly members: readonly Member[];
 }
 
-/** Asks the member at `peerURL` for its cluster's members; undefined if it gives no valid answer. */
+/** Queries the member at `peerURL`. Returns undefined if there is no valid response. */
 export async function fetchRemoteCluster(
   dialer: Dialer,
   peerURL: string,
@@ -23,12 +23,12 @@ export async function fetchRemoteCluster(
   try {
     return await askRemoteCluster(dialer, peerURL, timeoutMs);
   } catch {
-    // An unreachable member and a foreign server are the same to the caller, which asks the next URL.
+    // The caller treats an unreachable member and an unrelated server alike: it tries the next URL.
     return undefined;
   }
 }
 
-/** Like `fetchRemoteCluster`, but rejects if there is no answer at all, or an unreadable one. */
+/** Like `fetchRemoteCluster`, but rejects if there is no response or its body cannot be decoded. */
 export async function askRemoteCluster(
   dialer: Dialer,
   peerURL: string,

@@ -1,4 +1,4 @@
-/** Messages between members over TLS with client certificates. */
+/** Peer traffic over mutual TLS. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SecureContextOptions } from "node:tls";
@@ -26,7 +26,7 @@ async function* state(): AsyncIterable<Uint8Array> {
   await Promise.resolve();
 }
 
-test("messages, requests and snapshots go over TLS, requests over connections that are kept", async () => {
+test("messages, requests and snapshots are sent over TLS, and requests reuse connections", async () => {
   const one = await startPeer({ id: 1n, tls: credentials() });
   const two = await startPeer({ id: 2n, tls: credentials() });
   const relay = await Relay.to(two.port);
@@ -39,12 +39,12 @@ test("messages, requests and snapshots go over TLS, requests over connections th
   assert.ok(relay.accepted <= 2, `${relay.accepted} connections`);
   await one.transport.sendSnapshot(createMessage("MsgSnap", 2n), state());
   assert.equal((await two.host.snapshots.next()).length, 10_000_000);
-  // `two` has learnt the URL of `one`, and dials it.
+  // Wait until `two` has learned the URL of `one` and dials it.
   while (two.transport.peer(1n) === undefined) await new Promise((done) => setImmediate(done));
   assert.equal(await two.transport.peer(1n)?.leaseRenew(3n), 3);
 });
 
-test("a peer without a certificate of the members' authority is refused", async () => {
+test("a peer without a certificate from the peer CA is rejected", async () => {
   const two = await startPeer({ id: 2n, tls: credentials() });
   const stranger = await startPeer({ id: 1n, tls: credentials(new Authority("another")) });
   stranger.transport.addPeer(2n, [two.url]);

@@ -1,4 +1,4 @@
-/** The plain HTTP requests of the peer port. */
+/** Handlers for the plain HTTP requests on the peer port. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import {
   HashKVRequest,
@@ -23,20 +23,23 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > REQUEST_BYTES_MAX) throw new RangeError("request body too long");
+    if (bytes > REQUEST_BYTES_MAX) throw new RangeError("request body too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-/** Reads the JSON body of a request that only current members may make, because it gets values or is expensive. */
+/**
+ * Reads the JSON body of a request that is restricted to current members, because it exposes values or is
+ * expensive.
+ */
 async function readFromMember(host: PeerHost, request: IncomingMessage): Promise<unknown> {
   const body = await readBody(request);
   const from = parseHex(request.headers[HEADERS.from]);
-  // The server has compared the cluster id if there is one.
+  // If the request has a cluster id, the server has already verified it.
   const isOfCluster = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   if (!isOfCluster || !host.members().some(({ id }) => id === from)) {
-    throw new Error("the sender is not known as a member of this cluster");
+    throw new Error("the sender is not a known member of this cluster");
   }
   return JSON.parse(body.toString());
 }
@@ -83,7 +86,10 @@ function findHandler(method: string, path: string): Handler | undefined {
   };
 }
 
-/** Answers one request: 404 for an unknown path, 400 with a code and text for a refusal. */
+/**
+ * Serves one request. Responds with 404 for an unknown path, and with 400, a gRPC code and a message if the
+ * handler fails.
+ */
 export async function handlePeerRequest(
   request: IncomingMessage,
   response: ServerResponse,

@@ -1,6 +1,6 @@
 /**
- * The peer port: Raft streams by HTTP upgrade, snapshots by upload, and a few plain requests. Every
- * connection that carries an identity is checked against ours first.
+ * The peer port: Raft streams (HTTP upgrade), snapshot uploads, and a few plain requests. Any cluster or
+ * member id in a request is verified first.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -33,7 +33,7 @@ export interface PeerServerOptions {
   readonly host: PeerHost;
   readonly transport: PeerTransport;
   readonly log: Log;
-  /** How long a peer's stream to us may be silent. */
+  /** An incoming stream is considered dead if nothing is received for this long. */
   readonly streamSilenceMs: number;
 }
 
@@ -42,7 +42,7 @@ interface Serving extends PeerServerOptions {
   readonly refusals: RefusalLog;
 }
 
-/** The HTTP status that refuses a request; undefined if the request is accepted. */
+/** Returns the HTTP status to reject a request with, or undefined to accept it. */
 function refusalStatus(request: IncomingMessage, options: PeerServerOptions): number | undefined {
   const { identity, host } = options;
   const to = parseHex(request.headers[HEADERS.to]);
@@ -53,7 +53,7 @@ function refusalStatus(request: IncomingMessage, options: PeerServerOptions): nu
   return undefined;
 }
 
-/** The same for a stream, through which a member that is too old would get a log that it does not know. */
+/** Like `rejectionStatus`, for a Raft stream. Also rejects a member whose release is too old to apply the log. */
 function streamRefusal(request: IncomingMessage, options: PeerServerOptions): number | undefined {
   const isOfACluster = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = isOfACluster && parseHex(request.headers[HEADERS.from]) !== undefined;
@@ -97,7 +97,7 @@ function acceptStream(
   readIncomingStream(socket, head, {
     clock: options.clock,
     silenceMs: options.streamSilenceMs,
-    // Messages in another member's name are dropped.
+    // Drop messages that claim to be from another member.
     onMessages: (messages) =>
       options.host.receive(
         messages.filter((each) => each.from === from),
@@ -106,7 +106,7 @@ function acceptStream(
     onEnd: (reason) => {
       options.transport.incomingClosed(from, socket);
       if (reason !== "") {
-        options.log.warn("peer stream ended", { "remote-peer-id": formatHex(from), reason });
+        options.log.warn("peer stream closed", { "remote-peer-id": formatHex(from), reason });
       }
     },
   });
@@ -126,25 +126,25 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
     return;
   }
   handlePeerRequest(request, response, options.host).catch((error: unknown) => {
-    options.log.warn("failed to answer a peer", { path: request.url, error });
+    options.log.warn("failed to serve peer request", { path: request.url, error });
     response.destroy();
   });
 }
 
 export interface PeerServerEnv {
   readonly clock: Clock;
-  /** How long a connection may be silent. Default `SILENCE_MS`; tests set less. */
+  /** Idle timeout for connections. Defaults to `IDLE_TIMEOUT_MS`; tests use a shorter one. */
   readonly silenceMs?: number;
 }
 
 /**
- * Listens before the member exists, so that a port in use is noticed first. Requests are answered with 503
+ * Starts listening before the member is created, so that a port conflict is detected early. Responds with 503
  * until `serve` is called.
  */
 export class PeerServer {
   readonly #env: PeerServerEnv;
   readonly #listeners: Listener[] = [];
-  /** Open connections. A connection has a timer while it waits for the head of its next request. */
+  /** Open connections. A connection has a timer while it waits for the headers of its next request. */
   readonly #sockets = new Map<Socket, Timer | undefined>();
   #options: Serving | undefined;
   #isClosed = false;
@@ -189,7 +189,8 @@ export class PeerServer {
 
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
-    // A connection has one request at a time, so its deadline is that of the request.
+    // Pipelining is not supported: with one request at a time, the request deadline also bounds the
+    // connection.
     if (!this.#hasSpoken(socket)) {
       socket.destroy();
       return;
@@ -203,8 +204,8 @@ export class PeerServer {
   }
 
   /**
-   * Ends the wait for a request head. Returns false if there was none, because a request is already under
-   * way.
+   * Cancels the header timer. Returns false if there was none, which means that a request is already in
+   * flight.
    */
   #hasSpoken(socket: Socket): boolean {
     const timer = this.#sockets.get(socket);

@@ -1,11 +1,8 @@
-/** Notices that the other side of a stream is gone, which TCP may take minutes to notice. */
+/** Detects a dead peer on a stream, which TCP alone can take minutes to do. */
 import type { Clock } from "../env/env.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 
-/**
- * Both sides send something every second, so a side that is silent for long does not receive our data
- * either.
- */
+/** Both sides send something every second, so a long gap means that the peer is not receiving our data either. */
 export class Silence {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #limitMs: number;
@@ -19,17 +16,17 @@ export class Silence {
     this.#lookedMs = this.#heardMs;
   }
 
-  /** Call it whenever something arrives. */
+  /** Call whenever data arrives. */
   end(): void {
     this.#heardMs = this.#clock.monotonicMs();
   }
 
-  /** True if the silence has lasted too long. Call it with every heartbeat. */
+  /** Reports whether nothing has arrived within the timeout. Call on every heartbeat. */
   isTooLong(): boolean {
     const nowMs = this.#clock.monotonicMs();
     const wasPaused = nowMs - this.#lookedMs > 2 * LINK_HEARTBEAT_INTERVAL_MS;
     this.#lookedMs = nowMs;
-    // After a pause of this process, the peer's data has arrived but is not read yet.
+    // After this process was paused, the peer's data may have arrived but not been read yet.
     return !wasPaused && nowMs - this.#heardMs > this.#limitMs;
   }
 }

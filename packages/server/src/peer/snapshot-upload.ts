@@ -1,4 +1,4 @@
-/** A snapshot being received: one framed Raft message, then the bytes of the state. */
+/** Parses an incoming snapshot upload: one framed Raft message followed by the snapshot data. */
 import { decodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
 import { SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
@@ -7,7 +7,7 @@ const HEADER_BYTES = 4;
 
 export interface SnapshotUpload {
   readonly message: Message;
-  /** The bytes of the state. Reading them fails if the sender breaks off. */
+  /** The snapshot data. Iteration fails if the sender aborts. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
@@ -18,14 +18,15 @@ export async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<S
   const readUntil = async (bytes: number): Promise<void> => {
     while (read.length < bytes) {
       const { done, value } = await source.next();
-      if (done === true) throw new Error("snapshot upload ends inside its message");
+      if (done === true)
+        throw new Error("snapshot upload ended before its Raft message was complete");
       read = Buffer.concat([read, value]);
     }
   };
   await readUntil(HEADER_BYTES);
   const length = read.readUInt32LE(0);
   if (length > SNAPSHOT_MESSAGE_BYTES_MAX) {
-    throw new RangeError(`snapshot message of ${length} bytes`);
+    throw new RangeError(`snapshot message of ${length} bytes exceeds the limit`);
   }
   await readUntil(HEADER_BYTES + length);
   const message = decodeMessage(read.subarray(HEADER_BYTES, HEADER_BYTES + length));

@@ -1,4 +1,7 @@
-/** Reads how a peer describes itself when it opens a stream to us. Peers of former releases say less. */
+/**
+ * Parses the headers with which a peer describes itself when it opens a stream. Older releases send fewer of
+ * them.
+ */
 import type { IncomingMessage } from "node:http";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { HEADERS } from "./protocol.ts";
@@ -7,14 +10,14 @@ type Head = Pick<IncomingMessage, "headers">;
 
 const URLS_MAX = 16;
 
-/** The URLs that the peer names as its own, as far as they can be dialled. */
+/** Returns the peer's advertised URLs, omitting any that cannot be dialed. */
 export function ownUrlsOf({ headers }: Head): string[] {
   const header = headers[HEADERS.ownUrls];
   const urls = typeof header === "string" ? header.split(",").slice(0, URLS_MAX) : [];
   return urls.filter((url) => /^https?:/.test(url) && URL.canParse(url));
 }
 
-/** The peer's release. Metrics and errors show it, so it must look like a version. */
+/** Returns the peer's release. It appears in metrics and errors, so it must be a well-formed version. */
 export function releaseOf({ headers }: Head): string {
   const version = headers[HEADERS.version];
   const isVersion =

@@ -1,4 +1,7 @@
-/** A member that does not know all requests in the log gets none of it, until it is upgraded. */
+/**
+ * A member whose release does not support every request type in the log receives no entries until it is
+ * upgraded.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KVORUM_VERSION } from "../lib/version.ts";
@@ -7,14 +10,14 @@ import { converse, hasty, startPeer, streamRequest } from "./testing/peer-fixtur
 
 const FUTURE = "999.0.0";
 
-test("a member that does not say its release is refused once the log has what the first one ignores", async () => {
+test("a member that reports no release is rejected once the log has entries that 0.1.0 ignores", async () => {
   const { port, host } = await startPeer({ id: 1n });
   host.neededRelease = "0.2.0";
   const answer = await converse(port, streamRequest());
   assert.match(answer, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-needed-version: 0\.2\.0\r\n/);
 });
 
-test("a member that is too old gets neither log nor snapshot, and gets both after its upgrade", async () => {
+test("a member that is too old receives neither entries nor snapshots until it is upgraded", async () => {
   const leader = await startPeer({ id: 1n, clock: hasty });
   const other = await startPeer({ id: 2n, clock: hasty });
   leader.host.neededRelease = FUTURE;

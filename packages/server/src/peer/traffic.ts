@@ -1,4 +1,4 @@
-/** The traffic between this member and one peer, for the metrics. */
+/** Traffic statistics for one peer, used for metrics. */
 import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
 import { doublingBounds, Histogram } from "../metrics/histogram.ts";
 import { Spread } from "../metrics/spread.ts";
@@ -7,13 +7,13 @@ import { formatHex } from "./identity.ts";
 export class Traffic {
   /** True while our stream to the peer is up. */
   isActive = false;
-  /** Number of times that this stream broke. */
+  /** The number of times the stream was disconnected. */
   disconnects = 0;
   /** Bytes of Raft messages; snapshots are not counted. */
   sentBytes = 0;
-  /** Bytes received on streams that have ended. */
+  /** Bytes received on streams that have been closed. */
   receivedBytes = 0;
-  /** Messages that the connection has taken, and those that were dropped. */
+  /** Messages handed to the connection (`sent`) and messages dropped (`unsent`). */
   sent = 0;
   unsent = 0;
   readonly roundTripSeconds: Histogram = new Histogram(doublingBounds(0.0001, 16));
@@ -47,32 +47,32 @@ export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): 
   return [
     gauge(
       "etcd_network_active_peers",
-      "1 while the stream to a peer is up, else 0.",
+      "Whether the stream to a peer is active: 1 if it is, 0 otherwise.",
       between(({ isActive }) => Number(isActive)),
     ),
     counter(
       "etcd_network_disconnected_peers_total",
-      "Times that the stream to a peer broke.",
+      "The total number of times the stream to a peer was disconnected.",
       between(({ disconnects }) => disconnects),
     ),
     counter(
       "etcd_network_peer_sent_bytes_total",
-      "Bytes of Raft messages to a peer, without snapshots.",
+      "The total number of bytes of Raft messages sent to a peer, excluding snapshots.",
       to(({ sentBytes }) => sentBytes),
     ),
     counter(
       "etcd_network_peer_received_bytes_total",
-      "Bytes on streams of a peer, without snapshots.",
+      "The total number of bytes received from a peer, excluding snapshots.",
       received,
     ),
     counter(
       "etcd_network_peer_sent_failures_total",
-      "Raft messages that were dropped because the peer could not be reached.",
+      "The total number of Raft messages dropped because the peer was unreachable.",
       to(({ unsent }) => unsent),
     ),
     histogram(
       "etcd_network_peer_round_trip_time_seconds",
-      "Time until a peer answers a heartbeat, which it is sent every second.",
+      "Round-trip time of link heartbeats, which are sent to each peer every second.",
       to(({ roundTripSeconds }) => roundTripSeconds),
     ),
   ];

@@ -32,14 +32,14 @@ function heartbeat(from: bigint, to: bigint): Message {
   return message;
 }
 
-/** Repeats the message until there is a connection that takes it. */
+/** Resends the message until a connection accepts it. */
 async function sendWhenUp({ transport }: PeerFixture, message: Message): Promise<void> {
   while (transport.send([message]).length > 0) {
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
-/** Repeats the message until one arrives, because a closing connection loses what it is given. */
+/** Resends the message until one arrives, because a closing connection drops what is written to it. */
 async function sendUntilHeard(
   one: PeerFixture,
   message: Message,
@@ -60,22 +60,22 @@ async function pair(): Promise<[PeerFixture, PeerFixture]> {
   return [one, two];
 }
 
-test("messages arrive in order, and an unknown member is answered at the URLs that it names", async () => {
+test("messages arrive in order, and replies to an unknown member go to its advertised URLs", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 1 }]);
   assert.equal((await two.host.messages.next()).commit, 0);
   assert.equal((await two.host.messages.next()).commit, 1);
   assert.notEqual(two.transport.activeSince(1n), undefined);
-  // Nobody has told `two` about `one`.
+  // `one` has not been added as a peer of `two`.
   await sendWhenUp(two, heartbeat(2n, 1n));
   assert.equal((await one.host.messages.next()).from, 2n);
-  // After `one` is added, `two` still knows since when it has been connected.
+  // Adding `one` preserves the time since which it has been connected.
   two.transport.addPeer(1n, [one.url]);
   assert.notEqual(two.transport.activeSince(1n), undefined);
 });
 
-test("an unknown member is forgotten when it disconnects", async () => {
+test("an unknown member is dropped when it disconnects", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   await two.host.messages.next();
@@ -86,28 +86,28 @@ test("an unknown member is forgotten when it disconnects", async () => {
   assert.equal(two.transport.peer(1n), undefined);
 });
 
-test("messages in another member's name are dropped", async () => {
+test("messages that claim to be from another member are dropped", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(3n, 2n));
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 7 }]);
   assert.equal((await two.host.messages.next()).commit, 7);
 });
 
-test("a removed member is told so when it dials", async () => {
+test("a removed member learns of its removal when it dials", async () => {
   const [one, two] = await pair();
   two.host.removed.add(1n);
   two.transport.removePeer(1n);
   assert.equal(await one.host.removals.next(), 2n);
 });
 
-test("a member is told of each peer that belongs to another cluster", async () => {
+test("a member is notified of each peer that belongs to a different cluster", async () => {
   const one = await startPeer({ id: 1n });
   const foreign = await startPeer({ id: 3n, clusterId: 0xfn });
   one.transport.addPeer(3n, [foreign.url]);
   assert.deepEqual(await one.host.foreign.next(), { id: 3n, clusterId: 0xfn });
 });
 
-test("clusters of the same members and token are told apart, even if one learns its origin late", async () => {
+test("clusters with the same members and token are distinguished, even if one learns its origin id late", async () => {
   const one = await startPeer({ id: 1n, clock: hasty });
   const two = await startPeer({ id: 2n });
   two.host.originId = 0xan;
@@ -120,7 +120,7 @@ test("clusters of the same members and token are told apart, even if one learns 
   await sendWhenUp(one, heartbeat(1n, 2n));
 });
 
-test("a member that does not know its origin yet learns the origin of each sender", async () => {
+test("a member that does not know its origin id yet receives the origin id of each sender", async () => {
   const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
   one.host.originId = 0xan;
   one.transport.addPeer(2n, [two.url]);
@@ -140,13 +140,13 @@ test("a server outside the cluster cannot tell a member that it was removed", as
   const { port } = stranger.address() as AddressInfo;
   let isRemoved = false;
   void one.host.removals.next().then(() => (isRemoved = true));
-  // The second URL is tried when the first has refused.
+  // The second URL is tried after the first one rejects the stream.
   one.transport.addPeer(2n, [`http://127.0.0.1:${port}`, good.url]);
   await sendWhenUp(one, heartbeat(1n, 2n));
   assert.ok(!isRemoved);
 });
 
-test("a peer that moves is dialled at its new URL", async () => {
+test("a peer whose URL changes is dialed at the new URL", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   await two.host.messages.next();
@@ -157,10 +157,10 @@ test("a peer that moves is dialled at its new URL", async () => {
   assert.equal(heard.commit, 5);
 });
 
-test("a connection without any answer is closed and dialled again", async () => {
+test("an unresponsive connection is closed and redialed", async () => {
   const dials = new Arrivals<true>();
   const sockets: Socket[] = [];
-  // Accepts the stream and then never answers, like a network that loses everything.
+  // Accepts the stream and then never responds, like a network that drops every packet.
   const dead = createServer((socket) => {
     sockets.push(socket);
     socket.on("error", () => undefined);
@@ -184,7 +184,7 @@ test("a connection without any answer is closed and dialled again", async () => 
   await dials.next();
 });
 
-test("a stream that stays silent for too long is closed", async () => {
+test("a stream that is idle for too long is closed", async () => {
   const clock = new ManualClock();
   const open = async (streamSilenceMs: number) => {
     const { port, transport } = await startPeer({ id: 1n, clock, streamSilenceMs });
@@ -202,7 +202,7 @@ test("a stream that stays silent for too long is closed", async () => {
   for (const { answer } of [patient, other]) assert.match(await answer, /^HTTP\/1\.1 101 /);
 });
 
-test("metrics show each peer's traffic and how fast it answers", async () => {
+test("metrics report each peer's traffic and round-trip time", async () => {
   const [one, two] = [
     await startPeer({ id: 1n, clock: hasty }),
     await startPeer({ id: 2n, clock: hasty }),
@@ -227,7 +227,7 @@ test("metrics show each peer's traffic and how fast it answers", async () => {
   }
 });
 
-test("snapshots go to any URL that answers, and only to the intended member", async () => {
+test("snapshots are sent to any reachable URL, and only to the intended member", async () => {
   const [one, two] = await pair();
   one.transport.updatePeer(2n, ["http://127.0.0.1:1", two.url]);
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -244,7 +244,7 @@ test("snapshots go to any URL that answers, and only to the intended member", as
   await assert.rejects(send(), /412/);
 });
 
-test("a chunk of a snapshot has been sent when the next one is requested", async () => {
+test("a snapshot chunk is fully sent before the next one is requested", async () => {
   const [one, two] = await pair();
   const chunk = Buffer.alloc(256 * 1024);
   const letters = Array.from({ length: 78 }, (_none, i) => String.fromCharCode(65 + (i % 26)));
@@ -256,7 +256,7 @@ test("a chunk of a snapshot has been sent when the next one is requested", async
   assert.ok(whole === letters.map((letter) => letter.repeat(chunk.length)).join(""));
 });
 
-test("a snapshot that fails at its source, or is refused, ends on both sides", async () => {
+test("a snapshot that fails at its source or is rejected is aborted on both sides", async () => {
   const [one, two] = await pair();
   let ended = 0;
   async function* failing(): AsyncGenerator<Uint8Array> {
@@ -278,7 +278,7 @@ test("a snapshot that fails at its source, or is refused, ends on both sides", a
   assert.equal(ended, 1);
 });
 
-test("a snapshot whose sender falls silent ends for the receiver too", async () => {
+test("the receiver aborts a snapshot whose sender becomes unresponsive", async () => {
   const two = await startPeer({ id: 2n, silenceMs: 50 });
   const message = "\x01\0\0\0";
   const head =
@@ -293,14 +293,14 @@ test("a connection without a complete request is closed", async () => {
   for (const bytes of ["", "GET /members HTTP/1.1\r\nHost:"]) {
     await converse(two.port, bytes).catch(() => "reset");
   }
-  // A connection whose small request never ends is closed too.
+  // A connection whose request body never completes is closed too.
   await converse(
     two.port,
     "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nabc",
   ).catch(() => "reset");
 });
 
-test("malformed data ends its own connection and nothing else", async () => {
+test("malformed data closes only its own connection", async () => {
   const [one, two] = await pair();
   await sendWhenUp(one, heartbeat(1n, 2n));
   const upgrade =
@@ -319,7 +319,7 @@ test("malformed data ends its own connection and nothing else", async () => {
   assert.equal((await two.host.messages.next()).commit, 9);
 });
 
-test("peers answer each other's requests, and refusals keep their text", async () => {
+test("peers serve each other's requests, and errors keep their message", async () => {
   const [one, two] = await pair();
   const peer = one.transport.peer(2n);
   assert.equal(await peer?.leaseRenew(17n), 17);
@@ -329,7 +329,7 @@ test("peers answer each other's requests, and refusals keep their text", async (
   await assert.rejects(async () => peer?.hashKV({ revision: 0 }), /not asked for here/);
 });
 
-test("only members get history, or have it erased", async () => {
+test("only members can fetch or erase history", async () => {
   const [one, two] = await pair();
   const peer = one.transport.peer(2n)!;
   const step = { phase: "erase", index: 1, compactRevision: 0, force: true } as const;
@@ -341,7 +341,7 @@ test("only members get history, or have it erased", async () => {
   assert.equal(await peer.erase(step), true);
 });
 
-test("the release of a connected peer is known; one that names none is of the first", async () => {
+test("the release of a connected peer is known, and defaults to the first release", async () => {
   const one = await startPeer({ id: 1n });
   const releaseOf = async (...version: string[]): Promise<string | undefined> => {
     const socket = connect(one.port, "127.0.0.1");

@@ -1,4 +1,4 @@
-/** The network between members: keeps one `Peer` per remote member and routes to them. */
+/** The Raft transport: maintains one `Peer` per remote member and routes messages to it. */
 import type { Socket } from "node:net";
 import type { RefusedMember } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
@@ -17,7 +17,10 @@ import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
 
-/** Limit of connected members that are not known here yet. Normally there is one at a time. */
+/**
+ * Maximum number of connected members that are not in the local membership yet. Normally there is at most
+ * one.
+ */
 const STRANGERS_MAX = 8;
 /** A snapshot upload that makes no progress for this long has failed. */
 const SNAPSHOT_SILENCE_MS = 30_000;
@@ -26,30 +29,30 @@ export interface PeerTransportOptions {
   readonly env: Pick<Env, "clock" | "log">;
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
-  /** URLs at which peers reach us; sent to those that may not know us yet. */
+  /** This member's peer URLs, sent to peers that may not know it yet. */
   readonly ownUrls: readonly string[];
-  /** Our `--leader-priority`, which all peers are told. Default 0. */
+  /** Our `--leader-priority`, advertised to all peers. Defaults to 0. */
   readonly leaderPriority?: number;
-  /** Timeout of a request to a peer, except for snapshots. */
+  /** Timeout for requests to a peer, other than snapshot uploads. */
   readonly requestTimeoutMs: number;
-  /** How long a peer may leave our stream to it unanswered. */
+  /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamSilenceMs: number;
   readonly receiver: Pick<PeerHost, "reportUnreachable" | "neededRelease">;
-  /** Called when the peer `by` says that this member was removed from the cluster. */
+  /** Called when peer `by` reports that this member was removed from the cluster. */
   readonly onRemoved: (by: NodeId) => void;
-  /** Called when a member of another cluster answers at the URL of peer `id`. */
+  /** Called when a member of a different cluster responds at the URL of peer `id`. */
   readonly onForeign: (id: NodeId, clusterId: bigint) => void;
 }
 
 export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions;
   readonly #peers = new Map<NodeId, Peer>();
-  /** Peers whose URLs lead to a member of another cluster, with the id of that cluster. */
+  /** Peers whose URLs point to a member of a different cluster, with that cluster's id. */
   readonly #foreign = new Map<NodeId, bigint>();
-  /** Peers that we know only because they have dialled us. */
+  /** Peers that are not in the local membership and are known only because they dialed us. */
   readonly #strangers = new Set<NodeId>();
   readonly #releases: PeerReleases;
-  /** The peers have said these of themselves when they last connected. */
+  /** The leader priority that each peer reported when it last connected. */
   readonly #priorities = new Map<NodeId, number>();
   readonly #incoming: IncomingStreams;
   readonly #uploads = new AbortController();
@@ -72,7 +75,8 @@ export class PeerTransport implements Transport {
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (!this.#knowsLog(message.to)) throw new Error("its release is too old, or not known yet");
+    if (!this.#knowsLog(message.to))
+      throw new Error("the peer's release is too old or not known yet");
     const url = this.#peers.get(message.to)?.nextUploadUrl();
     if (url === undefined) throw new Error("no such peer");
     const call = {
@@ -116,7 +120,7 @@ export class PeerTransport implements Transport {
 
   removePeer(id: NodeId): void {
     this.#forget(id);
-    // When the removed member dials again, it is told that it was removed.
+    // When the removed member redials, the rejection tells it that it was removed.
     this.#incoming.close(id);
   }
 
@@ -125,9 +129,9 @@ export class PeerTransport implements Transport {
   }
 
   /**
-   * Call it when a member of our cluster has opened a stream to us. If the member is not known here, our
-   * state is old, and it may be the leader that has to bring us up to date. So we connect to it at the URLs
-   * that it names.
+   * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is
+   * stale, and the member may be the leader that has to catch us up, so we connect to the URLs that it
+   * advertises.
    */
   incomingOpened(id: NodeId, urls: readonly string[], socket: Socket): void {
     this.#incoming.opened(id, socket);
@@ -141,7 +145,7 @@ export class PeerTransport implements Transport {
     this.#releases.accepted(id, release);
   }
 
-  /** Call it when a peer was refused because this release is too old. */
+  /** Call when a peer was rejected because its `release` is too old. */
   noteRefusal(id: NodeId, release: string): void {
     if (this.#peers.has(id)) this.#releases.refused(id, release);
   }
@@ -174,7 +178,7 @@ export class PeerTransport implements Transport {
     return this.#peers.get(id)?.requests;
   }
 
-  /** The traffic with each peer. */
+  /** Returns the traffic statistics for each peer. */
   traffic(): Pick<PeerTraffic, "id" | "traffic">[] {
     return [...this.#peers.values()].map(({ id, traffic }) => ({ id, traffic }));
   }
@@ -186,7 +190,10 @@ export class PeerTransport implements Transport {
     return trafficMetrics(this.#options.identity.memberId, peers);
   }
 
-  /** The answers of a peer come with the connection on which it says its release. So nothing is lost by waiting for it. */
+  /**
+   * Waiting for the peer's release costs nothing: its Raft responses arrive on the same connection that
+   * reports the release.
+   */
   #knowsLog(id: NodeId): boolean {
     return this.#releases.knowsLog(this.release(id));
   }

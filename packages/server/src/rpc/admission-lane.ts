@@ -1,4 +1,4 @@
-/** One part of the memory budget of `read-admission.ts`, with its queue. */
+/** One partition of the memory budget in `read-admission.ts`, with its own queue. */
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import { ReadQueued } from "../lib/read-memory.ts";
@@ -6,21 +6,21 @@ import type { OnRejection } from "./rejections.ts";
 import type { CallClient } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
-/** A lane starts at most one read above this size per event-loop turn. */
+/** A lane starts at most one read larger than this per event-loop iteration. */
 export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
-/** The share of a lane that one connection may reserve. */
+/** The fraction of a lane that one connection may reserve. */
 const CLIENT_SHARE = 1 / 2;
 export const CHECK_INTERVAL_MS = 1_000;
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
 
-/** A call that has memory in a lane, or waits for it. */
+/** A call that holds or is waiting for memory in a lane. */
 export interface Holder {
   readonly client: CallClient;
   readonly isStalled: boolean;
   /** Called every `CHECK_INTERVAL_MS`. */
   checkProgress(): void;
-  /** Frees the memory and ends the call. */
+  /** Releases the memory and cancels the call. */
   cancel(): void;
 }
 
@@ -35,7 +35,7 @@ interface Waiter extends Deferred<void> {
   readonly bytes: number;
 }
 
-/** Connections take turns; the reads of each are admitted in order. */
+/** Admits connections round-robin, and the reads of each connection in FIFO order. */
 export class Lane {
   reservedBytes = 0;
   queued = 0;
@@ -43,7 +43,10 @@ export class Lane {
   readonly #holders = new Map<Holder, number>();
   readonly #clientBytes = new Map<CallClient, number>();
   readonly #queues = new Map<CallClient, Map<Holder, Waiter>>();
-  /** Set when a large read has started in this turn: transactions read synchronously, so the next one waits. */
+  /**
+   * Set once a large read has started in this event-loop iteration. Transactions read synchronously, so the
+   * next read waits.
+   */
   #isTurnUsed = false;
   #isAdmissionDue = false;
   #isCheckDue = false;
@@ -65,7 +68,7 @@ export class Lane {
     const fits = this.#fitsLane(holder, bytes) && this.#fitsShare(holder, bytes);
     if (fits && held > 0) return this.set(holder, bytes);
     if (fits && this.queued === 0 && !this.#isTurnUsed) return this.#admit(holder, bytes);
-    // Doubling bounds the restarts of a read whose estimate keeps growing.
+    // Doubling limits how often a read restarts when its estimate keeps growing.
     const waiter = { ...createDeferred<void>(), holder, bytes: Math.max(bytes, 2 * held) };
     const queue = this.#queues.get(holder.client) ?? new Map<Holder, Waiter>();
     this.#queues.set(holder.client, queue.set(holder, waiter));
@@ -94,7 +97,7 @@ export class Lane {
     this.set(holder, 0);
   }
 
-  /** A read that exceeds the whole lane runs alone. */
+  /** A read larger than the whole lane runs alone. */
   #fitsLane(holder: Holder, bytes: number): boolean {
     const others = this.reservedBytes - this.heldBy(holder);
     return others === 0 || others + bytes <= this.#options.bytesMax;
@@ -112,7 +115,7 @@ export class Lane {
     this.#scheduleAdmission();
   }
 
-  /** Also moves the connection behind all others. */
+  /** Also moves the connection to the back of the round-robin order. */
   #dequeue(holder: Holder): void {
     const queue = this.#queues.get(holder.client)!;
     queue.delete(holder);
@@ -121,7 +124,7 @@ export class Lane {
     if (queue.size > 0) this.#queues.set(holder.client, queue);
   }
 
-  /** The first waiter of each connection. */
+  /** Yields the first waiter of each connection. */
   *#heads(): Generator<Waiter> {
     for (const queue of this.#queues.values()) yield queue.values().next().value!;
   }
@@ -139,7 +142,7 @@ export class Lane {
   #admitQueued(): void {
     for (const { holder, bytes, resolve } of this.#heads()) {
       if (!this.#fitsShare(holder, bytes)) continue;
-      // Smaller reads must not overtake this one, or it could wait for ever.
+      // Smaller reads must not overtake this one, or it could starve.
       if (this.#isTurnUsed || !this.#fitsLane(holder, bytes)) return;
       this.#dequeue(holder);
       this.#admit(holder, bytes);
@@ -158,13 +161,13 @@ export class Lane {
     });
   }
 
-  /** Cancels the stalled responses that keep a queued read waiting. */
+  /** Cancels the stalled responses that block a queued read. */
   #cancelStalled(): void {
     const isLaneFull = [...this.#heads()].some(
       ({ holder, bytes }) => this.#fitsShare(holder, bytes) && !this.#fitsLane(holder, bytes),
     );
     const holders = [...this.#holders.keys()];
-    // A client that reads one response after the other frees its own share.
+    // A client that reads its responses sequentially will free its own quota.
     const reading = new Set(holders.filter((one) => !one.isStalled).map((one) => one.client));
     for (const holder of holders) {
       const { client } = holder;

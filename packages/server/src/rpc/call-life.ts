@@ -1,4 +1,4 @@
-/** The life of a call over any transport: it is open until its handler ends it or it is canceled. */
+/** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
 import type { Clock } from "../env/env.ts";
 import { whenAdmitted } from "../lib/read-memory.ts";
 import type { Interceptor } from "./interceptor.ts";
@@ -10,11 +10,11 @@ import { RpcError, StatusCode } from "./status.ts";
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
 const EXPIRED = new RpcError(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
-/** The parts of a server that every call needs. */
+/** The server dependencies that every call needs. */
 export interface CallSurroundings {
   readonly clock: Clock;
   readonly interceptors: readonly Interceptor[];
-  /** Without it, every read runs at once. */
+  /** If omitted, reads are never queued. */
   readonly reads?: ReadAdmission | undefined;
 }
 
@@ -35,7 +35,7 @@ export abstract class CallLife implements Call {
   protected readonly counts: MethodCounts;
   protected reservation: Reservation | undefined = undefined;
   #state: "open" | "canceled" | "ended" = "open";
-  /** How many interceptors have accepted the call. Only these are notified of its end. */
+  /** The number of interceptors that have accepted the call. Only those are notified when it ends. */
   #passed = 0;
   #listeners: (() => void)[] | undefined = undefined;
   #controller: AbortController | undefined = undefined;
@@ -49,9 +49,9 @@ export abstract class CallLife implements Call {
   abstract setTrailer(key: string, value: string | Uint8Array): void;
   abstract sendInitialMetadata(): void;
   abstract abort(status: RpcError): void;
-  /** Called at the end of the call, however it ends, to free what the call has kept. */
+  /** Called however the call ends, to release its resources. */
   protected abstract closed(tookMs: number): void;
-  /** The transport releases the reservation when it has sent or discarded the response. */
+  /** The transport releases the reservation once it has sent or discarded the response. */
   protected abstract openReservation(reads: ReadAdmission): Reservation;
 
   get isOpen(): boolean {
@@ -101,7 +101,7 @@ export abstract class CallLife implements Call {
     return (this.reservation ??= this.openReservation(reads));
   }
 
-  /** Runs the interceptors. Throws the error of one that refuses the call. */
+  /** Runs the interceptors. Throws if one of them rejects the call. */
   intercept(): void {
     const { interceptors } = this.context;
     while (this.#passed < interceptors.length) {
@@ -114,19 +114,19 @@ export abstract class CallLife implements Call {
     this.abort(EXPIRED);
   }
 
-  /** Called when the client has left or has reset the call. */
+  /** Called when the client disconnects or resets the stream. */
   onCanceled(): void {
     this.cancel(CANCELED);
   }
 
-  /** Called when the handler has ended the call, with OK if there is no error. Idempotent. */
+  /** Called when the handler ends the call. The status is OK if `error` is omitted. Idempotent. */
   ended(error?: RpcError): void {
     if (this.#state === "open") {
       this.#close("ended", error?.code ?? StatusCode.OK, error?.message ?? "");
     }
   }
 
-  /** `tell` sends the status to the client, before the handler is notified. */
+  /** `sendStatus` sends the status to the client. It runs before the handler is notified. */
   protected cancel(error: RpcError, tell?: (error: RpcError) => void): void {
     if (this.#state !== "open") return;
     const listeners = this.#listeners;

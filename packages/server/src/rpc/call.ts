@@ -21,15 +21,15 @@ import type { GrpcRequest } from "./request.ts";
 import type { CallClient } from "./service.ts";
 import type { RpcError } from "./status.ts";
 
-/** State that all calls of a server share. */
+/** State shared by all calls of a server. */
 export interface CallContext extends CallSurroundings {
   readonly deadlines: Deadlines;
-  /** Maps an error that a handler or an interceptor threw to the status of the call. */
+  /** Maps an error thrown by a handler or an interceptor to a gRPC status. */
   readonly errorToStatus: (error: unknown) => RpcError;
   readonly messageBytesMax: number;
-  /** High-water mark of a sink: above so many unsent bytes its handler is asked to wait. */
+  /** High-water mark of a sink, in unsent bytes. Above it, the handler gets backpressure. */
   readonly sinkBytesMax: number;
-  /** Calls under way. */
+  /** The number of calls in flight. */
   openCalls: number;
 }
 
@@ -48,9 +48,12 @@ export abstract class ServerCall extends CallLife implements Expiring {
   protected readonly context: CallContext;
   deadlinePlace: number = -1;
   #hasSentHeaders = false;
-  /** Handlers of this call whose promise has not settled. */
+  /** The number of this call's handlers whose promises have not settled. */
   #running = 0;
-  /** The call ended within `RAPID_RESET_MS` while handlers were running: these count as abandoned. */
+  /**
+   * True if the call ended within `RAPID_RESET_MS` while handlers were still running. Those handlers count as
+   * abandoned.
+   */
   #isAbandoned = false;
   #headers: Fields;
   #trailers: Fields | undefined = undefined;
@@ -101,7 +104,10 @@ export abstract class ServerCall extends CallLife implements Expiring {
     this.stream.host.sendHeaders(this.stream, this.#headers);
   }
 
-  /** Sets the deadline and runs the interceptors. Returns false if one of them has ended the call. */
+  /**
+   * Sets the deadline and runs the interceptors. Returns false if the call has already expired or was
+   * rejected.
+   */
   protected begin(): boolean {
     this.context.openCalls += 1;
     this.counts.started += 1;
@@ -123,19 +129,19 @@ export abstract class ServerCall extends CallLife implements Expiring {
     }
   }
 
-  /** Counts a request message that has arrived completely. */
+  /** Counts a fully received request message. */
   protected received(bytes: number): void {
     this.counts.requests += 1;
     this.counts.requestBytes += bytes;
   }
 
-  /** Called when a handler has returned a promise; `bytes` is the size of its request. */
+  /** Called when a handler returns a promise. `bytes` is the size of its request. */
   protected handlerStarted(bytes: number): void {
     this.#running += 1;
     this.connection.load.handlerStarted(bytes, this.isOpenEnded);
   }
 
-  /** Called when that promise has settled. */
+  /** Called when the handler's promise settles. */
   protected handlerSettled(bytes: number): void {
     this.#running -= 1;
     const { load } = this.connection;
@@ -143,7 +149,7 @@ export abstract class ServerCall extends CallLife implements Expiring {
     load.handlerSettled(bytes, this.isOpenEnded, !this.isOpen);
   }
 
-  /** Sends one message, and the headers before it if they have not been sent. */
+  /** Sends one message, preceded by the headers if they have not been sent yet. */
   protected send(message: Uint8Array | LongMessage): void {
     if (!this.#hasSentHeaders) this.sendInitialMetadata();
     this.counts.responses += 1;
@@ -172,7 +178,7 @@ export abstract class ServerCall extends CallLife implements Expiring {
     this.ended(error);
   }
 
-  /** Ends the call with the status that `errorToStatus` makes of `error`. */
+  /** Ends the call with the status that `errorToStatus` returns for `error`. */
   protected endWith(error: unknown): void {
     if (this.isOpen) this.finish(this.context.errorToStatus(error));
   }
@@ -205,6 +211,6 @@ export abstract class ServerCall extends CallLife implements Expiring {
     this.connection.load.abandoned(this.#running);
   }
 
-  /** Called when the call has ended: frees the memory kept for its request. */
+  /** Called when the call ends, to free the memory held for its request. */
   protected abstract released(): void;
 }

@@ -2,11 +2,11 @@ import type { Socket } from "node:net";
 
 /** The client's IP address; undefined for a unix socket and for a closed socket. */
 export function clientHost({ remoteAddress }: Socket): string | undefined {
-  // An IPv6 port reports an IPv4 client as `::ffff:1.2.3.4`.
+  // An IPv6 socket reports an IPv4 client as `::ffff:1.2.3.4`.
   return remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "");
 }
 
-/** `host:port` of the other end, or `unknown`. */
+/** Returns the remote `host:port`, or `unknown`. */
 export function clientAddress(socket: Socket): string {
   const host = clientHost(socket);
   if (host === undefined) return "unknown";

@@ -1,18 +1,17 @@
-/** The certificates that the clients of a TLS server present, each with its issuers. */
+/** Captures the certificate chains that clients present to a TLS server. */
 import type { X509Certificate } from "node:crypto";
 import type { Server, TLSSocket } from "node:tls";
 
 /**
- * Node can read the issuers sent with a certificate only once, and some releases of Node 24 do so
- * themselves before they hand over the client. This class therefore reads them first, at the end of the
- * handshake.
+ * Node can read a client's issuer chain only once, and some Node 24 releases read it themselves before they
+ * emit the connection. This class therefore reads it first, at the end of the handshake.
  */
 export class ClientCertificates {
   readonly #read = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
   constructor(server: Server) {
-    // Only this event gives access to a client's socket during its handshake. The secret is not needed:
-    // wipe it.
+    // This is the only event that exposes a client's socket during the handshake. The secret is not needed,
+    // so wipe it.
     server.on("keylog", (secret, socket) => {
       secret.fill(0);
       if (this.#read.has(socket)) return;
@@ -23,7 +22,7 @@ export class ClientCertificates {
     });
   }
 
-  /** Returns the client's certificate, undefined if it presented none. */
+  /** Returns the client's certificate, or undefined if it presented none. */
   take(socket: TLSSocket): X509Certificate | undefined {
     const certificate = this.#read.get(socket) ?? socket.getPeerX509Certificate();
     this.#read.delete(socket);

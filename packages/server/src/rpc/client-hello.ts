@@ -1,6 +1,6 @@
 /** Detects a complete ClientHello, the first message of a TLS client (RFC 8446, section 4.1.2). */
 
-/** Type of a record that belongs to a handshake. */
+/** The content type of a TLS handshake record. */
 export const HANDSHAKE_RECORD = 22;
 /** Type, version, length. */
 const RECORD_HEADER_BYTES = 5;
@@ -8,8 +8,8 @@ const RECORD_HEADER_BYTES = 5;
 const MESSAGE_HEADER_BYTES = 4;
 
 /**
- * True when `bytes`, the first of a connection, contain the whole ClientHello, in one record or several.
- * Also true for bytes that cannot become a ClientHello: there is nothing to wait for.
+ * Reports whether `bytes`, the start of a connection, contain a complete ClientHello in one or more records.
+ * Also returns true if they cannot be a ClientHello, since there is nothing to wait for.
  */
 export function isHelloWhole(bytes: Buffer): boolean {
   const parts: Buffer[] = [];

@@ -1,7 +1,6 @@
 /**
- * The client at the other end of a connection. Ask this class, not a socket, for the address and the
- * certificate: a request over HTTP/2 may reach the HTTP/1 server through an in-process connection, whose
- * socket does not know the client.
+ * The remote end of a connection. Get the address and certificate from this class rather than from a socket:
+ * an HTTP/2 request may reach the HTTP/1 server through an in-process connection, whose socket has neither.
  */
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -17,12 +16,11 @@ export class Client {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    // Read early: a closed socket has lost its address, but calls that end with it are logged with the
-    // address.
+    // Read the address now: a closed socket loses it, and calls that end with the socket still log it.
     this.address = clientAddress(socket);
   }
 
-  /** True when the client is connected over TLS. */
+  /** True if the client is connected over TLS. */
   get isSecure(): boolean {
     return this.#socket instanceof TLSSocket;
   }
@@ -36,7 +34,7 @@ export class Client {
 
 const CLIENTS = new WeakMap<Duplex, Client>();
 
-/** The client of an HTTP/1 request, by the request's socket. */
+/** Returns the client of an HTTP/1 request, given the request's socket. */
 export function clientOf(socket: Duplex): Client {
   let client = CLIENTS.get(socket);
   if (client === undefined) {

@@ -1,12 +1,11 @@
 /**
- * Message compression as in grpc-go: requests may be gzipped, and a client that names gzip in
- * `grpc-encoding` gets gzipped responses. `grpc-accept-encoding` alone does not lead to compressed
- * responses.
+ * Message compression as in grpc-go: requests may be gzipped, and a client that sets `grpc-encoding: gzip`
+ * gets gzipped responses. `grpc-accept-encoding` alone does not enable response compression.
  */
 import { constants, gunzipSync, gzipSync } from "node:zlib";
 import { RpcError, StatusCode } from "./status.ts";
 
-/** The encodings that the server offers. */
+/** The encodings that the server advertises. */
 export const ACCEPTED_ENCODINGS = "identity,gzip";
 
 const PREFIX_BYTES = 5;
@@ -14,8 +13,8 @@ const GZIP_HEADER_BYTES = 10;
 /** Compressing a shorter message gains nothing. */
 const GZIP_BYTES_MIN = 1024;
 /**
- * Compressing a longer message would block the event loop. It is sent uncompressed: each message has a
- * flag for that.
+ * Compressing a longer message would block the event loop. It is sent uncompressed, which the per-message
+ * compression flag allows.
  */
 const GZIP_BYTES_MAX = 256 * 1024;
 
@@ -28,7 +27,7 @@ export function isWorthGzip(bytes: { readonly length: number }): boolean {
   return bytes.length >= GZIP_BYTES_MIN && bytes.length <= GZIP_BYTES_MAX;
 }
 
-/** The gzipped message behind its gRPC prefix. */
+/** Returns the gzipped message with its gRPC length prefix. */
 export function gzipMessage(bytes: Uint8Array): Buffer {
   const gzipped = gzipSync(bytes, { level: constants.Z_BEST_SPEED });
   const prefix = Buffer.alloc(PREFIX_BYTES);
@@ -41,7 +40,7 @@ function codeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
 
-/** grpc-go's error text for malformed gzip data, as far as zlib distinguishes the same faults. */
+/** Returns grpc-go's error message for malformed gzip data, where zlib distinguishes the same cases. */
 function explain(bytes: Uint8Array, error: unknown): string {
   const header = "grpc: failed to decompress the message: ";
   const body = "grpc: failed to read decompressed data: ";

@@ -1,29 +1,33 @@
 /**
- * Bounds the connections, and so the file descriptors, of a group of listeners. A new connection is always
- * accepted, because it may be the operator's; at the limit, the least useful ones are closed instead.
+ * Limits the number of connections, and thus file descriptors, for a group of listeners. A new connection is
+ * always accepted, because it may be the operator's. At the limit, the least useful connections are evicted
+ * instead.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { rawSocketOf } from "./tls.ts";
 
-/** The newest connections need time for their handshake, and the oldest were in use before the flood. */
+/**
+ * The fraction of connections protected at each end: the newest need time to handshake, and the oldest were
+ * in use before the flood.
+ */
 const PROTECTED_SHARE = 1 / 4;
-/** Connections are closed in batches, because choosing them sorts all. */
+/** Connections are evicted in batches, because selecting them requires a full sort. */
 const BATCH_SHARE = 1 / 32;
 
-/** How a connection is used. The protocol that serves it keeps this up to date. */
+/** Usage of a connection, kept up to date by the protocol that serves it. */
 export class ConnectionUsage {
   openRequests = 0;
   /** Monotonic time of the last request; 0 before the first. */
   lastRequestMs = 0;
-  /** Set for Raft streams, which are closed last. */
+  /** Set for Raft streams, which are evicted last. */
   isEssential = false;
 }
 
 const USAGES = new WeakMap<Socket, ConnectionUsage>();
 
-/** Takes a plain or a TLS socket. */
+/** Accepts a plain or a TLS socket. */
 export function usageOf(socket: Socket): ConnectionUsage {
   const raw = rawSocketOf(socket);
   const usage = USAGES.get(raw) ?? new ConnectionUsage();
@@ -43,7 +47,7 @@ export function trackRequest(
   response.once("close", () => (usage.openRequests -= 1));
 }
 
-/** Connections of a lower rank are closed first. */
+/** Connections with a lower rank are evicted first. */
 function rankOf(usage: ConnectionUsage, isOld: boolean): number {
   if (usage.isEssential) return 4;
   if (usage.lastRequestMs === 0) return 0;
@@ -66,7 +70,7 @@ export class ConnectionLimit {
     return this.#sockets.size;
   }
 
-  /** Counts a socket from its acceptance, before any handshake, until it closes. */
+  /** Tracks a socket from accept, before any handshake, until it closes. */
   add(socket: Socket): void {
     if (this.#sockets.size >= this.max) this.#evict();
     this.#sockets.set(socket, clientHost(socket));

@@ -4,7 +4,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { Connections } from "./connections.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 
-test("many connections with output in one turn: the first are flushed early, all at the end", async () => {
+test("when many connections have output in one event-loop iteration, the first are flushed early and all are flushed at the end", async () => {
   const connection = {
     concurrentStreamsMax: 1,
     messageBytesMax: 1,

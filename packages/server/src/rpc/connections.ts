@@ -1,6 +1,6 @@
 /**
- * The connections of a server: accepts them, detects HTTP/2 or HTTP/1, and flushes their output together
- * at the end of each event-loop turn.
+ * The connections of a server: accepts them, detects HTTP/2 or HTTP/1, and flushes their output in one batch
+ * at the end of each event-loop iteration.
  */
 import type { RequestListener, Server } from "node:http";
 import type { Socket } from "node:net";
@@ -29,11 +29,11 @@ import type { OnRejection } from "./rejections.ts";
 export interface ConnectionsOptions {
   readonly clock: Clock;
   readonly connection: ConnectionOptions;
-  /** Memory that may be kept for all connections together. Default `SERVER_BYTES_MAX`. */
+  /** Memory budget shared by all connections. Defaults to `SERVER_BYTES_MAX`. */
   readonly memoryBytesMax?: number | undefined;
   readonly reads?: ReadAdmission | undefined;
   readonly onRejection?: OnRejection | undefined;
-  /** Serves HTTP/1 connections; without it they are closed. */
+  /** Serves HTTP/1 connections. If omitted, they are closed. */
   readonly onHttp1: RequestListener | undefined;
   readonly openStream: (
     stream: Http2Stream,
@@ -43,12 +43,12 @@ export interface ConnectionsOptions {
 }
 
 /**
- * At most this many connections hold back their output until the end of the turn. When another one has
- * output, the first is flushed at once: its responses are usually complete by then, because those of one
- * connection are written in a row, and its client need not wait for the responses of all others.
+ * Maximum number of connections that defer their output to the end of the event-loop iteration. Beyond it,
+ * the oldest is flushed immediately: its responses are usually complete by then, because a connection's
+ * responses are written consecutively, and its client should not wait for all the others.
  */
 const UNFLUSHED_MAX = 8;
-/** Delay of frames that can wait, such as answers to PING: about the time of a response on a busy server. */
+/** Flush delay for non-urgent frames, such as PING acks. Roughly the response time of a busy server. */
 const SOON_MS = 50;
 
 export class Connections implements ConnectionServer {
@@ -90,7 +90,7 @@ export class Connections implements ConnectionServer {
 
   /** Serves a socket, plain or TLS. */
   accept(socket: Socket): void {
-    // The client left while the socket waited for its turn: `close` has already been emitted.
+    // The client disconnected while the socket was queued, so `close` has already been emitted.
     if (socket.destroyed) return;
     socket.on("error", () => socket.destroy());
     if (this.#pending.size >= PENDING_CONNECTIONS_MAX) this.#closeOldestPending();
@@ -119,16 +119,16 @@ export class Connections implements ConnectionServer {
     });
   }
 
-  /** True when there is a server for HTTP/1. */
+  /** True if there is an HTTP/1 server. */
   get hasHttp1(): boolean {
     return this.#http1 !== undefined;
   }
 
-  /** Opens an in-process connection to the HTTP/1 server, for a request of `client`. */
+  /** Opens an in-process connection to the HTTP/1 server on behalf of `client`. */
   connectHttp1(client: Client): Duplex {
     const [near, far] = duplexPair();
     near.once("close", () => far.destroy());
-    // After a proper end `near` still has data to read, so destroy it only if `far` was cut off.
+    // After a clean end `near` still has data to read, so destroy it only if `far` was aborted.
     far.once("close", () => far.writableFinished || near.destroy());
     assignClient(client, far);
     this.#http1?.emit("connection", far);
@@ -143,7 +143,10 @@ export class Connections implements ConnectionServer {
     }
   }
 
-  /** Flushes the connection after `SOON_MS`. It must not ask again before `flushLate` was called. */
+  /**
+   * Flushes the connection after `SOON_MS`. Do not call again for the same connection until its `flushLate`
+   * has run.
+   */
   requestFlushSoon(connection: Http2Connection): void {
     if (this.#toFlushSoon.length === 0) this.clock.setTimer(SOON_MS, this.#flushLate);
     this.#toFlushSoon.push(connection);
@@ -163,12 +166,12 @@ export class Connections implements ConnectionServer {
     return [...this.#open].flatMap((connection) => connection.owners());
   }
 
-  /** Bytes kept for clients: requests, header blocks and unsent responses. */
+  /** Bytes retained for clients: requests, header blocks and unsent responses. */
   get keptBytes(): number {
     return this.memory.usedBytes;
   }
 
-  /** Closes each connection when its streams have ended; resolves when the last connection is closed. */
+  /** Closes each connection once its streams have ended. Resolves when the last connection is closed. */
   drain(): Promise<void> {
     for (const connection of [...this.#open]) connection.drain();
     for (const socket of [...this.#pending]) socket.destroy();
@@ -227,5 +230,5 @@ export class Connections implements ConnectionServer {
   }
 }
 
-/** Time that a closing connection has to send its last bytes before it is destroyed. */
+/** How long a closing connection may take to send its last bytes before it is destroyed. */
 const CUT_TIMEOUT_MS = 200;

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { Deadlines, type Expiring } from "./deadlines.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 
-test("entries expire in order, at their time, unless removed", () => {
+test("entries expire in order and on time, unless removed", () => {
   const entries = fc.array(
     fc.record({ delay: fc.integer({ min: 1, max: 500 }), removed: fc.boolean() }),
     {

@@ -1,21 +1,21 @@
 /**
- * The deadlines of all calls, on one timer. Most calls end long before their deadline, so adding and
- * removing must be cheap: the entries form a binary heap, and each knows its index.
+ * Tracks the deadlines of all calls with a single timer. Most calls end long before their deadline, so
+ * insertion and removal must be cheap: entries form a binary heap, and each stores its own index.
  */
 import type { Clock, Timer } from "../env/env.ts";
 
-/** Something with a deadline. It can be in only one `Deadlines` at a time. */
+/** An entry with a deadline. It can be in only one `Deadlines` at a time. */
 export interface Expiring {
   /** Monotonic milliseconds; must not change while the entry is in a `Deadlines`. */
   deadlineMs: number;
-  /** Index in the heap, -1 outside of one. Only `Deadlines` writes it. */
+  /** Index in the heap, or -1 if not in one. Written only by `Deadlines`. */
   deadlinePlace: number;
   onDeadline(): void;
 }
 
-/** Timers may fire early by so much: a deadline this close counts as reached. */
+/** Timers can fire this much early, so a deadline this close counts as expired. */
 const EARLY_MS = 0.5;
-/** Node's timers are limited to 31 bits. For a later deadline another timer is set when this one fires. */
+/** Node's timer delays are limited to 31 bits. For a later deadline, the timer is rearmed when it fires. */
 const DELAY_MAX_MS = 2 ** 30;
 
 export class Deadlines {
@@ -39,7 +39,7 @@ export class Deadlines {
     if (entry.deadlineMs < this.#timerAtMs) this.#setTimer(entry.deadlineMs);
   }
 
-  /** Does nothing if the entry is not in. */
+  /** Does nothing if the entry is not in the heap. */
   remove(entry: Expiring): void {
     const place = entry.deadlinePlace;
     if (place < 0) return;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { duplexPair } from "./duplex-pair.ts";
 
-test("a duplex pair carries data and its end in both directions", async () => {
+test("a duplex pair carries data and EOF in both directions", async () => {
   const [near, far] = duplexPair();
   far.pipe(far);
   for (const chunk of ["a", "", "b"]) near.write(chunk);
@@ -12,7 +12,7 @@ test("a duplex pair carries data and its end in both directions", async () => {
   assert.equal(await text(near), "ab");
 });
 
-test("a duplex pair holds writes back until the other side reads", async () => {
+test("a duplex pair blocks writes until the other side reads", async () => {
   const [near, far] = duplexPair();
   const chunk = "x".repeat(far.readableHighWaterMark);
   for (let count = 0; count < 10; count++) near.write(chunk);

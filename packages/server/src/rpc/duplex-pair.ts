@@ -3,7 +3,7 @@ import { Duplex } from "node:stream";
 
 class Side extends Duplex {
   peer: Side = this;
-  /** As on a socket. */
+  /** Mirrors `Socket.bytesRead`. */
   bytesRead = 0;
   /** Completes the peer's pending write once this side's reader wants more data. */
   #resumePeer: (() => void) | undefined;

@@ -9,9 +9,9 @@ import { Http2Code } from "./http2/error-codes.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 
-/** Unsent bytes of a response above which we stop reading from the HTTP/1 server. */
+/** Reading from the HTTP/1 server pauses while a response has more unsent bytes than this. */
 const QUEUED_BYTES_MAX = 64 * 1024;
-/** Headers that describe an HTTP/1 connection; HTTP/2 forbids them (RFC 9113, section 8.2.2). */
+/** Connection-specific HTTP/1 headers, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
 const OF_CONNECTION: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
@@ -55,7 +55,7 @@ export class ForwardedRequest implements StreamOwner {
     this.#request.once("continue", () => stream.host.sendHeaders(stream, CONTINUE));
     this.#request.once("response", (response) => this.#answer(response));
     this.#request.on("error", this.#fail);
-    // Send the head at once: a client may wait for `100 Continue` before it sends the body.
+    // Send the headers immediately: a client may wait for `100 Continue` before it sends the body.
     if (!stream.isRemoteClosed) this.#request.flushHeaders();
   }
 

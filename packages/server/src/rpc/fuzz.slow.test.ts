@@ -4,7 +4,7 @@ import { runFuzzSession } from "./testing/fuzz-session.ts";
 
 const SESSIONS = 300;
 
-test(`sessions with damaged frames leave no calls and no memory behind (${SESSIONS} seeds; more with test/fuzz/http2.ts)`, async () => {
+test(`sessions with corrupted frames leak no calls or memory (${SESSIONS} seeds; more with test/fuzz/http2.ts)`, async () => {
   for (let seed = 1; seed <= SESSIONS; seed++) {
     await assert.doesNotReject(runFuzzSession(seed), `seed ${seed}`);
   }

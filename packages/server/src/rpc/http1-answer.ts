@@ -2,8 +2,8 @@ import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { countUnsent } from "./http1-memory.ts";
 
 /**
- * Sends a complete response. Without `content-length` Node would send it in chunks, which HTTP/1.0 does
- * not know.
+ * Sends a complete response. Without `content-length`, Node would use chunked encoding, which HTTP/1.0 does
+ * not support.
  */
 export function answerWhole(
   response: ServerResponse,

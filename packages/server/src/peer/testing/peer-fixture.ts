@@ -1,4 +1,4 @@
-/** A peer port whose member only records what arrives, for tests over real sockets. */
+/** A peer port backed by a host that only records what it receives, for tests over real sockets. */
 import { connect, type Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import type { Clock } from "../../env/env.ts";
@@ -17,7 +17,7 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 export const CLUSTER = 0xc1n;
 
-/** Values that arrive, each awaited once and in order. */
+/** An async queue: each value is awaited once, in order. */
 export class Arrivals<T> {
   readonly #values: T[] = [];
   #waiting: ((value: T) => void) | undefined;
@@ -43,10 +43,10 @@ export class RecordingHost implements PeerHost {
   originId: bigint | undefined;
   neededRelease = FIRST_VERSION;
   readonly messages = new Arrivals<Message>();
-  /** How each snapshot ended: its bytes, or why it was cut off. */
+  /** The outcome of each snapshot: its contents, or a marker if it was aborted. */
   readonly snapshots = new Arrivals<string>();
   readonly unreachable = new Arrivals<bigint>();
-  /** The peers that said that this member was removed. */
+  /** The peers that reported that this member was removed. */
   readonly removals = new Arrivals<bigint>();
   readonly foreign = new Arrivals<{ readonly id: bigint; readonly clusterId: bigint }>();
   readonly removed = new Set<bigint>();
@@ -68,7 +68,7 @@ export class RecordingHost implements PeerHost {
     this.foreign.add({ id, clusterId });
   }
 
-  /** The origin id that came with the last messages. */
+  /** The origin id received with the most recent messages. */
   senderOriginId: bigint | undefined;
 
   receive(messages: Message[], originId?: bigint): void {
@@ -98,7 +98,7 @@ export class RecordingHost implements PeerHost {
   }
 
   leaseTimeToLive(): Promise<never> {
-    return Promise.reject(new Error("not asked for here"));
+    return Promise.reject(new Error("not implemented by the test host"));
   }
 
   hasRoom(): Promise<boolean> {
@@ -114,11 +114,11 @@ export class RecordingHost implements PeerHost {
   }
 
   historyChunk(): Promise<never> {
-    return Promise.reject(new Error("not asked for here"));
+    return Promise.reject(new Error("not implemented by the test host"));
   }
 
   hashKV(): Promise<never> {
-    return Promise.reject(new Error("not asked for here"));
+    return Promise.reject(new Error("not implemented by the test host"));
   }
 }
 
@@ -136,13 +136,13 @@ export interface PeerFixtureOptions {
   readonly clusterId?: bigint;
   readonly clock?: Clock;
   readonly silenceMs?: number;
-  /** How long a stream may be silent. Default 5 s. */
+  /** Read timeout for streams. Defaults to 5 s. */
   readonly streamSilenceMs?: number;
-  /** Certificate, key and authority for connections both ways; without them they are plain. */
+  /** Certificate, key and CA for both directions. Connections are plaintext if omitted. */
   readonly tls?: SecureContextOptions;
 }
 
-/** Closed when the test ends, if not before. */
+/** Starts a peer that is closed automatically when the test ends. */
 export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixture> {
   const { id, clusterId = CLUSTER, clock = nodeClock, silenceMs, tls } = options;
   const { streamSilenceMs = 5_000 } = options;
@@ -159,7 +159,7 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
     env: { clock, log: silentLog },
     identity,
     ownUrls: [url],
-    // Some tests send hundreds of requests at once, which takes long on a busy machine.
+    // Some tests send hundreds of requests at once, which is slow on a busy machine.
     requestTimeoutMs: 30_000,
     streamSilenceMs,
     receiver: host,
@@ -174,14 +174,14 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
   return { identity, host, transport, url, port, close };
 }
 
-/** A clock that runs a hundred times as fast. */
+/** A clock that runs 100 times faster than real time. */
 export const hasty: Clock = {
   ...nodeClock,
   monotonicMs: () => nodeClock.monotonicMs() * 100,
   setTimer: (delayMs, callback) => nodeClock.setTimer(delayMs / 100, callback),
 };
 
-/** The request with which member 2 opens a stream. `fields` are further lines of its head. */
+/** Returns the request with which member 2 opens a stream. `fields` are additional header lines. */
 export function streamRequest(...fields: string[]): string {
   const head = [
     `GET ${PATHS.stream} HTTP/1.1`,
@@ -195,7 +195,7 @@ export function streamRequest(...fields: string[]): string {
   return `${head.join("\r\n")}\r\n\r\n`;
 }
 
-/** Sends these bytes. Resolves with the whole answer when the other side has closed the connection. */
+/** Sends raw bytes and resolves with the full response once the server closes the connection. */
 export function converse(port: number, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket: Socket = connect(port, "127.0.0.1");

@@ -1,4 +1,4 @@
-/** A network link in front of a port. It counts connections, can lose all data, and can be cut. */
+/** A TCP proxy in front of a port. It counts connections, and can blackhole traffic or drop connections. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
@@ -6,7 +6,7 @@ export class Relay {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   #accepted = 0;
-  /** While true, all data is lost. */
+  /** While true, all data is dropped. */
   swallows = false;
 
   private constructor(target: number) {
@@ -18,7 +18,7 @@ export class Relay {
     });
   }
 
-  /** Closed when the test ends, if not before. */
+  /** Starts a relay that is closed automatically when the test ends. */
   static async to(target: number): Promise<Relay> {
     const relay = new Relay(target);
     closeAfterTest(() => relay.close());
