@@ -3,10 +3,10 @@ import type { Clock } from "../env/env.ts";
 import { countUnsent } from "./http1-memory.ts";
 import type { Delivery } from "./read-admission.ts";
 
-/** Text written in one turn of the event loop. */
+/** The number of characters written per event-loop iteration. */
 const SLICE_LENGTH = 128 * 1024;
 
-/** Writes the body of an HTTP/1 response in parts, and lets read admission observe and cancel it. */
+/** Writes an HTTP/1 response body in chunks, and lets read admission monitor and cancel it. */
 export class Http1Delivery implements Delivery {
   readonly #response: ServerResponse;
   readonly #clock: Pick<Clock, "defer">;
@@ -19,7 +19,7 @@ export class Http1Delivery implements Delivery {
 
   /** Returns false if the caller should wait for `drain`. */
   write(text: string, onSent?: () => void): boolean {
-    // Unsent text would be kept twice, as a string and as the socket's copy.
+    // An unsent string would be held twice: as the string and as the socket's copy.
     const bytes = Buffer.from(text);
     const { length } = bytes;
     const isWritable = this.#response.write(bytes, (error) => {
@@ -31,7 +31,7 @@ export class Http1Delivery implements Delivery {
     return isWritable;
   }
 
-  /** Sends the pieces as fast as the client reads them, then ends the response. */
+  /** Sends the chunks as fast as the client reads them, then ends the response. */
   endWith(pieces: Iterator<string>): void {
     let text = "";
     while (text.length < SLICE_LENGTH) {

@@ -1,4 +1,7 @@
-/** Puts HTTP/1 under the memory budgets that HTTP/2 has: request bodies are admitted, and unsent responses count. */
+/**
+ * Applies the HTTP/2 memory budgets to HTTP/1: request bodies go through admission, and unsent responses are
+ * accounted for.
+ */
 import type { RequestListener, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { whenAdmitted } from "../lib/read-memory.ts";
@@ -7,14 +10,17 @@ import type { MemoryAccount, MemoryBudget } from "./http2/memory-budget.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
 
-/** A body is kept as received, as text, and decoded. */
+/** A body is held in memory three times: as bytes, as a string, and decoded. */
 const BODY_COPIES = 3;
-/** A longer body is usually refused before its end, and must not have the lane to itself. */
+/**
+ * Caps the reservation. A larger body is usually rejected before it is fully read, and must not monopolize
+ * the lane.
+ */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 const ACCOUNTS = new WeakMap<Duplex, MemoryAccount>();
 
-/** From now on, the socket is closed if the budget needs the memory that `countUnsent` reports for it. */
+/** Registers the socket with the budget, which closes it if it needs the memory that `countUnsent` reports. */
 export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: OnRejection): void {
   const close = (): void => {
     if (!socket.destroyed) onRejection?.("unread_response", clientOf(socket).address);
@@ -30,14 +36,17 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
   });
 }
 
-/** Call it after a write that may be large. */
+/** Call after any write that may be large. */
 export function countUnsent({ socket }: ServerResponse): void {
-  // Without a later `drain` or `close`, the bytes would count for ever.
+  // Without a later `drain` or `close` event, the bytes would never be released.
   if (socket?.writableNeedDrain !== true) return;
   ACCOUNTS.get(socket)?.set(socket.writableLength, socket.writableLength);
 }
 
-/** Delays requests with a large declared body until there is memory for it. TCP holds the client back meanwhile. */
+/**
+ * Delays a request with a large Content-Length until memory is available. TCP backpressure holds the client
+ * in the meantime.
+ */
 export function withBodyAdmission(
   listener: RequestListener,
   reads: ReadAdmission,
@@ -49,7 +58,8 @@ export function withBodyAdmission(
     let readBefore = 0;
     const reservation: Reservation = reads.open(clientOf(socket), {
       progress() {
-        // A streaming response, such as a watch, outlives its request. No event tells that it has begun.
+        // A streaming response, such as a watch, outlives its request. No event signals its start, so poll
+        // for it here.
         if (request.complete && response.headersSent) reservation.release();
         const read = socket.bytesRead - readBefore;
         readBefore += read;
@@ -64,7 +74,7 @@ export function withBodyAdmission(
         if (socket.destroyed) return;
         reservation.hold("upload", Math.min(bytes, BODY_BYTES_MAX) * BODY_COPIES);
       });
-    // Admission fails only when the client has left.
+    // Admission fails only if the client has disconnected.
     admit().then(
       () => listener(request, response),
       () => undefined,

@@ -11,7 +11,7 @@ const echoTarget: RequestListener = ({ url, headers }, response) => {
   response.end(`${url} at ${headers.host}`);
 };
 
-/** Serves at a port of its own; `open` connects to it. */
+/** Starts a server on its own port; `open` connects to it. */
 async function serve(
   body: (open: () => Promise<Socket>, close: () => void) => Promise<void>,
   listener = echoTarget,
@@ -40,7 +40,7 @@ async function serve(
   }
 }
 
-/** Everything received until the server closes the connection. */
+/** Returns everything received until the server closes the connection. */
 async function hearAll(socket: Socket): Promise<string> {
   let text = "";
   socket.on("data", (chunk: Buffer) => (text += chunk.toString()));
@@ -48,7 +48,7 @@ async function hearAll(socket: Socket): Promise<string> {
   return text;
 }
 
-test("a request line may contain a whole URL, whose host counts", () =>
+test("an absolute-form request target is accepted and overrides the Host header", () =>
   serve(async (open) => {
     for (const [target, understood] of [
       [
@@ -66,7 +66,7 @@ test("a request line may contain a whole URL, whose host counts", () =>
     }
   }));
 
-test("a header that is too long gets 431, however much follows", () =>
+test("an oversized header gets 431, no matter how much data follows", () =>
   serve(async (open) => {
     const socket = await open();
     const answer = hearAll(socket);
@@ -83,7 +83,7 @@ test("a malformed HTTP/1.1 request gets 400", () =>
     assert.match(await hearAll(socket), /^HTTP\/1\.1 400 Bad Request\r\n/);
   }));
 
-test("an incomplete request head gets 408 when its time is over", () =>
+test("incomplete request headers get 408 after the timeout", () =>
   serve(
     async (open) => {
       const socket = await open();
@@ -94,7 +94,7 @@ test("an incomplete request head gets 408 when its time is over", () =>
     { headTimeoutMs: 50 },
   ));
 
-test("an unread response closes its connection, a quiet one stays open", () => {
+test("a connection with an unread response is closed, but one with an idle response stays open", () => {
   const lines: (() => void)[] = [];
   return serve(
     async (open) => {
@@ -131,7 +131,7 @@ test("idle connections close with the server", () =>
     await closed;
   }));
 
-test("a pipelined response is closed when its client leaves", async () => {
+test("a pipelined response is closed when its client disconnects", async () => {
   const responses: ServerResponse[] = [];
   const received = createDeferred<void>();
   await serve(

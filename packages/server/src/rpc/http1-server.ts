@@ -1,7 +1,4 @@
-/**
- * The HTTP/1 server. It never listens: it is given connections on which the client has begun to speak
- * HTTP/1.
- */
+/** The HTTP/1 server. It never listens itself; it is handed connections that were detected as HTTP/1. */
 import {
   createServer,
   type IncomingMessage,
@@ -16,32 +13,31 @@ import { trackRequest } from "./connection-limit.ts";
 import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "./http2/limits.ts";
 
 /**
- * Idle time after which a connection is closed: long enough for collectors and load balancers that ask
- * once a minute.
+ * Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a
+ * minute.
  */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
-/** How many times Node checks for late request heads within the time limit of a head. */
+/** How many times per header timeout Node checks for expired requests. */
 const CHECKS = 5;
 
-/** Responses to unreadable requests, by the code of Node's error. */
+/** Responses to unparsable requests, by Node error code. */
 const COMPLAINTS: Readonly<Record<string, readonly [status: string, text: string]>> = {
   HPE_HEADER_OVERFLOW: [
     "431 Request Header Fields Too Large",
-    "the request line and the headers together may have 16 KiB",
+    "the request line and headers exceed 16 KiB",
   ],
-  ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", "the head of the request takes too long"],
+  ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", "timed out reading the request headers"],
 };
-const MALFORMED = ["400 Bad Request", "this is not HTTP/1.1"] as const;
+const MALFORMED = ["400 Bad Request", "malformed HTTP/1.1 request"] as const;
 
-/** The response in progress. Node keeps it in this private field. */
+/** Returns the response in progress, which Node stores in a private field. */
 function responseOn(socket: Duplex): ServerResponse | undefined {
   return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
 }
 
 /**
- * Answers an unreadable request and closes the connection gracefully: a reset could destroy the answer
- * while the client is still sending. Data that arrives in the meantime causes further errors, which come
- * here too.
+ * Responds to an unparsable request and closes the connection gracefully, because a TCP reset could discard
+ * the response while the client is still sending. Data that arrives in the meantime triggers further calls.
  */
 function complain(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
   if (socket.writableEnded) return;
@@ -57,8 +53,8 @@ function complain(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): v
 }
 
 /**
- * Handles a request line with a whole URL, as clients send it to proxies: only its path counts, and its
- * host replaces the `Host` header (RFC 9112, section 3.2.2).
+ * Handles an absolute-form request target, as clients send to proxies: the URL is reduced to its path and
+ * query, and its host replaces the `Host` header (RFC 9112, section 3.2.2).
  */
 function readAbsoluteForm(request: IncomingMessage): void {
   const { url = "/" } = request;
@@ -70,17 +66,20 @@ function readAbsoluteForm(request: IncomingMessage): void {
 }
 
 /**
- * Called when a connection has had no traffic for a while. A quiet watch may stay open; an idle
- * connection and one whose client does not read its response are closed.
+ * Called when a connection has had no traffic for a while. Closes it if it is idle or the client is not
+ * reading its response. A watch with no events stays open.
  */
 function cutUnlessWaiting(socket: Socket): void {
   if (responseOn(socket) === undefined || socket.writableLength > 0) socket.destroy();
 }
 
-/** The responses of each connection that wait behind another one. */
+/** The pipelined responses of each connection that are queued behind another response. */
 const PIPELINED = new WeakMap<Socket, Set<ServerResponse>>();
 
-/** Node emits no `close` for a pipelined response whose connection ends first, so its handler would never clean up. */
+/**
+ * Node does not emit `close` for a pipelined response whose connection closes first, so its handler would
+ * never clean up.
+ */
 function closeWithSocket(response: ServerResponse, socket: Socket): void {
   const waiting = PIPELINED.get(socket) ?? new Set();
   if (!PIPELINED.has(socket)) {
@@ -93,9 +92,9 @@ function closeWithSocket(response: ServerResponse, socket: Socket): void {
 
 export interface Http1ServerOptions {
   readonly clock: Clock;
-  /** Time limit for receiving the head of a request. Default 10 seconds. */
+  /** Timeout for receiving the request headers. Defaults to 10 seconds. */
   readonly headTimeoutMs?: number;
-  /** Time after which a connection with an unread response is closed. Default one minute. */
+  /** How long a response may go unread before its connection is closed. Defaults to one minute. */
   readonly unreadTimeoutMs?: number;
 }
 
@@ -123,7 +122,7 @@ export function createHttp1Server(
   server.timeout = unreadTimeoutMs;
   server.on("timeout", cutUnlessWaiting);
   server.on("clientError", (error, socket) => complain(error, socket, clock));
-  // On this event Node starts its timeout checks and begins to track idle connections.
+  // This event makes Node start its timeout checks and track idle connections.
   server.emit("listening");
   return server;
 }

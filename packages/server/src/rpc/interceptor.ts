@@ -1,12 +1,12 @@
 import type { Call } from "./service.ts";
 
-/** Sees every call of a server, in the order in which the interceptors are given. */
+/** Observes every call of a server. Interceptors run in the order in which they are given. */
 export interface Interceptor {
-  /** Runs before the handler; refuses the call by throwing. */
+  /** Runs before the handler. Throws to reject the call. */
   begin?(call: Call): void;
   /**
-   * Called once at the end of each call that `begin` has accepted, however it ends. `message` is the
-   * server's reason if the status is not OK.
+   * Called exactly once for each call that `begin` accepted, however it ends. `message` is the status message
+   * if the status is not OK.
    */
   end?(call: Call, code: number, message: string, tookMs: number): void;
 }

@@ -9,11 +9,11 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 import { listen } from "./listener.ts";
 
 const skip = process.platform !== "linux" && "only Linux shows a socket's timers";
-/** The kind of a keep-alive timer in /proc/net/tcp, which counts in hundredths of a second. */
+/** The timer kind for keep-alive in /proc/net/tcp, where times are in hundredths of a second. */
 const KEEP_ALIVE = "02";
 const TICK_MS = 10;
 
-/** The timer of the connection between two ports of this machine: its kind, and when it is over. */
+/** Returns the kind and remaining time of the timer on the connection between two local ports. */
 function timerOf(local: number, remote: number): readonly [kind: string, leftMs: number] {
   const port = (number: number): string => number.toString(16).toUpperCase().padStart(4, "0");
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");

@@ -1,4 +1,4 @@
-/** Listening sockets: TCP and unix, with errors that name the address. */
+/** TCP and unix socket listeners, with errors that include the address. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
@@ -6,34 +6,28 @@ import type { OnRejection } from "./rejections.ts";
 import { type SecurePort, TlsAcceptor } from "./tls.ts";
 
 export interface ListenAddress {
-  /** As the operator wrote it; for messages. */
+  /** The URL as configured, for use in messages. */
   readonly url: string;
   readonly hostname: string;
   readonly port: number;
-  /** Not empty: listen on this unix socket instead. */
+  /** If not empty, listen on this unix socket instead. */
   readonly socketPath: string;
-  /**
-   * Removes the socket file that a killed process left behind. Without it, listening on such a path
-   * fails.
-   */
+  /** Removes a stale socket file left by a killed process. If omitted, listening on such a path fails. */
   readonly removeSocket?: (path: string) => Promise<void>;
   /** Set for TLS connections. */
   readonly secure?: SecurePort | undefined;
-  /**
-   * Protocols that clients may choose in the TLS handshake (ALPN), best first. Default: HTTP/2 and
-   * HTTP/1.1.
-   */
+  /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
-  /** Serves plain connections on the same port as well. */
+  /** Also accept plaintext connections on the same port. */
   readonly isPlainToo?: boolean;
   readonly limit?: ConnectionLimit;
   readonly onRejection?: OnRejection;
 }
 
-/** Listening on an address failed; `message` is one line for the operator. */
+/** Failure to listen on an address. `message` is a single line for the operator. */
 export class ListenError extends Error {
   override readonly name = "ListenError";
-  /** The system's code, such as `EADDRINUSE`. */
+  /** The system error code, such as `EADDRINUSE`. */
   readonly code: string;
   readonly url: string;
 
@@ -62,11 +56,11 @@ export interface Listener {
   readonly url: string;
   /** The bound port; 0 for a unix socket. */
   readonly port: number;
-  /** Stops listening; connections that were accepted live on. */
+  /** Stops listening. Accepted connections stay open. */
   close(): Promise<void>;
 }
 
-/** `localhost` always means 127.0.0.1, whatever the resolver prefers, because clients look there. */
+/** `localhost` always binds to 127.0.0.1, regardless of the resolver, because that is where clients connect. */
 function bindHost(hostname: string): string {
   return hostname === "localhost" ? "127.0.0.1" : hostname;
 }
@@ -95,7 +89,7 @@ function isListenedOn(socketPath: string): Promise<boolean> {
   });
 }
 
-/** A killed process leaves its socket file behind, which must not keep the next process from starting. */
+/** A killed process leaves its socket file behind, which must not prevent the next process from starting. */
 async function startOverStaleSocket(server: Server, address: ListenAddress): Promise<void> {
   const { removeSocket, socketPath } = address;
   try {
@@ -112,7 +106,7 @@ async function startOverStaleSocket(server: Server, address: ListenAddress): Pro
 function closeServer(server: Server): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
-    // The callback of close() also waits for accepted connections; here only the port must be free.
+    // The close() callback also waits for accepted connections, but only the port needs to be free here.
     if (!server.listening) resolve();
   });
 }
@@ -132,9 +126,8 @@ function secured(address: ListenAddress, onConnection: (socket: Socket) => void)
 }
 
 /**
- * Listens and hands over every connection, after the handshake if it uses TLS. Rejects with
- * `ListenError`. A connection error before the receiver has taken the socket concerns only the client
- * and is ignored.
+ * Listens and passes each connection to `onConnection`, after the handshake if it uses TLS. Rejects with
+ * `ListenError`. Socket errors before that point affect only the client and are ignored.
  */
 export async function listen(
   address: ListenAddress,
@@ -147,7 +140,7 @@ export async function listen(
     accept(socket);
   });
   await startOverStaleSocket(server, address);
-  // A failed accept concerns one client; without a listener the error would end the process.
+  // A failed accept affects only one client. Without this listener, the error would crash the process.
   server.on("error", (error) => address.onRejection?.("accept", "unknown", error.message));
   const bound = server.address();
   return {

@@ -1,9 +1,9 @@
 /**
- * Splits the body of a request into messages: one byte of flags, four bytes of length, then the data,
- * regardless of the boundaries of DATA frames.
+ * Splits a request body into gRPC messages (one flag byte, a four-byte length, then the data), regardless of
+ * DATA frame boundaries.
  *
- * A message that lies in one frame is passed on as a view of it. The beginning of any other message is
- * kept in a buffer that grows with the received data, not with the announced length.
+ * A message contained in a single frame is passed on without copying. Any other message is accumulated in a
+ * buffer that grows with the data received, not with the declared length.
  */
 import type { CallParts } from "./call.ts";
 import { inflate } from "./compression.ts";
@@ -27,7 +27,7 @@ export class MessageReader {
   readonly #call: CallParts;
   readonly #sink: MessageSink;
   #prefixBytes = 0;
-  /** Flags and length, as far as the prefix has been read. */
+  /** The flags and length parsed from the prefix so far. */
   #flags = 0;
   #length = 0;
   #buffer: Buffer | undefined;
@@ -39,10 +39,7 @@ export class MessageReader {
     this.#sink = sink;
   }
 
-  /**
-   * True if the body would end within a message, were it to end here. An incomplete prefix does not
-   * count.
-   */
+  /** True if a message is partially received. An incomplete prefix does not count. */
   get isPartial(): boolean {
     return this.#prefixBytes === PREFIX_BYTES;
   }
@@ -129,7 +126,7 @@ export class MessageReader {
   }
 }
 
-/** Throws `RpcError` for a message that must be refused. */
+/** Throws `RpcError` if the message must be rejected. */
 export function checkPrefix(
   flags: number,
   length: number,

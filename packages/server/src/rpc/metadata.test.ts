@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeBinary, findBadBase64, firstValue } from "./metadata.ts";
 
-/** The index that grpc-go 1.82 reports for each text. */
+/** The error index that grpc-go 1.82 reports for each input. */
 const PLACES: readonly [text: string, at: number][] = [
   ["", -1],
   ["AAEC", -1],
@@ -21,11 +21,11 @@ const PLACES: readonly [text: string, at: number][] = [
   ["AA==AAAA", 4],
 ];
 
-test("base64 is accepted, padded or not, and refused at the byte where it ends", () => {
+test("base64 is accepted with or without padding, and rejected at the first invalid byte", () => {
   for (const [text, at] of PLACES) assert.equal(findBadBase64(text), at, text);
 });
 
-test("the first of several values of a binary field counts", () => {
+test("only the first value of a binary field is used", () => {
   assert.equal(firstValue("AAEC, AA%A"), "AAEC");
   assert.deepEqual(decodeBinary("AAEC,AAAA"), Buffer.from([0, 1, 2]));
 });

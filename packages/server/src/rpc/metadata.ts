@@ -1,4 +1,4 @@
-/** Metadata as header fields: percent-encoded texts, binary values, and the fields of each response. */
+/** gRPC metadata as header fields: percent-encoded strings, binary values, and the standard response fields. */
 import { OutgoingField } from "./http2/hpack/encoder.ts";
 import { type RpcError, StatusCode } from "./status.ts";
 
@@ -23,7 +23,7 @@ export const OK_TRAILERS: Fields = [STATUS[StatusCode.OK]!];
 
 const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
 
-/** Percent-encodes all bytes of the text's UTF-8 except %x20-24 and %x26-7E. */
+/** Percent-encodes the UTF-8 bytes of `message`, except %x20-24 and %x26-7E. */
 function encodeStatusMessage(message: string): string {
   if (PLAIN.test(message)) return message;
   let encoded = "";
@@ -49,7 +49,7 @@ export function errorTrailers(error: RpcError): OutgoingField[] {
   return fields;
 }
 
-/** The only header block of a call that ends before it has answered. */
+/** Returns a Trailers-Only response, for a call that fails before it has sent any headers. */
 export function trailersOnly(error: RpcError, httpStatus = 200): OutgoingField[] {
   const status = httpStatus === 200 ? HTTP_OK : new OutgoingField(":status", String(httpStatus));
   return [status, CONTENT_TYPE, ...errorTrailers(error)];
@@ -61,20 +61,20 @@ export function isBinary(name: string): boolean {
 
 const NOT_BASE64 = /[^A-Za-z0-9+/]/;
 
-/** The first value of a binary field; several may be joined by commas. */
+/** Returns the first of the comma-separated values of a binary field. */
 export function firstValue(value: string): string {
   const comma = value.indexOf(",");
   return (comma < 0 ? value : value.slice(0, comma)).trim();
 }
 
 /**
- * Returns the index at which the text stops being valid base64, padded or not, as grpc-go reports it; -1
- * if it is valid.
+ * Returns the index of the first invalid byte in padded or unpadded base64, as grpc-go reports it, or -1 if
+ * the input is valid.
  */
 export function findBadBase64(text: string): number {
   const at = text.search(NOT_BASE64);
   if (at < 0) return text.length % 4 === 1 ? text.length - 1 : -1;
-  // Padding belongs behind the second or the third of the last four characters.
+  // Padding is valid only after the second or third character of the last group of four.
   if (text[at] !== "=" || text.length % 4 !== 0 || at % 4 < 2) return at;
   if (at % 4 === 3) return at + 1 === text.length ? -1 : at + 1;
   if (text[at + 1] !== "=") return at;
@@ -86,7 +86,7 @@ export function decodeBinary(value: string): Buffer {
   return Buffer.from(firstValue(value), "base64");
 }
 
-/** A metadata field to send. Values of `-bin` keys are bytes, others printable ASCII. */
+/** Builds an outgoing metadata field. Values of `-bin` keys are bytes; all others are printable ASCII. */
 export function metadataField(key: string, value: string | Uint8Array): OutgoingField {
   const text =
     typeof value === "string" ? value : Buffer.from(value).toString("base64").replace(/=+$/, "");

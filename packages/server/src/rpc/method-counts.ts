@@ -1,12 +1,9 @@
 const STATUS_CODES = 17;
 
-/**
- * Counters for the calls and messages of one method. They are incremented in place, because there are
- * many calls.
- */
+/** Call and message counters for one method. They are incremented in place because they are on the hot path. */
 export class MethodCounts {
   started = 0;
-  /** Calls that have ended, by status code. */
+  /** Completed calls, by status code. */
   readonly handled: number[] = new Array<number>(STATUS_CODES).fill(0);
   requests = 0;
   /** Size of the messages without their prefixes. */

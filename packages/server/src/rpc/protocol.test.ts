@@ -128,7 +128,7 @@ const REFUSED: [what: string, headers: Record<string, string>, status: string[]]
 ];
 
 for (const [what, headers, expected] of REFUSED) {
-  test(`refused with one header block, and the stream is closed: ${what}`, () =>
+  test(`rejected with a Trailers-Only response that closes the stream: ${what}`, () =>
     converse(async (client) => {
       client.headers(1, headers);
       const fields = await client.trailers(1);
@@ -137,7 +137,7 @@ for (const [what, headers, expected] of REFUSED) {
         expected,
       );
       assert.equal(await client.resetCode(1), Http2Code.NO_ERROR);
-      // Data that was already on its way is not an error.
+      // Data that was already in flight is not an error.
       client.data(1, grpcMessage("late"));
       client.call(3, "next");
       assert.equal((await client.trailers(3))["grpc-status"], "0");
@@ -153,7 +153,7 @@ const MALFORMED: [what: string, headers: Record<string, string>][] = [
 ];
 
 for (const [what, headers] of MALFORMED) {
-  test(`malformed, hence reset: ${what}`, () =>
+  test(`a malformed request is reset: ${what}`, () =>
     converse(async (client) => {
       client.headers(1, headers);
       assert.equal(await client.resetCode(1), Http2Code.PROTOCOL_ERROR);
@@ -176,7 +176,7 @@ test("a status sent before the request has ended closes the stream without an er
     { receiveBytesMax: 1000 },
   ));
 
-test("messages split into any frames arrive whole", () =>
+test("messages are reassembled regardless of frame boundaries", () =>
   converse(async (client) => {
     const message = grpcMessage("the quick brown fox");
     for (let cut = 0, id = 1; cut <= message.length; cut++, id += 2) {
@@ -191,7 +191,7 @@ test("messages split into any frames arrive whole", () =>
     }
   }));
 
-test("padding is no part of the message, and its window is given back", () =>
+test("padding is not part of the message, and its window is restored", () =>
   converse(async (client) => {
     for (let id = 1; id < 400; id += 2) {
       client.headers(id);
@@ -301,7 +301,7 @@ const MANY =
   "cardinality violation: received multiple request messages for non-client-streaming RPC";
 const ONE = grpcMessage("1234");
 
-/** The answers of grpc-go 1.82. */
+/** The responses of grpc-go 1.82. */
 const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, string?]][] = [
   ["unary without a request", Toy.echo.path, Buffer.alloc(0), ["2", "EOF"]],
   ["unary with two", Toy.echo.path, Buffer.concat([ONE, ONE]), ["0"]],
@@ -321,7 +321,7 @@ const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, s
 ];
 
 for (const [what, path, body, [status, text]] of CARDINALITY) {
-  test(`not exactly one request: ${what}`, () =>
+  test(`cardinality violation: ${what}`, () =>
     converse(async (client) => {
       client.headers(1, { ...GRPC_HEADERS, ":path": path });
       client.data(1, body);
@@ -330,7 +330,7 @@ for (const [what, path, body, [status, text]] of CARDINALITY) {
     }));
 }
 
-test("a server stream continues, however often its client makes it wait", () =>
+test("a server stream resumes after every period of backpressure", () =>
   converse(
     async (client) => {
       client.call(1, "go", { ...GRPC_HEADERS, ":path": Toy.count.path });
@@ -358,7 +358,7 @@ test("a server stream continues, however often its client makes it wait", () =>
     { sinkBytesMax: 50_000 },
   ));
 
-test("data after a request that ended its call is not kept", () =>
+test("data that follows a request that ended its call is not retained", () =>
   converse(
     async (client, toy) => {
       client.headers(1, CHAT);
@@ -371,7 +371,7 @@ test("data after a request that ended its call is not kept", () =>
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
 
-test("unary: data after the request is ignored, however much it is", () =>
+test("unary: any amount of data after the request is ignored", () =>
   converse(async (client) => {
     client.headers(1);
     client.data(1, grpcMessage("first"), false);
@@ -447,7 +447,7 @@ test("metadata: handlers can set headers and trailers, with text and bytes", () 
     ],
   ));
 
-test("a status text longer than a frame arrives whole", () =>
+test("a status message longer than a frame arrives intact", () =>
   converse(
     async (_client, toy) => {
       const answer = await ask(toy.client, Toy.echo.path, "x");
@@ -460,7 +460,7 @@ test("a status text longer than a frame arrives whole", () =>
     ],
   ));
 
-test("messages larger than every window arrive, both ways, as windows open", () =>
+test("messages larger than every window arrive in both directions as the windows open", () =>
   converse(
     async (_client, toy) => {
       const text = "long".repeat(950_000);
@@ -471,7 +471,7 @@ test("messages larger than every window arrive, both ways, as windows open", () 
     { receiveBytesMax: 4_000_000 },
   ));
 
-test("messages that are encoded while they are sent arrive whole, side by side", () =>
+test("concurrent messages that are encoded incrementally arrive intact", () =>
   converse(
     async (_client, toy) => {
       const texts = ["long".repeat(700_000), "", "x", "longer".repeat(500_000)];
@@ -482,7 +482,10 @@ test("messages that are encoded while they are sent arrive whole, side by side",
     { receiveBytesMax: 4_000_000 },
   ));
 
-/** Sends a long response to a client that takes any amount. Returns the most bytes written in one turn. */
+/**
+ * Sends a large response to a client with unlimited windows. Returns the most bytes written in one event-loop
+ * iteration.
+ */
 async function largestTurn(turnMs: number): Promise<number> {
   const clock = new ManualClock();
   const toy = await startToy([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
@@ -503,12 +506,12 @@ async function largestTurn(turnMs: number): Promise<number> {
   return most;
 }
 
-test("an event-loop turn sends only a part of the queued data, however much the client takes", async () => {
+test("one event-loop iteration sends only part of the queued data, even if the windows allow more", async () => {
   const most = await largestTurn(1);
   assert.ok(most < MIB / 2, `${most} bytes in a turn`);
 });
 
-test("slow event-loop turns send larger parts, up to a bound", async () => {
+test("slow event-loop iterations send more data, up to a limit", async () => {
   const most = await largestTurn(50);
   assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in a turn`);
 });
@@ -538,7 +541,7 @@ test("a long message arrives while many short requests are being handled", () =>
   );
 });
 
-test("a stream that the client resets is forgotten, with all it had queued", () => {
+test("a stream that the client resets is discarded along with its queued data", () => {
   const canceled = createDeferred<void>();
   return converse(
     async (client, toy) => {
@@ -564,7 +567,7 @@ test("a stream that the client resets is forgotten, with all it had queued", () 
   );
 });
 
-test("draining: the last stream is served to its end, and later ones are refused", async () => {
+test("draining: the last stream is served to completion, and later streams are refused", async () => {
   const release = createDeferred<string>();
   const toy = await startToy([unary(Toy.echo, () => release.promise)]);
   const client = await RawClient.open(toy.port);
@@ -590,7 +593,7 @@ test("draining: the last stream is served to its end, and later ones are refused
   await stopped;
 });
 
-test("keepalive: a silent client is pinged, and cut when it does not answer", async () => {
+test("keepalive: an idle client is pinged, and disconnected if it does not respond", async () => {
   const clock = new ManualClock();
   const toy = await startToy([echo], {
     clock,

@@ -9,7 +9,7 @@ import { turn } from "./testing/attack.ts";
 const MIB = 1024 * 1024;
 const newClient = (): CallClient => ({ address: "client:1", certificateName: undefined });
 
-/** Large reads have 120 MiB, and 60 MiB on one connection. */
+/** The lane for large reads has 120 MiB, of which one connection may use 60 MiB. */
 function setUp() {
   const clock = new ManualClock();
   const rejections: string[] = [];
@@ -54,7 +54,7 @@ async function statesOf(...reads: readonly { state: string }[]): Promise<string>
   return reads.map(({ state }) => state).join();
 }
 
-test("a read above the budget runs alone; only medium reads overtake it", async () => {
+test("a read larger than the budget runs alone, and only medium reads overtake it", async () => {
   const { start } = setUp();
   const [first, huge, later] = [await start(50), await start(500), await start(10)];
   assert.equal(await statesOf(huge, later, await start(1)), "queued,queued,sending");
@@ -82,7 +82,7 @@ test("a stalled response is canceled only when a read waits for its memory", asy
   assert.deepEqual(rejections, ["unread_response"]);
 });
 
-test("a call that ends in the queue is reported and leaves nothing behind", async () => {
+test("a call that ends while queued is reported and leaks nothing", async () => {
   const { start, admission, rejections } = setUp();
   const [first, second] = [await start(100), await start(100)];
   second.reservation.callEnded();
@@ -91,7 +91,7 @@ test("a call that ends in the queue is reported and leaves nothing behind", asyn
   assert.deepEqual([admission.reservedBytes, admission.queued, rejections], [0, 0, ["read_queue"]]);
 });
 
-test("a read is refused for its measured size, never for an estimate", () => {
+test("a read is rejected based on its measured size, never on an estimate", () => {
   const { admission, rejections } = setUp();
   const reservation = admission.open(newClient(), idleDelivery());
   reservation.reserve(5000 * MIB, 1024 * MIB);
@@ -99,7 +99,7 @@ test("a read is refused for its measured size, never for an estimate", () => {
   assert.deepEqual(rejections, ["read_too_large"]);
 });
 
-test("a long call keeps its memory across messages, and stalls only while it waits for its client", async () => {
+test("a long-running call holds its memory across messages, and stalls only while waiting for its client", async () => {
   const { admission, clock, start } = setUp();
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);

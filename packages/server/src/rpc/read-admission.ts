@@ -1,7 +1,7 @@
 /**
- * Admits reads against a memory budget and queues the rest (see `lib/read-memory.ts`). A reservation lasts until
- * the response is sent. The budget is divided into lanes, so that a single value, a page, or a chunk of a stream
- * does not wait behind whole lists, nor behind each other.
+ * Admits reads against a memory budget and queues those that do not fit (see `lib/read-memory.ts`). A
+ * reservation is held until the response is sent. The budget is partitioned into lanes, so that single
+ * values, pages and stream chunks wait neither for large range reads nor for each other.
  */
 import {
   CHECK_INTERVAL_MS,
@@ -16,16 +16,16 @@ import { RpcError, StatusCode } from "./status.ts";
 const MIB = 1024 * 1024;
 /** Reads up to this size need no reservation. */
 export const SMALL_READ_BYTES: number = 64 * 1024;
-/** A read takes the first lane that accepts it. */
+/** A read uses the first lane that accepts it. */
 const LANES = [
   { share: 2 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: true },
   { share: 1 / 16, readBytesMax: 512 * 1024, isForStreams: false },
   { share: 3 / 16, readBytesMax: MEDIUM_READ_BYTES, isForStreams: false },
   { share: 10 / 16, readBytesMax: Infinity, isForStreams: false },
 ] as const;
-/** Each kind of long call has a further lane, because it may keep its memory for minutes. */
+/** Each kind of long-running call has its own additional lane, because it may hold memory for minutes. */
 const LONG_LANE_SHARE = 1 / 4;
-/** Enough for a client that merges several history streams, which would otherwise wait for each other. */
+/** Enough for a client that merges several history streams, which would otherwise block each other. */
 const LONG_LANE_BYTES_MIN = 32 * MIB;
 
 /** A call is stalled if its client transfers less than `STALL_BYTES` in `STALL_MS`. */
@@ -34,16 +34,16 @@ const STALL_BYTES = 128 * 1024;
 
 /** The transfer of a call's data to or from its client. */
 export interface Delivery {
-  /** Bytes transferred since the last call. */
+  /** Returns the bytes transferred since the previous invocation. */
   progress(): number;
-  /** True if the transfer waits for the client rather than for the handler. */
+  /** Reports whether the transfer is waiting on the client rather than on the handler. */
   waitsForClient(): boolean;
-  /** Ends the call and discards the rest of the response. */
+  /** Cancels the call and discards the rest of the response. */
   cancel(): void;
 }
 
 export interface ReadAdmissionOptions extends LaneOptions {
-  /** A single read that needs more is refused, because it would exhaust the process's memory. */
+  /** A single read that needs more than this is rejected, because it would exhaust the process's memory. */
   readonly readBytesMax: number;
 }
 
@@ -67,7 +67,7 @@ export class ReadAdmission {
     return this.#options.readBytesMax;
   }
 
-  /** Memory reserved for reads, without that of long calls. */
+  /** Memory reserved for reads, excluding long-running calls. */
   get reservedBytes(): number {
     return this.#readLanes.reduce((sum, lane) => sum + lane.reservedBytes, 0);
   }
@@ -101,16 +101,16 @@ interface Lanes {
   readonly options: ReadAdmissionOptions;
 }
 
-/** The memory of one call. */
+/** The memory reserved by one call. */
 export class Reservation implements Holder {
   readonly client: CallClient;
   readonly #delivery: Delivery;
   readonly #lanes: Lanes;
   #lane: Lane | undefined;
   #isSending = false;
-  /** True for a long call, whose reservation does not follow the size of its messages. */
+  /** True for a long-running call, whose reservation is independent of its message sizes. */
   #isHeld = false;
-  /** Time and bytes transferred since the client last proved that it is active. */
+  /** Time elapsed and bytes transferred since the client last made sufficient progress. */
   #slowMs = 0;
   #slowBytes = 0;
 
@@ -128,10 +128,10 @@ export class Reservation implements Holder {
     return this.#slowMs >= STALL_MS;
   }
 
-  /** Grows the reservation to `bytes`, or gives it up and throws `ReadQueued`. See `ReadMemory`. */
+  /** Grows the reservation to `bytes`, or releases it and throws `ReadQueued`. See `ReadMemory`. */
   reserve(bytes: number, certainBytes = 0): void {
     if (certainBytes > this.#lanes.options.readBytesMax) throw this.#refuse();
-    // Each chunk of a stream is admitted separately, so that streams take turns.
+    // Each chunk of a stream is admitted separately, so that streams interleave fairly.
     if (this.#isSending) this.release();
     if (bytes <= Math.max(SMALL_READ_BYTES, this.#lane?.heldBy(this) ?? 0)) return;
     this.#enter(this.#lanes.forRead(bytes)).reserve(this, bytes);
@@ -144,7 +144,7 @@ export class Reservation implements Holder {
     if (lane.heldBy(this) === 0) lane.reserve(this, bytes);
   }
 
-  /** Replaces the estimate of a read by the memory that its response really keeps. */
+  /** Replaces the estimate for a read with the memory that its response actually retains. */
   sending(bytes: number): void {
     if (!this.#isHeld) {
       const estimate = this.#lane?.heldBy(this) ?? 0;
@@ -154,7 +154,10 @@ export class Reservation implements Holder {
     this.#slowMs = 0;
   }
 
-  /** Called at the end of the call. The transport releases a response that it is still sending. */
+  /**
+   * Called when the call ends. If a response is still being sent, the transport releases the reservation
+   * later.
+   */
   callEnded(): void {
     if (!this.#isSending) this.release();
   }
@@ -171,7 +174,7 @@ export class Reservation implements Holder {
     this.#delivery.cancel();
   }
 
-  /** Counts checks instead of time, because a blocked event loop is not the client's fault. */
+  /** Counts checks rather than elapsed time, so that a blocked event loop is not blamed on the client. */
   checkProgress(): void {
     const waitsForClient = this.#isHeld ? this.#delivery.waitsForClient() : this.#isSending;
     this.#slowMs += CHECK_INTERVAL_MS;

@@ -1,10 +1,10 @@
 /** Counts and logs the connections and calls that an overloaded server rejects. */
 import type { Clock, Log } from "../env/env.ts";
 
-/** Log message and remedy, by the label that the metric has. */
+/** Log message and remedy, keyed by metric label. */
 const REASONS = {
   client_connections: [
-    "closed a client connection: too many connections for the limit of open files",
+    "closed a client connection: too many connections for the open file limit",
     "find the client that leaks connections, or raise the limit (ulimit -n, LimitNOFILE)",
   ],
   peer_connections: [
@@ -13,42 +13,42 @@ const REASONS = {
   ],
   metrics_connections: [
     "closed a connection to the metrics port: too many connections",
-    "find the collector that leaks connections",
+    "find the scraper that leaks connections",
   ],
   handshakes: [
     "closed a connection: too many unfinished handshakes",
     "find the client that connects without completing its handshake",
   ],
-  accept: ["failed to accept a connection", "check the system's limits of open files and memory"],
+  accept: ["failed to accept a connection", "check the system limits on open files and memory"],
   streams: [
-    "refused a call: too many calls on its connection",
-    "spread the calls over more connections, or raise --max-concurrent-streams",
+    "rejected an RPC: too many concurrent streams on its connection",
+    "spread the RPCs over more connections, or raise --max-concurrent-streams",
   ],
   connection_limits: [
-    "closed a connection that exceeded a limit of the transport",
-    "correct the client; the field `cause` names the limit",
+    "closed a connection that exceeded a transport limit",
+    "fix the client; the `cause` field names the limit",
   ],
   request_memory: [
-    "refused a call: the memory budget for connections is exhausted",
+    "rejected an RPC: the memory budget for connections is exhausted",
     "send fewer large requests at a time, or give the member more memory",
   ],
   unread_response: [
-    "canceled a call whose client does not read the response or finish the request: the memory is needed",
-    "make the client read or cancel its calls, or give the member more memory",
+    "canceled an RPC to reclaim memory: its client is not reading the response or finishing the request",
+    "make the client read or cancel its RPCs, or give the member more memory",
   ],
   read_too_large: [
-    "refused a read: its response would exhaust the member's memory",
+    "rejected a read: its response would exhaust the member's memory",
     "read large ranges in pages, or give the member more memory",
   ],
   read_queue: [
-    "a call timed out or was canceled while it waited for memory",
+    "an RPC timed out or was canceled while waiting for memory",
     "read large ranges in pages, or give the member more memory",
   ],
 } as const;
 
 export type RejectionReason = keyof typeof REASONS;
 
-/** Reports one rejection; `address` is that of the client. */
+/** Reports one rejection. `address` is the client's address. */
 export type OnRejection = (reason: RejectionReason, address: string, cause?: string) => void;
 
 /** The minimum time between two log lines with the same reason. */
@@ -58,7 +58,7 @@ export class Rejections {
   readonly totals: Map<string, number> = new Map(Object.keys(REASONS).map((name) => [name, 0]));
   readonly #clock: Clock;
   readonly #log: Pick<Log, "warn">;
-  /** For each reason that was logged recently: the rejections since, with the details of the last. */
+  /** For each recently logged reason: the number of rejections since then, and the details of the latest. */
   readonly #unlogged = new Map<RejectionReason, Unlogged>();
 
   constructor(clock: Clock, log: Pick<Log, "warn">) {

@@ -1,6 +1,6 @@
 /**
- * Interprets the head of a gRPC request: finds the method it calls, or the response that refuses it. The
- * result is computed once for each head, and requests with the same head share it.
+ * Interprets the headers of a gRPC request and resolves either the method to call or the response to reject
+ * it with. The result is cached on the `RequestHead`, so requests with identical headers share it.
  */
 import { ACCEPTED_ENCODINGS, isKnownEncoding } from "./compression.ts";
 import { HEADER_FIELDS_MAX, HEADER_LIST_BYTES_MAX } from "./http2/limits.ts";
@@ -24,13 +24,13 @@ const INVALID_ARGUMENT = 3;
 export class GrpcRequest {
   readonly head: RequestHead;
   readonly registration: MethodRegistration | undefined;
-  /** The complete response to a request that is refused. */
+  /** The complete response, if the request is rejected. */
   readonly refusal: Fields | undefined;
   /** Infinity if the client set no timeout. */
   readonly timeoutMs: number;
-  /** Encoding of the messages that are flagged as compressed; empty if the client named none. */
+  /** The encoding of messages that are flagged as compressed; empty if the client specified none. */
   readonly encoding: string;
-  /** Headers that precede the response, unless it is an error. */
+  /** The response headers. Not used for a Trailers-Only response. */
   readonly responseHeaders: Fields;
 
   constructor(
@@ -68,7 +68,7 @@ export class MethodTable {
     }
   }
 
-  /** Returns the interpreted head, which is computed at first use. */
+  /** Returns the interpreted request, computing it on first use. */
   prepare(head: RequestHead): GrpcRequest {
     const { prepared } = head;
     if (prepared instanceof GrpcRequest) return prepared;
@@ -114,7 +114,7 @@ export class MethodTable {
   }
 }
 
-/** True if the content type is that of gRPC. */
+/** Reports whether the request has a gRPC content type. */
 export function isGrpc(head: RequestHead): boolean {
   return CONTENT_TYPE.test((head.get("content-type") ?? "").toLowerCase());
 }

@@ -19,7 +19,7 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const echo = unary(Toy.echo, (request) => request);
 
-test("unary calls: are answered at once or later", async () => {
+test("unary calls: respond synchronously or asynchronously", async () => {
   const slow = unary({ ...Toy.echo, path: "/toy.Toy/Later" }, async (request) => {
     await Promise.resolve();
     return request;
@@ -30,7 +30,7 @@ test("unary calls: are answered at once or later", async () => {
   assert.equal((await ask(toy.client, Toy.echo.path, "")).response, "");
 });
 
-test("unary calls: end with the status a handler throws, and with Unknown and its text for any other error", async () => {
+test("unary calls: end with the status a handler throws, or with Unknown and the message for any other error", async () => {
   const toy = await startToy([
     unary(Toy.echo, (request) => {
       if (request === "status") throw new RpcError(5, "etcdserver: 100% ü not found");
@@ -51,7 +51,7 @@ test("unary calls: end with the status a handler throws, and with Unknown and it
   }
 });
 
-test("unary calls: refuse malformed messages", async () => {
+test("unary calls: reject malformed messages", async () => {
   const toy = await startToy([echo]);
   const answer = await ask(toy.client, Toy.echo.path, Buffer.from([0xff]));
   assert.equal(answer.code, StatusCode.Internal);
@@ -61,7 +61,7 @@ test("unary calls: refuse malformed messages", async () => {
   );
 });
 
-test("unary calls: refuse messages over the limit, and accept those at it", async () => {
+test("unary calls: reject messages over the limit, and accept those at the limit", async () => {
   const toy = await startToy([echo], { receiveBytesMax: 1000 });
   assert.equal((await ask(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
   const answer = await ask(toy.client, Toy.echo.path, "x".repeat(1001));
@@ -75,7 +75,7 @@ test("unary calls: an unknown method is unimplemented", async () => {
   assert.equal(answer.code, StatusCode.Unimplemented);
 });
 
-test("unary calls: know their metadata, peer, path and deadline", async () => {
+test("unary calls: expose their metadata, peer, path and deadline", async () => {
   let seen: (Pick<Call, "path" | "peer" | "isStream"> & { left: number }) | undefined;
   const toy = await startToy([
     unary(Toy.echo, (request, call) => {
@@ -92,7 +92,7 @@ test("unary calls: know their metadata, peer, path and deadline", async () => {
   assert.equal(seen.isStream, false);
 });
 
-test("unary calls: tell their handler when the client gives up", async () => {
+test("unary calls: notify their handler when the client cancels", async () => {
   const canceled = createDeferred<boolean>();
   const started = createDeferred<void>();
   const toy = await startToy([
@@ -116,7 +116,7 @@ test("unary calls: tell their handler when the client gives up", async () => {
   assert.equal(toy.server.openCalls, 0);
 });
 
-test("interceptors: run in order, refuse, and see each call's end once", async () => {
+test("interceptors: run in order, can reject calls, and see each call end exactly once", async () => {
   const log: string[] = [];
   const first: Interceptor = {
     begin: (call) => void log.push(`start ${call.path}`),
@@ -136,7 +136,7 @@ test("interceptors: run in order, refuse, and see each call's end once", async (
   assert.deepEqual(log, [start, "end 0 ", "second saw 0", start, "end 14 no leader"]);
 });
 
-test("interceptors: refuse streams too", async () => {
+test("interceptors: can reject streams too", async () => {
   const refuse: Interceptor = {
     begin() {
       throw new RpcError(14, "no leader");
@@ -151,7 +151,7 @@ test("interceptors: refuse streams too", async () => {
   assert.deepEqual([error.code, error.details], [14, "no leader"]);
 });
 
-test("server streams: deliver in order, encoded messages among the others, then the status", async () => {
+test("server streams: deliver messages in order, including pre-encoded ones, and then the status", async () => {
   const toy = await startToy([
     serverStream(Toy.count, (request, _call, sink) => {
       sink.write(`${request}1`);
@@ -179,7 +179,7 @@ test("server streams: end with the error that their handler rejects with", async
   assert.deepEqual([error.code, error.details], [2, "disk on fire"]);
 });
 
-test("server streams: make their producer wait at the high-water mark, and lose nothing", async () => {
+test("server streams: apply backpressure at the high-water mark without losing messages", async () => {
   const total = 200;
   const chunk = "x".repeat(10_000);
   let bufferedMax = 0;
@@ -238,7 +238,7 @@ test("bidi streams: deliver requests in order, one at a time while a promise is 
   assert.deepEqual(seen, ["begin a", "end a", "begin b", "end b", "begin c", "end c"]);
 });
 
-test("bidi streams: deliver as many requests at a time as the handler allows, and the end after them", async () => {
+test("bidi streams: deliver requests up to the handler's concurrency, and the end of the stream last", async () => {
   const replies: Reply<void>[] = [];
   const told = createDeferred<void>();
   let hasEnded = false;
@@ -272,7 +272,7 @@ test("bidi streams: deliver as many requests at a time as the handler allows, an
   await once(chat, "end");
 });
 
-test("bidi streams: immediate replies are taken one after the other", async () => {
+test("bidi streams: requests with immediate replies are handled sequentially", async () => {
   const total = 10_000;
   let count = 0;
   const first = new Reply<void>();
@@ -295,7 +295,7 @@ test("bidi streams: immediate replies are taken one after the other", async () =
   const message = grpcMessage("");
   client.headers(1, { ...GRPC_HEADERS, ":path": Toy.chat.path });
   const messages = Array.from({ length: total / 5 }, () => message);
-  // Within the stream's window: all of them wait for the first.
+  // These fit in the stream's window, so all of them queue behind the first.
   for (let part = 0; part < 5; part++) client.data(1, Buffer.concat(messages), part === 4);
   await client.settled();
   assert.equal(count, 1);
@@ -304,7 +304,7 @@ test("bidi streams: immediate replies are taken one after the other", async () =
   assert.equal(count, total);
 });
 
-test("bidi streams: end when a request is malformed or its handler throws, and the call is canceled", async () => {
+test("bidi streams: are canceled when a request is malformed or the handler throws", async () => {
   let canceled = 0;
   const toy = await startToy([
     bidi(Toy.chat, (call) => {
@@ -336,7 +336,7 @@ test("bidi streams: end when a request is malformed or its handler throws, and t
   assert.equal(canceled, table.length);
 });
 
-test("bidi streams: tell their handler when the client leaves", async () => {
+test("bidi streams: notify their handler when the client disconnects", async () => {
   const canceled = createDeferred<void>();
   const toy = await startToy([
     bidi(Toy.chat, (call) => {
@@ -380,7 +380,7 @@ test("stopping: ends open streams with the stop status and waits for unary calls
   await stopped;
 });
 
-test("stopping: cuts the remaining calls after the grace period", async () => {
+test("stopping: aborts the remaining calls after the grace period", async () => {
   const started = createDeferred<void>();
   const toy = await startToy([
     unary(Toy.echo, () => {
@@ -396,7 +396,7 @@ test("stopping: cuts the remaining calls after the grace period", async () => {
   toy.client.close();
 });
 
-test("listening: names an address that is in use", async () => {
+test("listening: reports the address that is in use", async () => {
   const other = createServer();
   closeAfterTest(() => other.close());
   other.listen(0, "127.0.0.1");
@@ -417,7 +417,7 @@ test("listening: names an address that is in use", async () => {
   });
 });
 
-test("listening: serves unix sockets beside TCP", async () => {
+test("listening: serves unix sockets alongside TCP", async () => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-"));
   const socketPath = join(directory, "s");
   const toy = await startToy([echo]);
@@ -430,7 +430,7 @@ test("listening: serves unix sockets beside TCP", async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("listening: takes over the socket file of a dead process, not of a live one", async () => {
+test("listening: replaces the socket file of a dead process, but not of a live one", async () => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-"));
   const socketPath = join(directory, "s");
   const removed: string[] = [];
@@ -453,7 +453,7 @@ test("listening: takes over the socket file of a dead process, not of a live one
   rmSync(directory, { recursive: true });
 });
 
-test("a client that left before it was served does not keep the server from stopping", async () => {
+test("a client that disconnected before it was served does not block shutdown", async () => {
   const toy = await startToy([echo]);
   const gone = new Socket();
   gone.destroy();
@@ -462,7 +462,7 @@ test("a client that left before it was served does not keep the server from stop
   await toy.close();
 });
 
-test("listening: survives connections that speak no HTTP/2", async () => {
+test("listening: survives connections that do not speak HTTP/2", async () => {
   const toy = await startToy([echo]);
   const { connect } = await import("node:net");
   const socket = connect(toy.port, "127.0.0.1");

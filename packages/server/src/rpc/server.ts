@@ -1,4 +1,4 @@
-/** The gRPC server, on our own HTTP/2. It decodes, limits and answers messages as grpc-go does. */
+/** The gRPC server, built on our own HTTP/2 implementation. Decoding, limits and responses follow grpc-go. */
 import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -30,34 +30,34 @@ export interface RpcServerOptions {
   readonly clock: Clock;
   readonly methods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
-  /** Maps what handlers and interceptors throw to a status. Default `RpcError.from`. */
+  /** Maps errors thrown by handlers and interceptors to a status. Defaults to `RpcError.from`. */
   readonly errorToStatus?: (error: unknown) => RpcError;
-  /** Largest request message; a larger one ends its call with ResourceExhausted. */
+  /** Maximum request message size. A larger message fails its call with ResourceExhausted. */
   readonly receiveBytesMax: number;
-  /** Limit for each connection; 0 for as many as the transport allows. */
+  /** Maximum streams per connection; 0 means the transport's own maximum. */
   readonly concurrentStreamsMax: number;
-  /** Time between pings of the server on a silent connection; 0 for none. */
+  /** Interval between server pings on an idle connection; 0 disables them. */
   readonly keepaliveIntervalMs: number;
   readonly keepaliveTimeoutMs: number;
-  /** The least time between pings of a client with open streams. Default 5 seconds. */
+  /** Minimum interval between pings from a client with open streams. Defaults to 5 seconds. */
   readonly keepaliveMinIntervalMs?: number;
   /** The status that streams end with if they are still open when the server stops. */
   readonly stopStatus: RpcError;
-  /** Bytes in one stream's sink above which its handler is asked to wait. Default 1 MiB. */
+  /** High-water mark of each stream's sink, above which its handler gets backpressure. Defaults to 1 MiB. */
   readonly sinkBytesMax?: number;
   /**
-   * Limit for the requests and responses kept for all clients together. Above it unread streams are
-   * reset, and the connections that keep the most are closed. Default 1 GiB.
+   * Limit on the request and response memory retained across all clients. Above it, unread streams are reset
+   * and the connections that retain the most are closed. Defaults to 1 GiB.
    */
   readonly memoryBytesMax?: number;
-  /** Admits the calls whose handlers reserve memory. Without it they run at once. */
+  /** Admission control for calls that reserve memory. If omitted, they run immediately. */
   readonly reads?: ReadAdmission;
   readonly onRejection?: OnRejection;
-  /** Serves connections that speak HTTP/1; without it they are closed. */
+  /** Serves HTTP/1 connections. If omitted, they are closed. */
   readonly onHttp1?: RequestListener;
 }
 
-/** The owner of a stream that was answered when it was opened. */
+/** The owner of a stream whose response was sent as soon as it was opened. */
 const ANSWERED: StreamOwner = {
   onData: () => undefined,
   onEnd: () => undefined,
@@ -117,12 +117,12 @@ export class RpcServer {
     });
   }
 
-  /** Calls under way. */
+  /** The number of calls in flight. */
   get openCalls(): number {
     return this.#context.openCalls;
   }
 
-  /** Bytes kept for clients: requests, header blocks, responses that are not sent. */
+  /** Bytes retained for clients: requests, header blocks and unsent responses. */
   get keptBytes(): number {
     return this.#connections.keptBytes;
   }
@@ -141,8 +141,8 @@ export class RpcServer {
   }
 
   /**
-   * Takes no more connections and calls, ends open-ended calls with the stop status, gives the others
-   * `graceMs` to end, then cuts what is left. Resolves when every connection is closed.
+   * Stops accepting connections and calls, aborts open-ended calls with the stop status, gives the other
+   * calls `graceMs` to finish, and then aborts the rest. Resolves when every connection is closed.
    */
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= this.#shutDown(graceMs);

@@ -1,9 +1,9 @@
 /**
- * The interface between the API and the transport. Handlers see requests, a `Call` and, if they answer
- * more than once, a `ResponseSink`. They see nothing of HTTP/2 or of sockets.
+ * The interface between the API layer and the transport. Handlers see requests, a `Call` and, for streaming
+ * responses, a `ResponseSink`. They never see HTTP/2 or sockets.
  *
- * Requests are pushed to handlers by function calls, without an iterator or a promise for each message.
- * A unary handler that can answer at once returns the response itself.
+ * Requests are pushed to handlers by plain function calls, with no iterator or promise per message. A unary
+ * handler that can respond synchronously returns the response directly.
  */
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
@@ -11,7 +11,7 @@ import type { Later } from "../lib/reply.ts";
 import { MethodCounts } from "./method-counts.ts";
 import type { RpcError } from "./status.ts";
 
-/** One RPC method; the generated method definitions have this structure. */
+/** One RPC method. The generated method definitions have this shape. */
 export interface RpcMethod<Request, Response, Encoded = Uint8Array> {
   /** `/package.Service/Method`. */
   readonly path: string;
@@ -21,18 +21,18 @@ export interface RpcMethod<Request, Response, Encoded = Uint8Array> {
   readonly responseStream: boolean;
 }
 
-/** A method with a single response, which may be long. */
+/** A method with a single, possibly large, response. */
 export type UnaryMethod<Request, Response> = RpcMethod<Request, Response, Uint8Array | LongMessage>;
 
 /** Request and response of a unary call, for logs. */
 export interface Exchange {
   readonly request: unknown;
-  /** Undefined when the call has failed. */
+  /** Undefined if the call failed. */
   readonly response: unknown;
   readonly responseBytes: number;
 }
 
-/** The client of a call. All calls of a connection have the same object. */
+/** The client of a call. All calls on a connection share the same object. */
 export interface CallClient {
   /** `host:port`, or `unknown`. */
   readonly address: string;
@@ -40,40 +40,46 @@ export interface CallClient {
   readonly certificateName: string | undefined;
 }
 
-/** Calls that keep their working memory until they end. A scan walks the whole store or a history. */
+/**
+ * The kinds of long-running calls, which hold their working memory until they end. A scan iterates over the
+ * whole store or a history.
+ */
 export type LongCall = "backup" | "scan" | "upload";
 
-/** The call, as its handler sees it. */
+/** A call as seen by its handler. */
 export interface Call extends ReadMemory {
   readonly path: string;
-  /** True if requests or responses of this call are streams. */
+  /** True if the call streams requests or responses. */
   readonly isStream: boolean;
-  /** A stream, or a unary call that waits for other clients: it ends early when the server stops. */
+  /**
+   * True for a stream, or a unary call that blocks on other clients. Such calls are aborted when the server
+   * stops.
+   */
   readonly isOpenEnded: boolean;
   /** Address of the client, as `host:port`, or `unknown`. */
   readonly peer: string;
   /** The common name in the client's certificate; undefined without a verified certificate. */
   readonly certificateName: string | undefined;
   readonly client: CallClient;
-  /** The first value of a metadata key (lower case), undefined when absent. */
+  /** Returns the first value of a lowercase metadata key, or undefined if it is absent. */
   get(key: string): string | undefined;
-  /** Time until the client's deadline, negative when it has passed; Infinity if the client set none. */
+  /** Returns the time until the client's deadline: negative if it has passed, Infinity if there is none. */
   timeLeftMs(): number;
   /**
-   * True when the client has left, its deadline has passed, the server is stopping, or a request of a
-   * stream has failed. Nothing can be sent any more.
+   * True if the client disconnected, the deadline passed, the server is stopping, or a streamed request
+   * failed. Nothing more can be sent.
    */
   readonly isCanceled: boolean;
   /**
-   * The listener is called once when the call is canceled, or at once if it already is. It is never
+   * Calls the listener once when the call is canceled, or immediately if it already is. The listener is never
    * called after the handler has ended the call.
    */
   onCancel(listener: () => void): void;
-  /** The same as an `AbortSignal`, created at first use. */
+  /** Cancellation as an `AbortSignal`, created lazily. */
   readonly signal: AbortSignal;
-  /** Adds to the metadata in front of the first response. Values of `-bin` keys are bytes. */
+  /** Adds to the response headers. Values of `-bin` keys are bytes. */
   setHeader(key: string, value: string | Uint8Array): void;
-  /** Adds to the metadata behind the last response. */
+  /** Adds to the response trailers. */
   setTrailer(key: string, value: string | Uint8Array): void;
   /** Sends the headers now rather than with the first message. */
   sendInitialMetadata(): void;
@@ -81,43 +87,43 @@ export interface Call extends ReadMemory {
   abort(status: RpcError): void;
   /** Waits until `bytes` of working memory are reserved for the rest of the call. Rejects if the call ends first. */
   hold(kind: LongCall, bytes: number): Promise<void>;
-  /** Set for a unary call whose request has arrived, unless the call waits for other clients. */
+  /** Set once the request of a unary call has arrived, unless the call is open-ended. */
   readonly exchange: Exchange | undefined;
   /** An interceptor sets this to see each request before the handler does. */
   onRequest: ((request: unknown) => void) | undefined;
 }
 
-/** Takes the responses of a streaming handler. After the end or a cancellation it ignores them. */
+/** Receives the responses of a streaming handler. Writes are ignored once the call has ended or been canceled. */
 export interface ResponseSink<Response> {
   /**
    * Returns false when the sink is above its high-water mark (or has ended): wait for `onDrain` or
    * `onCancel`.
    */
   write(message: Response): boolean;
-  /** Like `write`, for an encoded message, which must not change afterwards. */
+  /** Like `write`, for an encoded message. The caller must not modify the message afterwards. */
   writeEncoded(message: Uint8Array | LongMessage): boolean;
-  /** Sets the only listener. It is called each time the sink has fallen below half its mark. */
+  /** Sets the single drain listener, which is called each time the sink drops below half its high-water mark. */
   onDrain(listener: () => void): void;
-  /** Ends the call, after what has been written, with OK or the given status. Idempotent. */
+  /** Ends the call with OK or the given status, after all previous writes. Idempotent. */
   end(status?: RpcError): void;
-  /** Bytes written that the socket has not taken. */
+  /** Bytes written but not yet accepted by the socket. */
   readonly bufferedBytes: number;
-  /** False while `write` would ask to wait. */
+  /** False while `write` would return false. */
   readonly isWritable: boolean;
 }
 
 /**
- * Takes the requests of one streaming call, in order. While `concurrency` results of `onMessage` are
- * pending, no further request is delivered, and flow control holds the client back.
+ * Receives the requests of one streaming call, in order. While `concurrency` results of `onMessage` are
+ * pending, no further request is delivered, and flow control applies backpressure to the client.
  */
 export interface RequestReceiver<Request> {
   /** Default 1. */
   readonly concurrency?: number;
-  /** Byte fields of the request are views of a larger buffer: copy what you keep. */
+  /** Byte fields of the request are views of a larger buffer; copy any that you retain. */
   onMessage(request: Request): void | Later<void>;
   /**
-   * The client has sent its last request, and all have been processed. The handler decides whether the
-   * call ends.
+   * Called once the client has half-closed and all its requests have been processed. The handler decides
+   * whether to end the call.
    */
   onEnd(): void;
 }
@@ -128,14 +134,14 @@ export type UnaryHandler<Request, Response> = (
   call: Call,
 ) => Response | Later<Response>;
 
-/** The call ends by `sink.end()`; returning or resolving does not end it. */
+/** The handler ends the call with `sink.end()`; returning or resolving does not end it. */
 export type ServerStreamHandler<Request, Response> = (
   request: Request,
   call: Call,
   sink: ResponseSink<Response>,
 ) => void | Promise<void>;
 
-/** The call ends by `sink.end()`. */
+/** The handler ends the call with `sink.end()`. */
 export type BidiHandler<Request, Response> = (
   call: Call,
   sink: ResponseSink<Response>,
@@ -148,7 +154,7 @@ export interface UnaryRegistration<Request = unknown, Response = unknown> {
   readonly handler: UnaryHandler<Request, Response>;
   /** Applied to every response before it is encoded. */
   readonly complete: ((response: Response) => Response) | undefined;
-  /** Calls of this method wait for other clients, possibly for hours. */
+  /** True if calls of this method block on other clients, possibly for hours. */
   readonly isOpenEnded?: true;
 }
 
@@ -166,7 +172,7 @@ export interface BidiRegistration<Request = unknown, Response = unknown> {
   readonly handler: BidiHandler<Request, Response>;
 }
 
-/** One method with its handler; a server takes a list of them. */
+/** A method and its handler. */
 export type MethodRegistration = UnaryRegistration | ServerStreamRegistration | BidiRegistration;
 
 export function unary<Request, Response>(
@@ -184,7 +190,7 @@ export function unary<Request, Response>(
   return registration as UnaryRegistration;
 }
 
-/** For a unary method whose calls wait for other clients. */
+/** Marks a unary method whose calls block on other clients. */
 export function openEnded(registration: MethodRegistration): MethodRegistration {
   return { ...registration, isOpenEnded: true } as MethodRegistration;
 }

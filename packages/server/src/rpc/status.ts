@@ -10,7 +10,7 @@ export const StatusCode = {
   Unavailable: 14,
 } as const;
 
-/** A status other than OK that a call ends with. The message is sent to the client as it is. */
+/** A non-OK gRPC status. The message is sent to the client verbatim. */
 export class RpcError extends Error {
   override readonly name = "RpcError";
   readonly code: number;
@@ -21,8 +21,8 @@ export class RpcError extends Error {
   }
 
   /**
-   * The status for an error that a handler threw: the error itself if it is an `RpcError`, otherwise
-   * Unknown with the error's text. Never a stack.
+   * Converts an error thrown by a handler to a status. An `RpcError` is returned as is; anything else becomes
+   * Unknown with the error's message, never its stack.
    */
   static from(error: unknown): RpcError {
     if (error instanceof RpcError) return error;

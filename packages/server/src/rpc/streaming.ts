@@ -22,16 +22,19 @@ const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
 const MANY_REQUESTS = `${CARDINALITY} multiple request messages for non-client-streaming RPC`;
 
-/** Copies a view of a much larger buffer, because the decoded message may live as long as the call. */
+/**
+ * Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the
+ * call.
+ */
 function ownBytes(bytes: Buffer): Buffer {
   return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
 }
 
 /**
- * A call with a stream of requests, responses or both; it is its own sink. Requests are delivered in
- * order, but not while the receiver is busy or the client does not read its responses: the stream's
- * window then closes, and the client has to wait. The single request of a server stream is delivered
- * when the client has ended its side.
+ * A call that streams requests, responses or both, and acts as its own sink. Requests are delivered in order.
+ * Delivery pauses while the receiver is busy or the client is not reading responses; the stream's window then
+ * fills and blocks the client. The single request of a server stream is delivered once the client
+ * half-closes.
  */
 export class StreamingCall
   extends ServerCall
@@ -44,11 +47,11 @@ export class StreamingCall
   readonly #reader: MessageReader;
   #receiver: RequestReceiver<unknown> | undefined = undefined;
   #waiting: Waiting[] = [];
-  /** Requests that the receiver has not finished. */
+  /** The number of requests that the receiver is still processing. */
   #pending = 0;
   #isDelivering = false;
   #hasEnded = false;
-  /** For a server stream: its single request is complete. */
+  /** For a server stream: true once its single request has been received. */
   #isStarted = false;
   #mustDrain = false;
   #drained: (() => void) | undefined = undefined;
@@ -142,14 +145,14 @@ export class StreamingCall
     this.connection.hold(-next.bytes.length - WAITING_MESSAGE_BYTES);
   }
 
-  /** High-water mark of the sink, lower while much output of the connection is unsent. */
+  /** The sink's high-water mark. It is lowered while the connection has a lot of unsent output. */
   get #markBytes(): number {
     const { sinkBytesMax } = this.context;
     if (!this.connection.load.isCrowded) return sinkBytesMax;
     return Math.min(sinkBytesMax, CROWDED_SINK_BYTES_MAX);
   }
 
-  /** A bidi handler starts with the call, the handler of a server stream with its request. */
+  /** A bidi handler starts with the call; a server-stream handler starts when its request arrives. */
   #open(): void {
     const registration = this.#registration;
     try {
@@ -167,7 +170,7 @@ export class StreamingCall
 
   #deliver(): void {
     if (this.#registration.kind === "server-stream" && !this.#isOnly()) return;
-    // A reply that is available at once would otherwise deliver the next request inside this one.
+    // Prevent reentrancy: an immediate reply would otherwise deliver the next request from inside this one.
     if (this.#isDelivering) return;
     while (this.#waiting.length > 0 && this.#isReady) {
       const next = this.#waiting.shift()!;
@@ -197,8 +200,8 @@ export class StreamingCall
   }
 
   /**
-   * True if the single request of a server stream is complete. Ends the call if there is none or more
-   * than one.
+   * Reports whether the single request of a server stream is ready. Ends the call if the client sent none or
+   * more than one.
    */
   #isOnly(): boolean {
     if (this.#isStarted) return true;
@@ -221,7 +224,7 @@ export class StreamingCall
     }
   }
 
-  /** Aborts the call, so that the handler is told to free what it keeps for the stream. */
+  /** Aborts the call, which notifies the handler so that it can release its resources. */
   #fail(error: unknown): void {
     if (this.isOpen) this.abort(this.context.errorToStatus(error));
   }
@@ -243,14 +246,14 @@ export class StreamingCall
     listenTo(result, new PendingRequest(this, bytes));
   }
 
-  /** Called when the receiver has finished a request of so many bytes. */
+  /** Called when the receiver finishes a request of size `bytes`. */
   settled(bytes: number): void {
     this.handlerSettled(bytes);
     this.#pending -= 1;
     this.#deliver();
   }
 
-  /** Called when the receiver has failed on a request of so many bytes. */
+  /** Called when the receiver fails on a request of size `bytes`. */
   failed(bytes: number, error: unknown): void {
     this.handlerSettled(bytes);
     this.#fail(error);

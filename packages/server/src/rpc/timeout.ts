@@ -1,4 +1,4 @@
-/** `grpc-timeout`: up to eight digits and a unit. */
+/** Parses `grpc-timeout`: up to eight digits and a unit. */
 const DIGITS_MAX = 8;
 const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
 
@@ -11,7 +11,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** A shorter timeout has passed before any work can begin. */
+/** A shorter timeout would expire before any work could start. */
 const LEAST_MS = 1e-3;
 
 /** Returns milliseconds, 0 for a timeout too short to be met, or `undefined` for a malformed one. */
@@ -22,7 +22,7 @@ export function parseTimeoutMs(text: string): number | undefined {
   return timeoutMs < LEAST_MS ? 0 : timeoutMs;
 }
 
-/** grpc-go's error text for a malformed timeout. */
+/** Returns grpc-go's error message for a malformed timeout. */
 export function explainTimeout(text: string): string {
   const quoted = JSON.stringify(text);
   if (text.length < 2) return `transport: timeout string is too short: ${quoted}`;

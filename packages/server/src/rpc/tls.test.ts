@@ -1,4 +1,4 @@
-/** A TLS port: HTTP/2 and HTTP/1 by ALPN, and nothing for clients that speak neither. */
+/** A TLS port serves HTTP/2 and HTTP/1 via ALPN, and drops clients that speak neither. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import {
@@ -29,7 +29,7 @@ const authority = new Authority();
 const { cert, key } = authority.issue();
 const ca = authority.cert;
 
-/** Longer than any window. */
+/** Larger than any flow-control window. */
 const LONG = Buffer.alloc(3_000_000, "long ");
 
 function describeClient({ socket }: IncomingMessage): unknown[] {
@@ -94,7 +94,7 @@ function askHttps(port: number, open = httpsRequest, more: RequestOptions = {}):
   });
 }
 
-/** One call over an existing session. */
+/** Makes one call over an existing session. */
 async function echo(session: ClientHttp2Session): Promise<string> {
   const call = session.request({
     ":method": "POST",
@@ -111,7 +111,7 @@ async function echo(session: ClientHttp2Session): Promise<string> {
   return Buffer.concat(chunks).toString("utf8", 5);
 }
 
-test("node's http2 client makes a call, its https client a request", () =>
+test("Node's http2 client can make a call, and its https client a request", () =>
   serve(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(session), "hi");
@@ -119,7 +119,7 @@ test("node's http2 client makes a call, its https client a request", () =>
     assert.equal(await askHttps(port), "plain old /health");
   }));
 
-test("a call knows the name in its client's certificate, and may be asked for it after the client has left", async () => {
+test("a call exposes its client's certificate name, even after the client has disconnected", async () => {
   const ann = authority.issue({ commonName: "ann" });
   const calls: (Call | undefined)[] = [];
   const options = { ca, requestCert: true, rejectUnauthorized: true };
@@ -141,7 +141,7 @@ interface Heard {
   readonly body: Buffer;
 }
 
-/** A request over HTTP/2 that is not gRPC; rejects when the stream is reset. */
+/** Sends a non-gRPC request over HTTP/2. Rejects if the stream is reset. */
 function ask(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body = ""): Promise<Heard> {
   return new Promise((resolve, reject) => {
     const request = session.request(headers, { endStream: body === "" });
@@ -155,7 +155,7 @@ function ask(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body = "
   });
 }
 
-test("requests over HTTP/2 that are not gRPC are answered as over HTTP/1", () =>
+test("non-gRPC requests over HTTP/2 get the same responses as over HTTP/1", () =>
   serve(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const [health, endless, echoed] = await Promise.all([
@@ -188,7 +188,7 @@ test("a client that waits for 100 Continue over HTTP/2 gets it", () =>
     session.close();
   }));
 
-test("the HTTP/1 listener knows the client, whichever HTTP version it speaks", () => {
+test("the HTTP/1 listener can identify the client with either HTTP version", () => {
   const ann = authority.issue({ commonName: "ann" });
   const options = { ca, requestCert: true, rejectUnauthorized: true };
   const known = JSON.stringify(["127.0.0.1:port", true, "ann"]);
@@ -206,7 +206,7 @@ test("the HTTP/1 listener knows the client, whichever HTTP version it speaks", (
   );
 });
 
-test("a forwarded request counts with the memory that the HTTP/1 server keeps for it", () =>
+test("a forwarded request is charged for the memory that the HTTP/1 server holds for it", () =>
   serve(async (port, server) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const requests = Array.from({ length: 5 }, () => session.request({ ":method": "POST" }));
@@ -218,7 +218,7 @@ test("a forwarded request counts with the memory that the HTTP/1 server keeps fo
     session.close();
   }));
 
-test("a TLS port may serve plain connections too", () =>
+test("a TLS port can also serve plaintext connections", () =>
   serve(
     async (port) => {
       assert.equal(await askHttps(port), "plain old /health");
@@ -231,7 +231,7 @@ test("a TLS port may serve plain connections too", () =>
     true,
   ));
 
-test("the first bytes of a plain connection wait for its receiver", async () => {
+test("the first bytes of a plaintext connection are buffered for its receiver", async () => {
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const secure = { clock: nodeClock, options: () => ({ cert, key }) };
   const { promise, resolve } = createDeferred<Socket>();
@@ -246,7 +246,7 @@ test("the first bytes of a plain connection wait for its receiver", async () => 
   assert.equal(bytes.toString(), "hello");
 });
 
-test("a client that does not begin a handshake is dropped, and others are served", () =>
+test("a client that does not start a handshake is dropped, and others are served", () =>
   serve(async (port) => {
     const socket = connect(port, "127.0.0.1");
     socket.on("error", () => undefined);
@@ -264,7 +264,7 @@ function sayHello(): Promise<Buffer> {
   });
 }
 
-test("many handshakes at once: each begins in a turn of its own, and other work continues in between", async () => {
+test("concurrent handshakes start in separate event-loop iterations, with other work in between", async () => {
   let turn = 0;
   let isOver = false;
   const count = (): void => {
@@ -289,7 +289,7 @@ test("many handshakes at once: each begins in a turn of its own, and other work 
   closeAfterTest(() => clients.forEach((client) => client.destroy()));
   await Promise.all(clients.map((client) => once(client, "connect")));
   const answers = clients.map((client) => once(client, "data"));
-  // A client that holds back the end of its ClientHello does not get its turn.
+  // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
   for (const since = turn; turn < since + 10; ) await new Promise((next) => setImmediate(next));
   assert.equal(begun.length, 0);
@@ -298,7 +298,7 @@ test("many handshakes at once: each begins in a turn of its own, and other work 
   assert.equal(new Set(begun).size, clients.length);
 });
 
-test("half-open: a silent client is dropped when the time for the handshake is over", () =>
+test("half-open: an unresponsive client is dropped after the handshake timeout", () =>
   serve(
     async (port) => {
       const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
@@ -311,7 +311,7 @@ test("half-open: a silent client is dropped when the time for the handshake is o
     { handshakeTimeout: 200 },
   ));
 
-test("half-open: with too many handshakes under way, a new client displaces the oldest", () =>
+test("half-open: with too many pending handshakes, a new client evicts the oldest", () =>
   serve(async (port) => {
     const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(bystander), "hi");

@@ -10,7 +10,7 @@ import { HANDSHAKE_RECORD, isHelloWhole } from "./client-hello.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
 
-/** A client that failed its handshake, or was refused. */
+/** A client that failed its handshake or was rejected. */
 export interface Rejection {
   /** This socket is closed, or about to be. */
   readonly socket: TLSSocket;
@@ -19,11 +19,11 @@ export interface Rejection {
   readonly reason: Error;
 }
 
-/** A client after its handshake. Its certificate, if it was asked for one, is valid. */
+/** A client that has completed its handshake. Its certificate is valid, if one was required. */
 export interface SecureClient {
-  /** Linked to its issuers, as far as the client sent them. */
+  /** Linked to the issuer certificates that the client sent. */
   readonly certificate: X509Certificate | undefined;
-  /** Its IP address; undefined at a unix socket. */
+  /** The client's IP address; undefined for a unix socket. */
   readonly host: string | undefined;
 }
 
@@ -31,13 +31,13 @@ export interface SecureClient {
 export interface SecurePort {
   readonly clock: Pick<Clock, "defer">;
   /**
-   * Node's options for the next handshake: certificate, key, client verification. A new object means
-   * that the certificate was renewed. It must not change whether clients are verified.
+   * Returns Node's options for the next handshake: certificate, key and client verification. A new object
+   * means that the certificate was renewed; it must not change whether clients are verified.
    */
   readonly options: () => TlsOptions;
   /**
-   * Decides about a client whose certificate is valid: resolves to the reason for a refusal, or to
-   * undefined.
+   * Performs additional checks on a client with a valid certificate. Resolves to the reason for rejecting it,
+   * or to undefined to accept it.
    */
   readonly refusal?: ((client: SecureClient) => Promise<Error | undefined>) | undefined;
   readonly onRejected?: (rejection: Rejection) => void;
@@ -45,10 +45,10 @@ export interface SecurePort {
 
 export interface TlsAcceptorOptions {
   readonly port: SecurePort;
-  /** Protocols offered in the handshake (ALPN), best first. Default: HTTP/2 and HTTP/1.1. */
+  /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
   readonly onSecure: (socket: Socket) => void;
-  /** Takes connections that do not begin with a handshake; without it they are closed. */
+  /** Receives connections that do not start with a TLS handshake. If omitted, they are closed. */
   readonly onPlain?: ((socket: Socket) => void) | undefined;
   readonly onRejection?: OnRejection | undefined;
 }
@@ -68,12 +68,11 @@ function applyPartialTrust(server: Server, options: TlsOptions): void {
 }
 
 /**
- * Performs handshakes. Clients that fail or take too long are dropped, and so is the oldest handshake when
- * too many are pending.
+ * Performs TLS handshakes. Drops clients that fail or time out, and drops the oldest handshake when too many
+ * are pending.
  *
- * A ClientHello costs the server a signature and the client nothing: it may send the same bytes a
- * thousand times. Only one handshake therefore begins in each event-loop turn, and other clients are
- * served in between.
+ * A ClientHello costs the server a signature and the client nothing, since it can be replayed. Only one
+ * handshake is therefore started per event-loop iteration, and other clients are served in between.
  */
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
@@ -82,7 +81,7 @@ export class TlsAcceptor {
   #used: TlsOptions;
   /** Raw sockets whose handshake is not complete, oldest first. */
   readonly #pending = new Set<Socket>();
-  /** Sockets whose ClientHello has arrived and whose handshake has not begun. */
+  /** Sockets whose ClientHello has arrived but whose handshake has not started. */
   readonly #waiting: Socket[] = [];
   readonly #beginNext = (): void => {
     const socket = this.#waiting.shift();
@@ -91,8 +90,8 @@ export class TlsAcceptor {
     else if (socket !== undefined) this.#settled(socket);
   };
   /**
-   * Client addresses by raw socket, stored when the socket was accepted: a socket that the client has
-   * reset has lost its address, although a request may still be read from it.
+   * Client addresses by raw socket, saved at accept time: a socket that the client has reset loses its
+   * address, although a request may still be readable from it.
    */
   readonly #places = new WeakMap<Socket, ClientPlace>();
 
@@ -130,7 +129,7 @@ export class TlsAcceptor {
     let said: Buffer = Buffer.alloc(0);
     const onReadable = (): void => {
       const bytes = socket.read() as Buffer | null;
-      // Null means that the client has left.
+      // Null means that the client has disconnected.
       if (bytes === null) return;
       said = Buffer.concat([said, bytes]);
       if (!isHelloWhole(said)) {
@@ -166,7 +165,7 @@ export class TlsAcceptor {
   }
 
   #admit(socket: TLSSocket): void {
-    // Ignore errors until the receiver of the socket listens to them.
+    // Ignore errors until the receiver of the socket attaches its own listener.
     socket.on("error", () => undefined);
     const { port, onSecure } = this.#options;
     if (port.refusal === undefined) {
@@ -179,7 +178,7 @@ export class TlsAcceptor {
       (reason) => {
         if (reason !== undefined) return this.#reject(socket, reason);
         this.#settled(socket);
-        // The client may have left during the check.
+        // The client may have disconnected during the check.
         if (!socket.destroyed) onSecure(socket);
       },
       (error: unknown) => this.#reject(socket, toError(error)),
@@ -202,7 +201,10 @@ export class TlsAcceptor {
   }
 }
 
-/** The accepted socket below a TLS socket, for which Node has only a private field; any other socket itself. */
+/**
+ * Returns the raw socket underlying a TLS socket, which Node stores in a private field. Any other socket is
+ * returned as is.
+ */
 export function rawSocketOf(socket: Socket): Socket {
   return (socket as { _parent?: Socket | null })._parent ?? socket;
 }

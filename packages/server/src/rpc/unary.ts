@@ -7,8 +7,8 @@ import type { Exchange, UnaryRegistration } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 /**
- * A call with one request and one response. Usually the request is one DATA frame: it is decoded in
- * place and handled in the same turn.
+ * A call with one request and one response. The request is usually a single DATA frame, which is decoded in
+ * place and handled synchronously.
  */
 export class UnaryCall
   extends ServerCall
@@ -18,9 +18,9 @@ export class UnaryCall
   readonly #registration: UnaryRegistration;
   #reader: MessageReader | undefined = undefined;
   #message: Buffer | undefined = undefined;
-  /** Size of the request that the handler works on. */
+  /** Size of the request being handled. */
   #bytes = 0;
-  /** Kept for `exchange`. */
+  /** Retained for `exchange`. */
   #decoded: unknown = undefined;
   #response: unknown = undefined;
   #responseBytes = 0;
@@ -74,8 +74,7 @@ export class UnaryCall
   onMessage(bytes: Buffer): void {
     // As in grpc-go, data after the request is ignored.
     this.#reader?.stop();
-    // Copy the message: the client has not ended its request, and the buffer around it may be much
-    // larger.
+    // Copy the message: the client has not half-closed yet, and the underlying buffer may be much larger.
     this.#message = Buffer.from(bytes);
     this.connection.hold(bytes.length);
   }
@@ -99,7 +98,7 @@ export class UnaryCall
     return new MessageReader({ connection, context, request, stream }, this);
   }
 
-  /** True if the bytes are exactly one message that is not compressed. */
+  /** Reports whether the bytes are exactly one uncompressed message. */
   #isWhole(bytes: Buffer, start: number, end: number): boolean {
     if (end - start < PREFIX_BYTES || bytes[start] !== 0) return false;
     const length = bytes.readUInt32BE(start + 1);
@@ -163,7 +162,7 @@ export class UnaryCall
     this.#responseBytes = message.length;
     this.send(message);
     this.finish();
-    // The stream refers to this call until everything is sent, so free the messages now.
+    // The stream references this call until everything is sent, so drop the messages now.
     this.#decoded = undefined;
     this.#response = undefined;
   }

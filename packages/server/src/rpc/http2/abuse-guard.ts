@@ -1,6 +1,6 @@
 /**
- * Counts client actions that are cheap for the client and expensive for the server; throws when there
- * are too many.
+ * Rate-limits client actions that are cheap for the client but expensive for the server. Throws when a limit
+ * is exceeded.
  */
 import type { Clock } from "../../env/env.ts";
 import { calm } from "./error-codes.ts";
@@ -28,7 +28,7 @@ export class AbuseGuard {
     this.#clock = clock;
   }
 
-  /** Called when a stream was reset, by the client or because of a client's error. */
+  /** Called when a stream is reset, either by the client or because of a client error. */
   reset(): void {
     if (!this.#resets.take(this.#clock.monotonicMs())) throw calm("too many resets");
   }
@@ -43,8 +43,8 @@ export class AbuseGuard {
   }
 
   /**
-   * Called for each WINDOW_UPDATE. `streams` and `dataFrames` count those opened and sent on this
-   * connection so far.
+   * Called for each WINDOW_UPDATE. `streams` and `dataFrames` are the totals opened and sent on this
+   * connection.
    */
   windowUpdate(streams: number, dataFrames: number): void {
     this.#windowUpdates += 1;

@@ -1,7 +1,7 @@
 /**
- * Memory that a connection keeps for its client, and what follows from it: whether streams should hold
- * back their output, and whether new streams are refused. The sum is updated
- * after each received chunk, after each flush, and when the socket has drained.
+ * Accounts for the memory that a connection retains for its client, and decides from it whether streams get
+ * backpressure and whether new streams are refused. The total is updated after each received chunk, after
+ * each flush, and when the socket drains.
  */
 import type { Reservation } from "../read-admission.ts";
 import type { ConnectionParts } from "./dispatcher.ts";
@@ -15,7 +15,7 @@ import {
 import type { MemoryAccount } from "./memory-budget.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** A part of the connection that buffers incomplete input. */
+/** A component of the connection that buffers incomplete input. */
 export interface Keeper {
   readonly keptBytes: number;
 }
@@ -26,7 +26,7 @@ export class ConnectionLoad {
   readonly #account: MemoryAccount;
   #streamBytes = 0;
   readonly #reservedBytes: () => number;
-  /** Reservations of closed streams, whose memory the socket may still be sending from. */
+  /** Reservations of closed streams whose buffers the socket may still be sending. */
   #finished: Reservation[] = [];
   /** Size of all requests whose handlers are running, including those whose stream has closed. */
   #runningBytes = 0;
@@ -49,7 +49,7 @@ export class ConnectionLoad {
     this.#streamBytes += STREAM_BYTES + stream.headBytes;
   }
 
-  /** Counts further memory that an open stream keeps until it closes. */
+  /** Accounts for additional memory that a stream retains until it closes. */
   streamGrew(stream: Http2Stream, bytes: number): void {
     stream.headBytes += bytes;
     this.#streamBytes += bytes;
@@ -63,15 +63,15 @@ export class ConnectionLoad {
   }
 
   /**
-   * Called when a handler has started on a request of so many bytes. An open-ended call does not hold back later
-   * requests, because it may be waiting for one of them.
+   * Called when a handler starts on a request of size `bytes`. An open-ended call does not count toward flow
+   * control, because it may be waiting for a later request.
    */
   handlerStarted(bytes: number, isOpenEnded: boolean): void {
     this.#runningBytes += bytes;
     if (!isOpenEnded) this.#parts.flow.run(bytes);
   }
 
-  /** Called when the handler has settled; `isLate` if its stream had closed before. */
+  /** Called when the handler settles. `isLate` is true if its stream had already closed. */
   handlerSettled(bytes: number, isOpenEnded: boolean, isLate: boolean): void {
     this.#runningBytes -= bytes;
     if (!isOpenEnded) this.#parts.flow.run(-bytes);
@@ -79,8 +79,8 @@ export class ConnectionLoad {
   }
 
   /**
-   * Counts handlers that keep running after a rapid reset of their stream; negative when they have
-   * settled.
+   * Adjusts the number of handlers still running after a rapid reset of their stream. `handlers` is negative
+   * when they settle.
    */
   abandoned(handlers: number): void {
     this.#abandonedHandlers += handlers;
@@ -96,12 +96,15 @@ export class ConnectionLoad {
     return this.#account.isOverdrawn;
   }
 
-  /** Much output is unsent: streams should hold back more of it. */
+  /** True if so much output is unsent that streams should apply backpressure earlier. */
   get isCrowded(): boolean {
     return this.#unsentBytes > CROWDED_BYTES;
   }
 
-  /** The client does not read, although its flow-control windows are open: stop reading from it. */
+  /**
+   * True if the client is not reading although its flow-control windows are open. The connection then stops
+   * reading from it.
+   */
   get isBlocked(): boolean {
     return this.#parts.writer.unsentBytes > BLOCKED_BYTES_MAX;
   }
@@ -118,7 +121,7 @@ export class ConnectionLoad {
     if (!this.#isClosed) {
       bytes += writer.unsentBytes;
       responseBytes = sender.keptBytes + writer.output.borrowedBytes;
-      // Admitted reads have a budget of their own.
+      // Admitted reads have their own budget.
       if (responseBytes > 0) responseBytes = Math.max(0, responseBytes - this.#reservedBytes());
       for (let index = 0; index < this.#keepers.length; index++) {
         bytes += this.#keepers[index]!.keptBytes;
@@ -129,7 +132,7 @@ export class ConnectionLoad {
     flow.isThrottled = this.#account.isThrottled;
   }
 
-  /** Called when the socket has closed. Running handlers continue, and their requests still count. */
+  /** Called when the socket closes. Running handlers continue, and their requests are still accounted for. */
   closed(): void {
     this.#isClosed = true;
     this.#account.drop();
