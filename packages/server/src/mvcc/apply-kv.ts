@@ -1,6 +1,6 @@
 /**
- * Applies Put and DeleteRange. Everything that can fail is checked before the first write, and from replicated
- * state alone, so that every member reaches the same result.
+ * Applies Put and DeleteRange. Everything that can fail is checked before the first write, using only
+ * replicated state, so that all members reach the same result.
  */
 import {
   type DeleteRangeRequest,
@@ -17,12 +17,12 @@ import { toKeyRange } from "./key-range.ts";
 import type { Store } from "./store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** Tells whether a lease exists. */
+/** Reports whether a lease exists. */
 export interface LeaseTable {
   has(id: bigint): boolean;
 }
 
-/** Throws lease not found or key not found; the store is unchanged then. */
+/** Throws "lease not found" or "key not found" without modifying the store. */
 export function applyPut(store: Store, request: PutRequest, leases: LeaseTable): PutResponse {
   checkPut(store, request, leases);
   const txn = store.beginWrite();
@@ -39,8 +39,8 @@ export function applyDeleteRange(store: Store, request: DeleteRangeRequest): Del
 }
 
 /**
- * The checks of a put that depend on the store's state. Throws lease not found or key not found, and
- * `DamagedRecordError` if the put keeps a value that cannot be read.
+ * Runs the checks that depend on the store's state. Throws "lease not found" or "key not found", or
+ * `CorruptRecordError` if the put keeps an unreadable value.
  */
 export function checkPut(store: Store, request: PutRequest, leases: LeaseTable): void {
   if (request.lease !== 0n && !leases.has(request.lease)) {
@@ -52,11 +52,11 @@ export function checkPut(store: Store, request: PutRequest, leases: LeaseTable):
   if (request.ignoreValue) store.newestRecord(bytesToKey(request.key));
 }
 
-/** The caller has run `checkPut`. */
+/** The caller must have run `checkPut`. */
 export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
   const { ignoreValue, ignoreLease, prevKv } = request;
   const previous = prevKv ? txn.previous(request.key) : undefined;
-  // As in etcd, a transaction may delete keys "from \0 on" and then put one of them: no value is left to keep.
+  // As in etcd, a transaction may delete all keys from \0 and then put one of them, leaving no value to keep.
   const value = ignoreValue ? (txn.get(request.key)?.value ?? request.value) : request.value;
   const lease = ignoreLease ? txn.leaseOf(request.key) : request.lease;
   txn.put(request.key, value, lease);

@@ -1,8 +1,8 @@
 /**
- * Applies a transaction in three steps. It evaluates all comparisons on the state before the transaction, those
- * of nested transactions only in the branches that will run. It checks every operation of those branches. Then
- * it executes them, which cannot fail. So a transaction takes effect completely or not at all, and every member
- * reaches the same result, even one that discards the response.
+ * Applies a transaction in three steps. First it evaluates the comparisons against the pre-transaction state,
+ * descending only into the branches that will run. Then it validates every operation in those branches.
+ * Finally it executes them, which cannot fail. A transaction is therefore atomic, and all members reach the
+ * same result, including those that discard the response.
  */
 import {
   type Compare,
@@ -28,14 +28,14 @@ import type { WriteTxn } from "./write-txn.ts";
 
 export interface TxnOptions {
   readonly leases: LeaseTable;
-  /** True if no client waits for the response: ranges are then checked but not read. */
+  /** True if no client is waiting for the response. Ranges are then validated but not read. */
   readonly skipRanges?: boolean;
 }
 
 /**
- * Throws an `EtcdError` before any change if an operation that would run is impossible. A damaged record that
- * decides the outcome is such an error (`DamagedRecordError`). If only the response needs a damaged record, the
- * transaction takes effect, and an `UnansweredError` says so.
+ * Throws an `EtcdError` before making any change if an operation that would run is invalid, or a
+ * `CorruptRecordError` if the outcome depends on a corrupt record. If only the response needs a corrupt
+ * record, the transaction takes effect and `ResponseUnavailableError` is thrown.
  */
 export function applyTxn(store: Store, request: TxnRequest, options: TxnOptions): TxnResponse {
   const branch = chooseBranch(store, request);
@@ -48,7 +48,7 @@ export function applyTxn(store: Store, request: TxnRequest, options: TxnOptions)
   return txn.answer(response);
 }
 
-/** Throws `DamagedRecordError` if the transaction's outcome depends on a record that is damaged. */
+/** Throws `CorruptRecordError` if the transaction's outcome depends on a corrupt record. */
 export function checkTxnReadable(store: Store, request: TxnRequest): void {
   checkValuesKept(store, chooseBranch(store, request));
 }
@@ -60,7 +60,7 @@ function checkValuesKept(store: Store, { ops, nested }: Branch): void {
   for (const branch of nested) checkValuesKept(store, branch);
 }
 
-/** The operations that will run, with the choices of nested transactions in order. */
+/** The operations that will run, and the selected branches of nested transactions, in order. */
 interface Branch {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
@@ -90,7 +90,7 @@ function checkBranch(store: Store, branch: Branch, leases: LeaseTable): void {
   }
 }
 
-/** Stricter than a plain range: a revision below −1 counts as compacted. */
+/** Stricter than a standalone range: a revision below −1 is treated as compacted. */
 function checkRevision(store: Store, { revision }: RangeRequest): void {
   if (revision > store.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
   if (revision !== 0 && revision < store.compactRevision) {
@@ -134,8 +134,8 @@ function executeOp(txn: WriteTxn, op: RequestOp, skipRanges: boolean): ResponseO
 }
 
 /**
- * Every existing key of the range must satisfy the comparison. If there is none, a missing key is compared: its
- * numbers are all 0, and a comparison of its value always fails.
+ * Every existing key in the range must satisfy the comparison. If there are none, it is evaluated against a
+ * missing key, whose numeric fields are all 0 and for which value comparisons always fail.
  */
 function holds(store: Store, compare: Compare): boolean {
   let found = 0;
@@ -150,7 +150,10 @@ function holds(store: Store, compare: Compare): boolean {
   return !isValue && satisfies(compare.result, compareKey(store, compare, "", undefined));
 }
 
-/** Compares the key's field with that of `compare`: negative, zero or positive. */
+/**
+ * Compares the key's target field with the one in `compare`. Returns a negative number, zero or a positive
+ * number.
+ */
 function compareKey(
   store: Store,
   compare: Compare,
@@ -183,7 +186,7 @@ function compareBigints(a: bigint, b: bigint): number {
   return a < b ? -1 : 1;
 }
 
-/** A result that the enum does not define is always satisfied. */
+/** An unknown result enum value is always satisfied. */
 function satisfies(result: number, order: number): boolean {
   switch (result) {
     case Compare_CompareResult.EQUAL:

@@ -55,7 +55,7 @@ function holds(t: TestStore, compare: Partial<Compare>): boolean {
   return txn(t, { compare: [Compare.create({ key: Buffer.from("k"), ...compare })] }).succeeded;
 }
 
-test("put answers with the new revision and, if asked, the version before", async () => {
+test("put returns the new revision and, if requested, the previous version", async () => {
   const t = await TestStore.open();
   const first = applyPut(t.store, putRequest("k", "1", { prevKv: true }), noLease);
   assert.deepEqual([first.header?.revision, first.prevKv], [2, undefined]);
@@ -64,7 +64,7 @@ test("put answers with the new revision and, if asked, the version before", asyn
   assert.equal(applyPut(t.store, putRequest("k", "3"), noLease).prevKv, undefined);
 });
 
-test("put keeps value or lease if told to, and needs a key for that", async () => {
+test("put with ignoreValue or ignoreLease keeps that field and requires the key to exist", async () => {
   const t = await TestStore.open();
   const missing = putRequest("k", "", { ignoreValue: true });
   assert.throws(() => applyPut(t.store, missing, noLease), isStatus(EtcdErrors.keyNotFound));
@@ -83,7 +83,7 @@ test("put with an unknown lease changes nothing", async () => {
   assert.equal(t.store.currentRevision, 1);
 });
 
-test("delete answers with what was deleted, and the old revision if that was nothing", async () => {
+test("delete returns the deleted keys, and the current revision if nothing was deleted", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.put("b", "2");
@@ -95,7 +95,7 @@ test("delete answers with what was deleted, and the old revision if that was not
   assert.deepEqual([second.deleted, second.header?.revision, second.prevKvs.length], [0, 4, 0]);
 });
 
-test("comparisons of an existing key", async () => {
+test("comparisons against an existing key", async () => {
   const t = await TestStore.open();
   t.put("k", "1");
   t.put("k", "b", 7n);
@@ -118,7 +118,7 @@ test("comparisons of an existing key", async () => {
   }
 });
 
-test("a missing key compares as zeros, but its value satisfies nothing", async () => {
+test("a missing key compares as zero, but value comparisons always fail", async () => {
   const t = await TestStore.open();
   assert.equal(holds(t, { target: VERSION, version: 0 }), true);
   assert.equal(holds(t, { target: CREATE, result: GREATER, createRevision: 0 }), false);
@@ -128,7 +128,7 @@ test("a missing key compares as zeros, but its value satisfies nothing", async (
   }
 });
 
-test("a comparison of a range holds if every key of it does", async () => {
+test("a range comparison succeeds only if every key satisfies it", async () => {
   const t = await TestStore.open();
   t.put("k1", "a");
   t.put("k2", "a");
@@ -139,7 +139,7 @@ test("a comparison of a range holds if every key of it does", async () => {
   assert.equal(holds(t, { ...all, key: Buffer.from("x"), rangeEnd: Buffer.from("y") }), false);
 });
 
-test("operations run in order, share the main revision and see earlier ones", async () => {
+test("operations run in order, share the main revision and see earlier writes", async () => {
   const t = await TestStore.open();
   t.put("a", "0");
   const response = txn(t, {
@@ -158,7 +158,7 @@ test("operations run in order, share the main revision and see earlier ones", as
   assert.deepEqual(describe(t.range("\0", "\0").kvs), ["b=2@3,3,1"]);
 });
 
-test("nested transactions choose their branches on the state before", async () => {
+test("nested transactions select their branches from the pre-transaction state", async () => {
   const t = await TestStore.open();
   const exists = Compare.create({
     key: Buffer.from("a"),
@@ -180,7 +180,7 @@ test("nested transactions choose their branches on the state before", async () =
   assert.deepEqual(describe(read!.kvs), ["a=1@2,2,1"]);
 });
 
-test("a transaction with one impossible operation changes nothing, on every member", async () => {
+test("a transaction with an invalid operation changes nothing on any member", async () => {
   // etcd #18667: a member that dropped the results also dropped the error, and diverged.
   for (const skipRanges of [false, true]) {
     const t = await TestStore.open();
@@ -205,7 +205,7 @@ test("a transaction with one impossible operation changes nothing, on every memb
   }
 });
 
-test("an impossible operation in a branch that does not run is ignored", async () => {
+test("an invalid operation in a branch that does not run is ignored", async () => {
   const t = await TestStore.open();
   assert.equal(txn(t, { success: [put("a", "1")], failure: [get("a", "", 99)] }).succeeded, true);
   assert.equal(t.store.currentRevision, 2);
@@ -226,8 +226,8 @@ test("members that skip ranges end with the same state and revision", async () =
   assert.deepEqual(revisions, [2, 2, 2, 2]);
 });
 
-test("a delete from \\0 on and a put that ignores the value do not crash a member", async () => {
-  // The duplicate check lets this through, as etcd's does.
+test("a delete from \\0 followed by a put with ignoreValue does not crash the member", async () => {
+  // The duplicate key check allows this, as in etcd.
   const t = await TestStore.open();
   t.put("k", "1");
   const response = txn(t, { success: [del("a", "\0"), put("k", "", { ignoreValue: true })] });
@@ -235,7 +235,7 @@ test("a delete from \\0 on and a put that ignores the value do not crash a membe
   assert.deepEqual(describe(t.range("k").kvs), ["k=@3,3,1"]);
 });
 
-test("a transaction without effect leaves the revision as it is", async () => {
+test("a no-op transaction does not advance the revision", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   assert.equal(txn(t, { success: [get("a"), del("zzz")] }).header?.revision, 2);

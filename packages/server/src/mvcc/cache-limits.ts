@@ -1,10 +1,10 @@
-/** Sizes the record cache by the memory that the process may use. */
+/** Sizes the record cache according to the memory available to the process. */
 import { memoryBytesMax } from "../env/process-usage.ts";
 import type { CacheLimits } from "./store-state.ts";
 
 const CACHE_BYTES_MAX = 24 * 1024 * 1024;
 const GROWN_CACHE_BYTES_MAX = 128 * 1024 * 1024;
-/** On a small machine, the cache grows no further than to this part of the memory. */
+/** On a small machine, the cache grows to at most the total memory divided by this. */
 const GROWN_CACHE_PART = 16;
 
 export function defaultCacheLimits(): CacheLimits {

@@ -1,6 +1,6 @@
 /**
- * One change of one key, shared by all watchers. It is kept in memory for watchers that lag, so it holds only
- * the stored records; the wire form is encoded for each response.
+ * A single change to a key, shared by all watchers. Changes stay in memory for lagging watchers, so they hold
+ * only the stored records; the wire format is encoded per response.
  */
 import { Event, Event_EventType, KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../lib/bytes.ts";
@@ -13,17 +13,17 @@ export class Change {
   readonly key: string;
   readonly main: number;
   readonly sub: number;
-  /** True if the put created the key, which then has no previous version. */
+  /** True if the put created the key, so there is no previous version. */
   readonly isCreate: boolean;
-  /** Set if the record is damaged: the change cannot be sent to any watcher. */
+  /** Set if the record is corrupt, in which case the change cannot be sent to any watcher. */
   damage: DamagedRecordError | undefined = undefined;
-  /** Set if the previous version is damaged: the change cannot be sent to watchers that want that version. */
+  /** Set if the previous version is corrupt, in which case the change cannot be sent to prevKv watchers. */
   previousDamage: DamagedRecordError | undefined = undefined;
   readonly #stored: Uint8Array | undefined;
   #record: Uint8Array | undefined = undefined;
   #previous: Uint8Array | undefined | null = null;
 
-  /** `stored` is the version's `mvccpb.KeyValue`, for a put. */
+  /** For a put, `stored` is the encoded `mvccpb.KeyValue`. */
   constructor(
     key: string,
     main: number,
@@ -39,7 +39,7 @@ export class Change {
     this.#stored = stored;
   }
 
-  /** `mvccpb.KeyValue`; that of a deletion has only key and mod_revision. */
+  /** The encoded `mvccpb.KeyValue`. For a deletion it has only key and mod_revision. */
   get record(): Uint8Array {
     this.#record ??=
       this.#stored ??
@@ -47,29 +47,27 @@ export class Change {
     return this.#record;
   }
 
-  /** Bytes that the record takes in memory; for a deletion, those of its key. */
+  /** In-memory size of the record; the key length for a deletion. */
   get recordBytes(): number {
     return this.#stored?.length ?? this.key.length;
   }
 
-  /** Whether `setPrevious` has been called. */
+  /** True once `setPrevious` has been called. */
   get knowsPrevious(): boolean {
     return this.#previous !== null;
   }
 
-  /** Takes the previous version's record; undefined if there was none or it is compacted. */
+  /** Sets the previous version's record; undefined if there was none or it has been compacted. */
   setPrevious(record: Uint8Array | undefined): void {
     this.#previous = record;
   }
 
-  /**
-   * The damage that keeps the change from watchers with or without previous versions; undefined if none does.
-   */
+  /** Returns the corruption error, if any, that prevents sending the change to a watcher. */
   damageFor(withPrevious: boolean): DamagedRecordError | undefined {
     return this.damage ?? (withPrevious ? this.previousDamage : undefined);
   }
 
-  /** Length of the change as `mvccpb.Event`. */
+  /** Returns the size of the change encoded as an `mvccpb.Event`. */
   eventBytes(withPrevious: boolean): number {
     const previous = withPrevious ? this.#previous : undefined;
     const typeBytes = this.type === "delete" ? 2 : 0;
@@ -77,7 +75,7 @@ export class Change {
     return typeBytes + lengthDelimitedBytes(this.record.length) + previousBytes;
   }
 
-  /** Writes the `mvccpb.Event`; returns the position after it. */
+  /** Writes the `mvccpb.Event` and returns the end offset. */
   writeEvent(bytes: Uint8Array, start: number, withPrevious: boolean): number {
     const previous = withPrevious ? this.#previous : undefined;
     let at = start;
@@ -103,12 +101,12 @@ const TYPE_TAG = 0x08;
 const KV_TAG = 0x12;
 const PREV_KV_TAG = 0x1a;
 
-/** Bytes of a protobuf field with a one-byte tag and `length` bytes of content. */
+/** Returns the size of a protobuf field with a one-byte tag and `length` bytes of content. */
 export function lengthDelimitedBytes(length: number): number {
   return 1 + varintBytes(length) + length;
 }
 
-/** Writes a length-delimited protobuf field; returns the position after it. */
+/** Writes a length-delimited protobuf field and returns the end offset. */
 export function writeLengthDelimited(
   bytes: Uint8Array,
   start: number,

@@ -1,6 +1,6 @@
 /**
- * Two marks of a compaction in bucket meta, in etcd's form: the revision that was scheduled and the revision
- * that is finished. They differ while a compaction runs, and after a crash during one.
+ * The scheduled and finished compaction revisions, stored in the meta bucket in etcd's format. They differ
+ * while a compaction is running and after a crash during one.
  */
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
@@ -10,9 +10,9 @@ export const scheduledCompactKey: Uint8Array = Buffer.from("scheduledCompactRev"
 export const finishedCompactKey: Uint8Array = Buffer.from("finishedCompactRev");
 
 /**
- * The revision to which a restore has raised the store (`--bump-revision`). etcd stores a record without key
- * and value at that revision; hashes count it and compactions keep it. Kvorum stores only this mark, and
- * creates the record where it produces etcd's form.
+ * The revision to which a restore bumped the store (`--bump-revision`). etcd stores a record with no key or
+ * value at that revision, which hashes include and compactions keep. Kvorum stores only this mark and
+ * synthesizes the record wherever it produces etcd's format.
  */
 export const skippedToKey: Uint8Array = Buffer.from("skippedToRev");
 

@@ -10,12 +10,12 @@ import { describe, hastyClock, TestStore } from "./testing/test-store.ts";
 interface Stored {
   /** Number of entries in each page, in order. */
   readonly pages: number[];
-  /** `main.sub` of the puts in the pages, and of the records. */
+  /** The `main.sub` revisions of the puts in the pages and of the records. */
   readonly puts: string[];
   readonly records: string[];
 }
 
-/** Reads the engine's content. No change may be pending. */
+/** Reads the engine's contents. There must be no pending changes. */
 async function stored({ backend }: TestStore): Promise<Stored> {
   const found: Stored = { pages: [], puts: [], records: [] };
   const meta = new KeyMetaReader();
@@ -38,7 +38,7 @@ async function stored({ backend }: TestStore): Promise<Stored> {
   return found;
 }
 
-/** Writes `count` revisions of one key, a page each. */
+/** Writes `count` revisions of one key, one page per revision. */
 async function writePages(t: TestStore, key: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     t.put(key, `v${i}`);
@@ -56,7 +56,7 @@ test("revisions written between two checkpoints share a page", async () => {
   await t.close();
 });
 
-test("a page is full at some kilobytes", async () => {
+test("a page is limited to a few kilobytes", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 30; i++) t.put(`${i}-${"k".repeat(1000)}`, "v");
   await t.checkpoint();
@@ -67,7 +67,7 @@ test("a page is full at some kilobytes", async () => {
   await t.close();
 });
 
-test("compaction drops entries with their records and joins what is left", async () => {
+test("compaction drops entries with their records and merges the remaining pages", async () => {
   const t = await TestStore.open();
   await writePages(t, "a", 5);
   await writePages(t, "b", 5);
@@ -81,7 +81,7 @@ test("compaction drops entries with their records and joins what is left", async
   await t.close();
 });
 
-test("compaction leaves pages above its revision alone, and entries above it where they are", async () => {
+test("compaction does not touch pages or entries above its revision", async () => {
   const t = await TestStore.open();
   await writePages(t, "a", 2);
   t.put("a", "3");
@@ -109,7 +109,7 @@ test("a page that loses only tombstones is rewritten too", async () => {
   await t.close();
 });
 
-test("a compaction that leaves next to nothing removes a few thousand records a turn", async () => {
+test("a compaction that drops almost everything removes only a few thousand records per event-loop iteration", async () => {
   const clock = hastyClock();
   const t = await TestStore.open({ clock });
   const pending: number[] = [];
@@ -148,12 +148,12 @@ const stepArb = fc.oneof(
   },
 );
 
-/** Some turns of the event loop, in which background work goes on. */
+/** Lets background work run for `count` event-loop iterations. */
 async function turns(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("compactions cut off by crashes leave pages, records and index in agreement", async () => {
+test("pages, records and index stay consistent when crashes interrupt compactions", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(stepArb, { maxLength: 60 }), async (steps) => {
       const t = await TestStore.open({ clock: hastyClock() });
@@ -169,7 +169,7 @@ test("compactions cut off by crashes leave pages, records and index in agreement
           await t.restart();
         }
       }
-      // There is something to compact, which waits for compactions under way.
+      // Create something to compact; that compaction waits for those in progress.
       t.put("last", "v");
       const before = describe(t.range("", "\0").kvs);
       await t.store.compact(t.store.currentRevision);

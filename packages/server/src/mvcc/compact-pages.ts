@@ -1,12 +1,12 @@
 /**
- * The half of a compaction that frees disk space. It walks the pages of bucket key-meta up to the compacted
- * revision, drops each entry that is no longer in the index together with its record, and joins small pages.
+ * The phase of a compaction that frees disk space. It scans the key-meta pages up to the compacted revision,
+ * drops each entry that is missing from the index together with its record, and merges small pages.
  *
- *     pages    [2 3 4] [5 6] [7 8 9]          index knows 3, 8, 9, compacted to 8
- *     after    [3         8 9]                under the key of revision 3
+ *     pages    [2 3 4] [5 6] [7 8 9]          index holds 3, 8, 9, compacted to 8
+ *     after    [3         8 9]                stored under the key of revision 3
  *
- * A page and all pages joined into it are replaced within one turn, hence in one checkpoint. Apart from
- * `mend-pages.ts`, no other code changes existing pages; writes only add new ones at the end.
+ * Pages that are merged are replaced synchronously, and therefore in the same checkpoint. Apart from
+ * `repair-pages.ts`, no other code modifies existing pages; writes only append new ones.
  */
 import { sleep } from "../env/sleep.ts";
 import type { FrozenView } from "../storage/backend.ts";
@@ -18,18 +18,18 @@ import type { StoreState } from "./store-state.ts";
 import { TurnSlicer } from "./turn.ts";
 
 const READ_PAGES = 16;
-/** Pages are joined up to this size. An unchanged page above half of it is not rewritten. */
+/** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
 const PAGE_BYTES_MAX = 8 * 1024;
-/** Records removed in one turn, about a millisecond of work; the last page may exceed it. */
+/** Records removed per synchronous step, about a millisecond of work. The last page may exceed it. */
 const DROPPED_MAX = 512;
 /**
- * Removal waits for a checkpoint while more than this is pending in the backend: about fifty thousand records
- * that lie together, or a thousand scattered ones, because each of those has its whole block rewritten.
+ * Removal waits for a checkpoint while the backend has more pending bytes than this. That is about 50,000
+ * adjacent records, or 1,000 scattered ones, because each of those causes its whole block to be rewritten.
  */
 const PENDING_BYTES_MAX = 4 * 1024 * 1024;
 const PENDING_RETRY_MS = 10;
 
-/** The caller has compacted the index to `revision`. */
+/** The caller must have compacted the index to `revision`. */
 export async function compactPages(
   state: StoreState,
   revision: number,
@@ -69,35 +69,35 @@ async function walk(
   if (!tools.isAbandoned()) rewrite.finish();
 }
 
-/** Waits while too much is pending. */
+/** Applies backpressure while the backend has too many pending bytes. */
 async function relieved({ backend }: StoreState, tools: CompactionTools): Promise<void> {
   while (backend.pendingBytes > PENDING_BYTES_MAX && !tools.isAbandoned()) {
     await sleep(tools.clock, PENDING_RETRY_MS);
   }
 }
 
-/** The part of a page that a compaction leaves. */
+/** The result of compacting one page. */
 interface PageRest {
-  /** The remaining entries; adjacent ones share a piece. */
+  /** The surviving entries. Adjacent entries share a chunk. */
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
-  /** Revision key of the first entry that stays; undefined if none does. */
+  /** Revision key of the first surviving entry, if any. */
   readonly firstKey: Uint8Array | undefined;
   readonly isChanged: boolean;
   /** Revision keys of the records to delete. */
   readonly dropped: readonly Uint8Array[];
 }
 
-/** Collects the entries of neighbouring pages and writes them as one. */
+/** Collects the entries of adjacent pages and writes them as one page. */
 class Rewrite {
   readonly #state: StoreState;
   readonly #revision: number;
   readonly #meta = new KeyMetaReader();
-  /** Keys of the pages that are replaced. */
+  /** Keys of the pages being replaced. */
   #replaced: Uint8Array[] = [];
   #rests: PageRest[] = [];
   #bytes = 0;
-  /** Number of records to delete with them. */
+  /** Number of records to delete along with those pages. */
   #dropped = 0;
 
   constructor(state: StoreState, revision: number) {
@@ -118,7 +118,7 @@ class Rewrite {
     }
   }
 
-  /** Writes what has been collected. */
+  /** Writes the collected entries. */
   finish(): void {
     const rests = this.#rests;
     if (rests.length > 1 || rests.some(({ isChanged }) => isChanged)) this.#write(rests);

@@ -1,16 +1,16 @@
 /**
- * Compaction to revision N. Reads below N are refused as soon as it is applied. The versions that only such
- * reads need are removed later, in slices, one compaction after the other:
+ * Compacts the store to revision N. Reads below N are rejected as soon as the compaction is applied. The
+ * versions that only such reads need are removed later, in time slices, one compaction at a time:
  *
- *   wait until no running read is pinned below N
- *   hash the versions up to N (members compare these hashes)
- *   walk the index: let the history keep each key's revisions that no reader at ≥ N can see (`VersionKeeper`)
- *   walk the index: drop them
- *   walk the stored revisions up to N: drop each that is no longer in the index (`compact-pages.ts`)
- *   note N as finished
+ * 1. Wait until no running read is pinned below N.
+ * 2. Hash the versions up to N. Members compare these hashes.
+ * 3. Scan the index and archive the revisions that are invisible to readers at ≥ N (`VersionArchive`).
+ * 4. Scan the index again and drop them.
+ * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
+ * 6. Mark N as finished.
  *
- * The marks in bucket meta let a restart resume it. Stored revisions are removed in ascending order, so after a
- * crash each key still has its newer ones, and a second walk gives the same result.
+ * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
+ * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
  */
 import type { Clock } from "../env/env.ts";
 import type { FrozenView } from "../storage/backend.ts";
@@ -30,42 +30,42 @@ export interface CompactionJob {
   readonly previousRevision: number;
   /** True if the hash covers everything since the last compaction, so that members can compare it. */
   readonly isHashed: boolean;
-  /** True after a start: the index may know less than the disk still has. */
+  /** True if resumed after a restart. The disk may then hold revisions that are missing from the index. */
   readonly isResumed?: boolean;
 }
 
-/** Keeps the versions that compactions drop. */
+/** Archives the versions that compactions drop. */
 export interface VersionKeeper {
-  /** To be called before a compaction changes the index. */
+  /** Must be called before a compaction modifies the index. */
   begin(state: StoreState, job: CompactionJob, tools: CompactionTools): Promise<DroppedRevisions>;
 }
 
-/** Hears what one compaction will drop from the index, in order of key and revision. */
+/** Receives the revisions that one compaction will drop from the index, ordered by key and revision. */
 export interface DroppedRevisions {
-  /** False if it needs to hear of none. */
+  /** False if the sink does not need any revisions. */
   readonly isListening: boolean;
   readonly add: DropRevision;
-  /** Ends the revisions of a key. `nextMain` is the oldest one that stays, if any. */
+  /** Finishes a key. `nextMain` is its oldest surviving revision, if any. */
   endKey(key: string, nextMain: number | undefined): void;
-  /** To be called when it has heard of all. Resolves when the index may drop them. Never rejects. */
+  /** Call after all revisions have been added. Resolves when the index may drop them. Never rejects. */
   keep(): Promise<void>;
-  /** To be called when the index has dropped them. Resolves when their records may be deleted. Never rejects. */
+  /** Call after the index has dropped them. Resolves when their records may be deleted. Never rejects. */
   dropped(): Promise<void>;
-  /** To be called in any case. */
+  /** Must always be called, even after an error. */
   close(): Promise<void>;
 }
 
 export interface CompactionTools {
   readonly clock: Clock;
-  /** Requests that a compaction gives way to. */
+  /** The foreground requests that a compaction yields to. */
   readonly foreground?: Foreground | undefined;
   readonly freeze: () => Promise<FrozenView>;
   readonly keeper?: VersionKeeper | undefined;
-  /** True when the store was closed or its state replaced: the job then ends early. */
+  /** True once the store is closed or its state is replaced. The job then exits early. */
   readonly isAbandoned: () => boolean;
   /**
-   * Called before the first stored version is removed. `newestGone` is the highest revision of the keys that are gone, 0
-   * if there are none.
+   * Called before the first stored version is removed. `maxRemovedKeyRevision` is the highest revision of any
+   * key that was removed entirely, or 0 if there is none.
    */
   readonly beforeRemoval?: (revision: number, newestGone: number) => Promise<void>;
 }
@@ -110,7 +110,7 @@ async function hashBefore(
     };
     return await hashForCompaction(state, view, scope, tools);
   } catch (error) {
-    // This compaction has no hash that members could compare. The damage is already in the log.
+    // This compaction produces no hash for members to compare. The corruption has already been logged.
     if (error instanceof DamagedRecordError) return undefined;
     throw error;
   } finally {
@@ -121,7 +121,7 @@ async function hashBefore(
 interface IndexCompaction {
   /** Number of removed revisions. */
   readonly removed: number;
-  /** The highest revision of a key that is gone. */
+  /** The highest revision of any key that was removed entirely. */
   readonly newestGone: number;
 }
 
@@ -142,7 +142,10 @@ async function drop(
   }
 }
 
-/** Tells what `compactIndex` will drop. Writes meanwhile don't change that, because they are newer. */
+/**
+ * Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the
+ * result.
+ */
 async function tellDropped(
   state: StoreState,
   revision: number,
@@ -160,7 +163,7 @@ async function tellDropped(
   }
 }
 
-/** Removes from the index what no reader at `revision` or above can see. */
+/** Removes the revisions that are invisible to readers at `revision` or above from the index. */
 export async function compactIndex(
   state: StoreState,
   revision: number,

@@ -26,7 +26,7 @@ const damaged = (names: string) => ({
   message: `kvorum: damaged on this member: ${names}`,
 });
 
-/** Keys a to e at revisions 2 to 6; that of c is damaged. */
+/** Keys a to e at revisions 2 to 6. The record of c is corrupt. */
 async function damagedStore(): Promise<TestStore> {
   const t = await TestStore.open();
   for (const key of "abcde") t.put(key, `${key}1`);
@@ -35,7 +35,7 @@ async function damagedStore(): Promise<TestStore> {
   return t;
 }
 
-test("reads of a damaged record fail and name it; other reads succeed", async () => {
+test("reading a corrupt record fails with an error that identifies it; other reads succeed", async () => {
   const t = await damagedStore();
   const lost = damaged('key "c" at revision 4');
   await assert.rejects(range(t, "c"), lost);
@@ -52,7 +52,7 @@ test("reads of a damaged record fail and name it; other reads succeed", async ()
   await t.close();
 });
 
-test("a long range with a damaged record names its key too", async () => {
+test("a large range with a corrupt record also reports its key", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 2000; i++) t.put(`k${i}`, "v");
   await t.checkpoint();
@@ -61,11 +61,11 @@ test("a long range with a damaged record names its key too", async () => {
   await t.close();
 });
 
-test("a compaction removes a damaged record that no reader needs, and keeps a live one", async () => {
+test("a compaction removes an obsolete corrupt record and keeps a live one", async () => {
   const t = await TestStore.open();
   for (const key of "aabbc") t.put(key, `${key} at ${t.store.currentRevision + 1}`);
   await t.checkpoint();
-  // The old version of a, and the live one of b.
+  // Corrupt the old version of a and the live version of b.
   await t.damage(2, 5);
   await assert.rejects(t.store.hashByRevision(0), damaged('key "a" at revision 2'));
   await t.store.compact(6);
@@ -85,7 +85,7 @@ test("a compaction removes a damaged record that no reader needs, and keeps a li
   await t.close();
 });
 
-test("a transaction whose outcome depends on a damaged record changes nothing", async () => {
+test("a transaction whose outcome depends on a corrupt record changes nothing", async () => {
   const t = await damagedStore();
   const lost = damaged('key "c" at revision 4');
   const compare = Compare.create({
@@ -103,13 +103,13 @@ test("a transaction whose outcome depends on a damaged record changes nothing", 
   assert.throws(() => applyTxn(t.store, request, { leases }), lost);
   assert.throws(() => applyPut(t.store, putRequest("c", "", { ignoreValue: true }), leases), lost);
   assert.equal(t.store.currentRevision, 6);
-  // A comparison of revisions needs no value, nor does a put that keeps the lease.
+  // Neither a revision comparison nor a put with ignoreLease needs the value.
   applyPut(t.store, putRequest("c", "c2", { ignoreLease: true }), leases);
   assert.deepEqual(describe(t.range("c").kvs), ["c=c2@4,7,2"]);
   await t.close();
 });
 
-test("a change is made although its answer needs a damaged record, and the error says so", async () => {
+test("a write is applied even if its response needs a corrupt record, and the error reports that", async () => {
   const changes: [string, (t: TestStore) => unknown][] = [
     ["put", (t) => applyPut(t.store, putRequest("c", "c2", { prevKv: true }), leases)],
     [
@@ -156,13 +156,13 @@ test("a change is made although its answer needs a damaged record, and the error
     );
     assert.equal(t.store.currentRevision, 7);
     assert.ok(!JSON.stringify(describe(t.range("c").kvs)).includes("c1"));
-    // The next transaction can begin.
+    // The next transaction can start.
     t.put("b", "b2");
     await t.close();
   }
 });
 
-test("a transaction that only reads is refused, and the next may begin", async () => {
+test("a read-only transaction fails without blocking the next one", async () => {
   const t = await damagedStore();
   const request = TxnRequest.create({
     success: [RequestOp.create({ requestRange: rangeRequest("c") })],
@@ -172,7 +172,7 @@ test("a transaction that only reads is refused, and the next may begin", async (
   await t.close();
 });
 
-test("a watcher that reaches a damaged change is cancelled with that reason, and others go on", async () => {
+test("a watcher that reaches a corrupt change is canceled with that reason, and other watchers continue", async () => {
   const t = await damagedStore();
   t.delete("c");
   const w = TestWatch.over(t);
@@ -202,7 +202,7 @@ test("a watcher that reaches a damaged change is cancelled with that reason, and
   await t.close();
 });
 
-test("a watcher of previous versions is cancelled at the change that replaces a damaged one", async () => {
+test("a prevKv watcher is canceled at the change that overwrites a corrupt version", async () => {
   const t = await damagedStore();
   const w = TestWatch.over(t);
   const client = w.client();
@@ -223,7 +223,7 @@ test("a watcher of previous versions is cancelled at the change that replaces a 
   await t.close();
 });
 
-test("the names of many damaged records, or of long keys, fit into a status", () => {
+test("the error for many corrupt records or long keys fits in a gRPC status", () => {
   const versions = Array.from({ length: 5000 }, (_none, i) => ({
     key: "k".repeat(i === 0 ? 100_000 : 3),
     main: i + 2,

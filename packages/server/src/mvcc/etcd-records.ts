@@ -1,7 +1,7 @@
 /**
- * The store's history in etcd's form, bucket `key`: revision key → `mvccpb.KeyValue`, in order of revision.
- * Kvorum stores metadata and records separately, so that a start reads no values. This file joins them for
- * hashes and snapshot files, and splits the records of a restored snapshot.
+ * Converts the store's history to and from etcd's `key` bucket: revision key → `mvccpb.KeyValue`, in revision
+ * order. Kvorum stores metadata and records separately so that startup reads no values. This module joins
+ * them for hashes and snapshot files, and splits the records of a restored snapshot.
  */
 import { KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../lib/bytes.ts";
@@ -27,7 +27,7 @@ import {
 const BATCH = 500;
 const KEY_TAG = 0x0a;
 
-/** Flat pairs of lengths, key then value, of all records in order; reads no values. */
+/** Yields the key and value lengths of all records in order, as flat pairs. Reads no values. */
 export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<number[]> {
   const meta = new KeyMetaReader();
   let skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
@@ -52,22 +52,22 @@ export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<numbe
   if (skippedTo < Infinity) yield [REVISION_BYTES, 0];
 }
 
-/** A record and its metadata from bucket key-meta. */
+/** A record and its metadata from the key-meta bucket. */
 export interface KeyedRecord extends VersionName {
-  /** Undefined if it is damaged. */
+  /** Undefined if the record is corrupt. */
   readonly entry: EntrySlice | undefined;
   readonly isTombstone: boolean;
   /**
-   * The user's key. Empty above the main revision that the caller named, unless the record is damaged; also
-   * empty for the record at a revision that a restore has skipped to.
+   * The user key. Empty above `keysThrough` unless the record is corrupt, and empty for the synthetic record
+   * at a bumped revision.
    */
   readonly key: string;
 }
 
 /**
- * All records in order, in batches. Leaving the loop early closes the view's iterators. After the first damaged
- * record it yields nothing more, but looks for further damage, and then throws a `DamagedRecordError` that
- * names all.
+ * Yields all records in order, in batches. Exiting the loop early closes the view's iterators. After the
+ * first corrupt record it stops yielding, scans for further corruption, and throws a `CorruptRecordError`
+ * that lists all corrupt records.
  */
 export async function* etcdRecords(view: FrozenView): AsyncGenerator<EntrySlice[]> {
   const damaged: VersionName[] = [];
@@ -83,8 +83,8 @@ export async function* etcdRecords(view: FrozenView): AsyncGenerator<EntrySlice[
 }
 
 /**
- * Like `etcdRecords`, but yields a deletion in place of each damaged record and reports it to `onDamaged`.
- * Without the deletion, an older version would pass for the key's current one.
+ * Like `etcdRecords`, but replaces each corrupt record with a tombstone and reports it to `onCorrupt`.
+ * Without the tombstone, an older version would appear to be current.
  */
 export function soundRecords(
   view: FrozenView,
@@ -96,14 +96,17 @@ export function soundRecords(
   });
 }
 
-/** The records of bucket key-value, in order. Damaged ones are left out and reported to `onDamaged`. */
+/**
+ * Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to
+ * `onCorrupt`.
+ */
 export async function* storedRecords(
   view: FrozenView,
   onDamaged: (version: VersionName) => void,
 ): AsyncGenerator<EntrySlice[]> {
   const make: MakeRecord<EntrySlice | undefined> = (record, meta) => {
     if (record === undefined && !meta.isTombstone) onDamaged(versionOf(meta));
-    // The record at a revision that a restore has skipped to exists only in etcd's form.
+    // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
   for await (const records of walkRecords(view, Infinity, make)) {
@@ -111,7 +114,7 @@ export async function* storedRecords(
   }
 }
 
-/** All records below a main revision; with user keys up to `keysThrough`. */
+/** Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. */
 export function keyedRecords(
   view: FrozenView,
   { belowMain, keysThrough }: { readonly belowMain: number; readonly keysThrough: number },
@@ -125,14 +128,14 @@ export function keyedRecords(
 }
 
 type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLength" | "key">;
-/** `record` is undefined for a tombstone, which has no record, and for a damaged record. */
+/** `record` is undefined for a tombstone, which has no record, and for a corrupt record. */
 type MakeRecord<R> = (record: EntrySlice | undefined, meta: RecordMeta) => R;
 
 function versionOf({ key, main, sub }: RecordMeta): VersionName {
   return { key, main, sub };
 }
 
-/** The record that only etcd stores, at the revision that a restore has skipped to. */
+/** Synthesizes the record that etcd stores at a bumped revision. */
 function skippedRecord<R>(main: number, make: MakeRecord<R>): R {
   const entry = EntrySlice.of(encodeRevision(main, 0), new Uint8Array(0));
   return make(entry, { main, sub: 0, isTombstone: false, keyLength: 0, key: "" });
@@ -170,18 +173,18 @@ async function* walkRecords<R>(
   }
 }
 
-/** A store that is being filled; entries for buckets key-value and key-meta come in order. */
+/** A store being bulk-loaded. Entries for the key-value and key-meta buckets arrive in order. */
 export interface HistoryTarget {
   append(record: EntrySlice): void;
-  /** Adds an entry to the last page; false if there is none with room. */
+  /** Appends an entry to the last page. Returns false if there is no page or it is full. */
   tryExtendMeta(entry: Uint8Array): boolean;
-  /** Adds an entry, to a new page if need be. */
+  /** Appends an entry, starting a new page if necessary. */
   packMeta(key: Uint8Array, entry: Uint8Array): void;
 }
 
 const head = new RecordHead();
 
-/** Stores one record of an etcd snapshot. Records must come in order of revision. */
+/** Imports one record of an etcd snapshot. Records must arrive in revision order. */
 export function importEtcdRecord(store: HistoryTarget, record: EntrySlice): void {
   const { bytes, start, valueStart, end } = record;
   const main = revisionMain(bytes, start);

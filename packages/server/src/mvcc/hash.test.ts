@@ -1,6 +1,6 @@
 /**
- * HashKV against answers recorded from etcd 3.7.1 (`testdata/hashkv-etcd-*.json`): random puts,
- * deletes, transactions, compactions and restarts, with hashes asked for in between.
+ * Checks HashKV against responses recorded from etcd 3.7.1 (`testdata/hashkv-etcd-*.json`). The recordings
+ * contain random puts, deletes, transactions, compactions and restarts, interleaved with hash requests.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -91,7 +91,7 @@ function recording(name: string): Step[] {
 }
 
 for (const name of ["hashkv-etcd-1.json", "hashkv-etcd-2.json"]) {
-  test(`HashKV answers as etcd does: ${name}`, async () => {
+  test(`HashKV matches etcd: ${name}`, async () => {
     const t = await TestStore.open({ cacheBytesMax: 1000 });
     for (const [at, step] of recording(name).entries()) {
       try {
@@ -104,13 +104,13 @@ for (const name of ["hashkv-etcd-1.json", "hashkv-etcd-2.json"]) {
   });
 }
 
-test("a member that is about to compact can be compared with one that has", async () => {
+test("hashes are comparable between a member that is about to compact and one that has compacted", async () => {
   const [behind, ahead] = [await TestStore.open(), await TestStore.open()];
   for (const t of [behind, ahead]) {
     t.put("a", "1");
     t.put("a", "2");
     await t.store.compact(3);
-    // Nothing is left.
+    // This leaves the store empty.
     t.delete("a");
   }
   await ahead.store.compact(4);
@@ -119,7 +119,7 @@ test("a member that is about to compact can be compared with one that has", asyn
   assert.deepEqual(await behind.store.hashByRevision(4, true), hash);
 });
 
-test("below all revisions there is nothing to hash", async () => {
+test("a revision below all others has the empty hash", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   assert.deepEqual(await t.store.hashByRevision(-2), {
@@ -130,7 +130,7 @@ test("below all revisions there is nothing to hash", async () => {
   });
 });
 
-test("the etcd form survives export and import, and lengths are known without values", async () => {
+test("the etcd format round-trips through export and import, and lengths are computed without reading values", async () => {
   const source = await TestStore.open();
   for (const step of recording("hashkv-etcd-1.json")) {
     if (step.op !== "hash" && step.op !== "restart") await replay(source, step);
@@ -155,13 +155,13 @@ test("the etcd form survives export and import, and lengths are known without va
   await target.restart();
   const { revision, hash } = await target.store.hashByRevision(0);
   assert.equal(revision, source.store.currentRevision);
-  // A fresh store was never compacted: hash everything that is there.
+  // The fresh store has never been compacted, so this hashes all of its contents.
   const again = await target.store.hashByRevision(revision);
   assert.equal(again.hash, hash);
   assert.deepEqual(target.range("\0", "\0").kvs, source.range("\0", "\0").kvs);
 });
 
-test("a hash gives way to requests also while it skips versions", async () => {
+test("hashing yields to requests even while it skips versions", async () => {
   const keys = 400;
   const clock = hastyClock();
   let turns = 0;

@@ -1,10 +1,10 @@
 /**
- * Hashes of the store, byte for byte etcd's: CRC-32C over bucket names, keys and values in order, no
- * separators, so that members of mixed clusters and outside tools can compare them.
+ * Computes hashes identical to etcd's, so that members of mixed clusters and external tools can compare them:
+ * CRC-32C over bucket names, keys and values in order, without separators.
  *
- * HashKV at revision R, with C the compact revision: versions above R are left out; versions at or
- * below C count only if a reader at R could see them; a tombstone exactly at C never counts (older
- * etcds had removed it by then).
+ * For HashKV at revision R with compact revision C, versions above R are excluded, versions at or below C
+ * count only if they are visible at R, and a tombstone exactly at C never counts (older etcd versions had
+ * removed it by then).
  */
 import type { Clock } from "../env/env.ts";
 import { crc32c } from "../lib/crc32c.ts";
@@ -19,38 +19,38 @@ const SCAN_KEYS = 1000;
 
 export interface KeyValueHash {
   readonly hash: number;
-  /** Compact revision that the hash was made with; −1 if there was none. */
+  /** The compact revision at the time of hashing; −1 if there was none. */
   readonly compactRevision: number;
   readonly revision: number;
 }
 
-/** The hash of an empty store, which is also that of a revision below all others. */
+/** Returns the hash of an empty store, which is also the hash at a revision below all others. */
 export function hashOfNothing(revision: number, compactRevision: number): KeyValueHash {
   return { hash: KEY_BUCKET_CRC, compactRevision, revision };
 }
 
 export interface HashScope {
-  /** Versions above it are left out. */
+  /** Versions above this revision are excluded. */
   readonly revision: number;
   readonly compactRevision: number;
-  /** A compaction to this revision keeps tombstones exactly at it; undefined for HashKV. */
+  /** A compaction keeps the tombstones exactly at this revision. Undefined for HashKV. */
   readonly tombstonesAt: number | undefined;
   /**
-   * True for the hash that members compare. It leaves out the record of a bumped revision, which the first
-   * release does not have.
+   * True for the hash that members compare with each other. It excludes the record at a bumped revision,
+   * which the first release does not have.
    */
   readonly isAmongMembers: boolean;
 }
 
-/** The hash of a compaction. */
+/** The hashes computed by a compaction. */
 export interface CompactionHash extends KeyValueHash {
-  /** The hash that members compare (see `HashScope.isAmongMembers`). */
+  /** The hash that members compare (see `HashScope.isPeerHash`). */
   readonly amongMembers: number;
 }
 
 /**
- * Throws `DamagedRecordError` if a record that the hash covers is damaged. The caller holds a pin at the
- * scope's compact revision and froze `view` after taking it, so that the index and the view agree.
+ * Throws `CorruptRecordError` if a record covered by the hash is corrupt. The caller must pin the scope's
+ * compact revision and then freeze `view`, so that the index and the view agree.
  */
 export async function hashKeyValues(
   state: StoreState,
@@ -70,7 +70,7 @@ export async function hashKeyValues(
   let crc = KEY_BUCKET_CRC;
   for await (const records of keyedRecords(view, range)) {
     for (const record of records) {
-      // Also before records that the hash skips, because looking up their keys may thaw blocks of the index.
+      // Yield before skipped records too, because looking up their keys may decode frozen index blocks.
       if (slicer.isOver) await slicer.pause();
       const { entry, main, sub, key, isTombstone } = record;
       if (main === skippedTo && !countsSkipped) continue;
@@ -85,7 +85,7 @@ export async function hashKeyValues(
   return { hash: crc, compactRevision: scope.compactRevision, revision: scope.revision };
 }
 
-/** Computes both hashes of a compaction. Reads the records twice if the two differ. */
+/** Computes both hashes of a compaction. Reads the records twice if the hashes can differ. */
 export async function hashForCompaction(
   state: StoreState,
   view: FrozenView,
@@ -111,7 +111,7 @@ function isKeptAt(
   return keyIndex?.isKeptAt(revision, main, sub, tombstonesAt) ?? false;
 }
 
-/** True if the scope's keep set has any version. etcd filters nothing if the set is empty. */
+/** True if the scope's keep set is not empty. etcd filters nothing if the set is empty. */
 async function keepsAny(state: StoreState, scope: HashScope, slicer: TurnSlicer): Promise<boolean> {
   let next: string | undefined = "";
   let found = false;

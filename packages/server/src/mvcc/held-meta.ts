@@ -1,12 +1,12 @@
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
-/** Entries are joined up to this size, half a page. */
+/** Entries are concatenated into chunks of up to this size, half a page. */
 const PIECE_BYTES = 4096;
 
 /**
- * Holds entries of bucket key-meta that must not be in a checkpoint yet. It joins them into pieces as they
- * come, so that handing over a hundred thousand entries is quick.
+ * Buffers key-meta entries that must not be checkpointed yet. Entries are concatenated into chunks as they
+ * arrive, so that moving 100,000 of them to the backend is fast.
  */
 export class HeldMeta {
   readonly #keys: Uint8Array[] = [];
@@ -14,7 +14,7 @@ export class HeldMeta {
   #piece: Buffer = Buffer.alloc(0);
   #used = 0;
 
-  /** Entries come in order of revision; each is copied. */
+  /** Copies the entry. Entries must arrive in revision order. */
   add(revisionKey: () => Uint8Array, entry: Uint8Array): void {
     if (this.#used + entry.length > this.#piece.length) {
       this.#endPiece();
@@ -25,7 +25,7 @@ export class HeldMeta {
     this.#used += entry.length;
   }
 
-  /** Moves all entries to the backend; to be called once. */
+  /** Moves all entries to the backend. Call it once. */
   moveTo(backend: Pick<Backend, "pack">): void {
     this.#endPiece();
     for (const [at, key] of this.#keys.entries()) {

@@ -12,7 +12,7 @@ const path = `${DIRECTORY}/${NAME}`;
 const TAKEN = "took the index from its image";
 const REFUSED = "the index image cannot be used; reading all keys instead";
 
-/** Some versions, tombstones and leases, all in a checkpoint. */
+/** Opens a store with some versions, tombstones and leases, all checkpointed. */
 async function openFilled(options: { clock?: ReturnType<typeof hastyClock> } = {}) {
   const t = await TestStore.open({ images: true, ...options });
   for (let i = 0; i < 300; i++) {
@@ -30,7 +30,7 @@ function everything(t: TestStore): unknown {
   return { currentRevision, compactRevision, keysTotal, kvs, leases };
 }
 
-test("a start takes the image of a clean stop, and removes it", async () => {
+test("startup loads the image of a clean shutdown and removes it", async () => {
   const t = await openFilled();
   const before = everything(t);
   await t.restart();
@@ -39,7 +39,7 @@ test("a start takes the image of a clean stop, and removes it", async () => {
   assert.deepEqual(everything(t), before);
 });
 
-test("keys that are only counted are counted right", async () => {
+test("count-only ranges return the correct count", async () => {
   const t = await TestStore.open({ images: true });
   for (let i = 0; i < 5000; i++) t.put(`k${i}`, "v");
   t.delete("k2", "k3");
@@ -62,7 +62,7 @@ test("keys that are only counted are counted right", async () => {
   }
 });
 
-test("after a crash the index is read anew, even if an old image is there", async () => {
+test("after a crash the index is rebuilt, even if a stale image exists", async () => {
   const t = await openFilled();
   t.store.close();
   await t.store.saveImage();
@@ -82,7 +82,7 @@ test("after a crash the index is read anew, even if an old image is there", asyn
   assert.deepEqual(everything(t), before);
 });
 
-test("a damaged image costs the reading of all keys, and nothing else", async () => {
+test("a corrupt image only causes a full index rebuild", async () => {
   const t = await openFilled();
   const before = everything(t);
   t.store.close();
@@ -95,7 +95,7 @@ test("a damaged image costs the reading of all keys, and nothing else", async ()
   assert.deepEqual(everything(t), before);
 });
 
-test("a store that is not completely in a checkpoint leaves no image", async () => {
+test("no image is written if the store is not fully checkpointed", async () => {
   const t = await openFilled();
   t.put("k1", "not durable");
   await t.restart();
@@ -103,7 +103,7 @@ test("a store that is not completely in a checkpoint leaves no image", async () 
   assert.equal(t.store.currentRevision, 302);
 });
 
-test("a store in the middle of a long write leaves no image", async () => {
+test("no image is written during a long write", async () => {
   const t = await openFilled();
   t.store.beginLongWrite().deleteSome("k1", undefined, 10);
   await t.restart();
@@ -111,13 +111,13 @@ test("a store in the middle of a long write leaves no image", async () => {
   assert.equal(t.store.currentRevision, 302);
 });
 
-test("keys whose deletion was under way when the store closed are in the image", async () => {
+test("the image includes keys whose deletion was in progress when the store closed", async () => {
   const t = await openFilled();
   const before = everything(t);
   const key = Buffer.from("k");
   const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
   const long = LongDelete.tryBegin(t.store, request, { clock: hastyClock(), keysMin: 100 });
-  // Apply has stopped; the deletion is still reading what it is to return.
+  // Apply has stopped, but the deletion is still reading the previous values for its response.
   const run = long!.run();
   t.store.close();
   await assert.rejects(run, /the store is closed/);
@@ -126,7 +126,7 @@ test("keys whose deletion was under way when the store closed are in the image",
   assert.deepEqual(everything(t), before);
 });
 
-test("an unfinished compaction leaves no image", async () => {
+test("no image is written while a compaction is unfinished", async () => {
   const clock = hastyClock();
   const t = await openFilled({ clock });
   const compaction = t.store.compact(200);
@@ -135,7 +135,7 @@ test("an unfinished compaction leaves no image", async () => {
   await t.restart();
   await compaction;
   assert.deepEqual(t.logged, []);
-  // The start has resumed the compaction; the next stop comes after its end.
+  // Startup resumed the compaction. Wait for it to finish before the next shutdown.
   await t.store.compact(201);
   await t.checkpoint();
   await t.restart();
@@ -143,7 +143,7 @@ test("an unfinished compaction leaves no image", async () => {
   assert.equal(t.store.compactRevision, 201);
 });
 
-test("a stop does not fail if the image cannot be written", async () => {
+test("shutdown succeeds if the image cannot be written", async () => {
   const t = await openFilled();
   t.faults = (fs) =>
     new FaultFileSystem(fs, ({ kind }) =>
@@ -154,7 +154,7 @@ test("a stop does not fail if the image cannot be written", async () => {
   assert.match(t.logged[0]!, /cannot be written/);
 });
 
-test("a stop does not fail if the store cannot be read any more", async () => {
+test("shutdown succeeds if the store has become unreadable", async () => {
   const t = await openFilled();
   await t.close();
   await t.store.saveImage();

@@ -1,11 +1,12 @@
 /**
- * Decides when the index image is trusted. A start believes an image in two cases:
+ * Decides when the index image (the persisted key index) can be trusted. Startup accepts an image in two
+ * cases:
  *
- *   - A clean stop has made it, and the store is still exactly at the checkpoint that it names.
- *   - The store itself names it: its header is a record of bucket backend. `running-images.ts` sees to it that the
- *     changes since then are all in bucket key-meta.
+ * - It was written by a clean shutdown, and the store is still exactly at the checkpoint recorded in it.
+ * - The store references it: its header is stored in the backend bucket. `periodic-images.ts` ensures that
+ *   all later changes are in the key-meta bucket.
  *
- * An image only repeats what the store holds: a start without it takes longer.
+ * An image is redundant with the store, so startup without one is only slower.
  */
 import type { Clock, Env, Log } from "../env/env.ts";
 import type { Pause } from "../lib/key-order.ts";
@@ -25,24 +26,24 @@ import {
 import type { StoreState } from "./store-state.ts";
 import { TurnSlicer } from "./turn.ts";
 
-/** Where the index image is kept, and when one is made. */
+/** Configures where the index image is stored and how often it is written. */
 export interface IndexImages {
   readonly env: Pick<Env, "fs" | "log">;
-  /** The directory of the live store; it changes when another store replaces that one. */
+  /** The directory of the live store. It changes when the store is replaced. */
   readonly directory: () => string;
-  /** Changes between two images that are made while the member runs. */
+  /** Minimum number of changes between two images written while the member is running. */
   readonly changesMin?: number | undefined;
 }
 
-/** In bucket backend: the headers of the images that the store names, one after the other. */
+/** The key in the backend bucket that holds the concatenated headers of the referenced images. */
 const namedKey: Uint8Array = Buffer.from("image");
 
-/** Names the images, together with all changes so far. */
+/** Makes the store reference the images, in the same checkpoint as all changes so far. */
 export function nameImages(backend: Backend, ids: readonly Uint8Array[]): void {
   backend.put(buckets.backend, namedKey, Buffer.concat(ids));
 }
 
-/** From the next checkpoint on, the store names no image. */
+/** Removes all image references, effective at the next checkpoint. */
 export function forgetImages(backend: Backend): void {
   if (backend.get(buckets.backend, namedKey) !== undefined) {
     backend.delete(buckets.backend, namedKey);
@@ -57,7 +58,7 @@ function isNamed(backend: Backend, id: Uint8Array): boolean {
   return false;
 }
 
-/** Reads the image of the store, which stays where it is; undefined if there is no valid image. */
+/** Reads the store's image without removing it. Resolves to undefined if there is no valid image. */
 export async function findImage(
   backend: Backend,
   images: IndexImages,
@@ -67,7 +68,7 @@ export async function findImage(
   const judge = (header: ImageHeader, id: Uint8Array): void => {
     if (isNamed(backend, id)) return;
     const origin = originOf(backend);
-    if (origin === undefined) throw new ImageError("the store is not at rest");
+    if (origin === undefined) throw new ImageError("the store is not quiescent");
     requireOrigin(header, origin);
   };
   try {
@@ -79,8 +80,8 @@ export async function findImage(
 }
 
 /**
- * Writes an image for the next start if the store is at rest and completely durable. Never rejects, because a
- * start without an image only takes longer.
+ * Writes an image for the next startup if the store is quiescent and fully durable. Never rejects, because a
+ * missing image only slows down startup.
  */
 export async function saveImage(
   state: StoreState,
@@ -101,18 +102,21 @@ export async function saveImage(
 }
 
 export function warnOfFailure(log: Log, error: unknown): void {
-  const reason = error instanceof ImageError ? "is not written" : "cannot be written";
-  log.warn(`the index image ${reason}; the next start reads all keys instead`, { error });
+  const reason = error instanceof ImageError ? "was skipped" : "could not be written";
+  log.warn(`the index image ${reason}; the next startup will read all keys instead`, { error });
 }
 
-/** Removes the image. Never rejects, because nobody believes it any more. */
+/** Removes the image. Never rejects, because a leftover stale image is ignored. */
 export async function dropImage(images: IndexImages): Promise<void> {
   await removeIndexImage(placeOf(images)).catch((error: unknown) => {
-    images.env.log.warn("an index image that is of no use cannot be removed", { error });
+    images.env.log.warn("failed to remove a stale index image", { error });
   });
 }
 
-/** Undefined while a compaction is unfinished, or if nothing was ever applied: no image is made then. */
+/**
+ * Returns undefined if a compaction is unfinished or nothing has been applied. No image is written in those
+ * cases.
+ */
 function originOf(backend: Backend): ImageOrigin | undefined {
   const applied = backend.loadApplied();
   const compactRevision = readCompactRevision(backend, finishedCompactKey) ?? -1;

@@ -17,7 +17,7 @@ const entryArb = fc.record({
   key: fc.uint8Array({ minLength: 1, maxLength: 300 }),
 });
 
-test("a page gives back the entries it was made of", () => {
+test("a page round-trips its entries", () => {
   fc.assert(
     fc.property(fc.array(entryArb), (entries) => {
       const parts = entries.map((entry) => {
@@ -54,7 +54,7 @@ test("a page gives back the entries it was made of", () => {
   );
 });
 
-test("damaged metadata is reported as corruption", () => {
+test("malformed metadata is reported as corruption", () => {
   const reader = new KeyMetaReader();
   const damaged = [
     [1],

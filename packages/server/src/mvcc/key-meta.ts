@@ -1,14 +1,15 @@
 /**
- * Bucket key-meta holds what a start needs to know of every revision, without the values: pages of
- * entries in order of revision, each page under the revision key of its first entry.
+ * The key-meta bucket holds the metadata of every revision that startup needs, without the values. It
+ * consists of pages of entries in revision order. Each page is stored under the revision key of its first
+ * entry.
  *
  *     page:       entry …
  *     entry:      varint main · varint sub << 1 | isTombstone · [put] · varint key bytes · key
  *     put:        varint created · varint version · varint record bytes << 1 | hasLease · [8 bytes lease]
  *
- * The record is the version's `mvccpb.KeyValue` in protobuf, as stored in bucket key-value. Varints are
- * unsigned LEB128. Only a compaction changes an intact page: it drops entries and joins the page with its
- * neighbours.
+ * The record is the version's protobuf-encoded `mvccpb.KeyValue`, as stored in the key-value bucket. Varints
+ * are unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its
+ * neighbors.
  */
 import { assert } from "../lib/assert.ts";
 import { asBuffer, getBigUint64, putBigUint64 } from "../lib/bytes.ts";
@@ -19,12 +20,12 @@ const LEASE_BYTES = 8;
 /** Six varints and a lease. */
 const HEAD_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 
-/** Walks the entries of a page. One object is reused for a whole load, hence mutable. */
+/** Iterates over the entries of a page. It is mutable so that one instance can be reused for a whole load. */
 export class KeyMetaReader {
   main = 0;
   sub = 0;
   isTombstone = false;
-  /** The following are 0 for a tombstone. */
+  /** The put fields below are 0 for a tombstone. */
   created = 0;
   version = 0;
   recordBytes = 0;
@@ -34,19 +35,19 @@ export class KeyMetaReader {
   #start = 0;
   #numbers = new VarintReader(this.#page);
 
-  /** Moves to before the first entry of `page`. */
+  /** Positions the reader before the first entry of `page`. */
   open(page: Uint8Array): void {
     this.#page = asBuffer(page);
     this.#start = 0;
     this.#numbers = new VarintReader(this.#page);
   }
 
-  /** Moves to before the entry that begins at offset `start` of the page. */
+  /** Positions the reader before the entry at offset `start`. */
   seek(start: number): void {
     this.#numbers.at = start;
   }
 
-  /** Reads the next entry into the fields; false at the end of the page. Throws `CorruptionError`. */
+  /** Reads the next entry into the fields. Returns false at the end of the page. Throws `CorruptionError`. */
   next(): boolean {
     if (this.#numbers.at === this.#page.length) return false;
     this.#start = this.#numbers.at;
@@ -63,17 +64,17 @@ export class KeyMetaReader {
     return true;
   }
 
-  /** Decoded on demand, because many walks need only a few of the keys. */
+  /** Decoded on demand, because many scans need only a few of the keys. */
   get key(): string {
     return this.#page.toString("latin1", this.#numbers.at - this.keyLength, this.#numbers.at);
   }
 
-  /** Where the entry begins in the page. */
+  /** Start offset of the entry in the page. */
   get start(): number {
     return this.#start;
   }
 
-  /** Where the entry ends in the page. */
+  /** End offset of the entry in the page. */
   get end(): number {
     return this.#numbers.at;
   }
@@ -93,7 +94,7 @@ export class KeyMetaReader {
     this.lease = 0n;
     if (this.created === 0 || this.version === 0) this.#fail("zero field");
     if (recordAndMark % 2 === 1) {
-      if (this.#numbers.at + LEASE_BYTES > this.#page.length) this.#fail("entry is cut off");
+      if (this.#numbers.at + LEASE_BYTES > this.#page.length) this.#fail("truncated entry");
       this.lease = BigInt.asIntN(64, getBigUint64(this.#page, this.#numbers.at));
       this.#numbers.at += LEASE_BYTES;
     }
@@ -103,7 +104,7 @@ export class KeyMetaReader {
     this.keyLength = this.#varint();
     this.#numbers.at += this.keyLength;
     if (this.keyLength === 0 || this.#numbers.at > this.#page.length) {
-      this.#fail("impossible key length");
+      this.#fail("invalid key length");
     }
   }
 
@@ -117,7 +118,7 @@ export class KeyMetaReader {
   }
 }
 
-/** The fields of a put's entry besides revision and key. */
+/** The fields of a put entry other than revision and key. */
 export interface PutMeta {
   readonly createRevision: number;
   readonly version: number;
@@ -125,10 +126,10 @@ export interface PutMeta {
 }
 
 let scratch: Buffer = Buffer.allocUnsafe(4096);
-/** A view of the last entry. The next entry mostly has the same length, and reuses the view. */
+/** A view of the last entry. The next entry usually has the same length and reuses the view. */
 let encoded: Buffer = scratch;
 
-/** The entry of a put, whose key is `key[keyStart, keyEnd)`. Valid until the next call that encodes an entry. */
+/** Encodes a put entry for the key `key[keyStart, keyEnd)`. The result is valid until the next encode call. */
 export function encodePutMeta(
   { main, sub }: { readonly main: number; readonly sub: number },
   { createRevision, version, lease }: PutMeta,
@@ -150,7 +151,7 @@ export function encodePutMeta(
   return withKey(at, key, keyStart, keyEnd);
 }
 
-/** The entry of a deletion. The bytes are valid until the next call that encodes an entry. */
+/** Encodes a tombstone entry. The result is valid until the next encode call. */
 export function encodeTombstoneMeta(main: number, sub: number, key: Uint8Array): Uint8Array {
   reserve(key.length);
   const at = writeVarint(scratch, writeVarint(scratch, 0, main), sub * 2 + 1);
@@ -160,7 +161,7 @@ export function encodeTombstoneMeta(main: number, sub: number, key: Uint8Array):
 function withKey(start: number, key: Uint8Array, keyStart: number, keyEnd: number): Uint8Array {
   assert(keyEnd > keyStart, "a key is empty");
   let at = writeVarint(scratch, start, keyEnd - keyStart);
-  // Keys are short, so that this loop is cheaper than a call out of JavaScript.
+  // Keys are short, so this loop is cheaper than a native call.
   for (let from = keyStart; from < keyEnd; from++) {
     scratch[at++] = key[from]!;
   }

@@ -5,11 +5,11 @@ export interface KeyRange {
   readonly start: string;
   /** Exclusive; undefined for no upper bound. */
   readonly end: string | undefined;
-  /** Whether the range is the one key `start`. */
+  /** True if the range is the single key `start`. */
   readonly isPoint: boolean;
 }
 
-/** The range of a request: without `rangeEnd` it is one key, with `\0` every key from `key` on. */
+/** Converts a request's range. An empty `rangeEnd` selects one key, and `\0` selects all keys ≥ `key`. */
 export function toKeyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   const start = bytesToKey(key);
   if (rangeEnd.length === 0) return { start, end: `${start}\0`, isPoint: true };

@@ -17,7 +17,7 @@ const ann: Author = { user: "ann", address: "10.0.0.1", leaseExpired: false };
 const bob: Author = { user: "böb", address: "2001:db8::1", leaseExpired: false };
 const cluster: Author = { user: "", address: "", leaseExpired: true };
 
-test("origins: a page holds what was added, in a few bytes a revision", () => {
+test("revision metadata: a page round-trips its entries in a few bytes per revision", () => {
   const random = new Prng(1);
   const page = new OriginPage();
   for (let main = 5; main < 2000; main += random.nextInt(10) === 0 ? 3 : 1) {
@@ -29,7 +29,7 @@ test("origins: a page holds what was added, in a few bytes a revision", () => {
   assert.throws(() => OriginPage.decode(bytes.subarray(0, -1)), { name: "CorruptionError" });
 });
 
-test("origins: every revision and every time is found, also after a crash and a load", async () => {
+test("revision metadata: lookups by revision and by time succeed, also after a crash and reload", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
   const open = async (): Promise<Backend> => openBackend(await new MemoryEngines(fs).open("store"));
@@ -69,7 +69,7 @@ test("origins: every revision and every time is found, also after a crash and a 
   await backend.close();
 });
 
-test("origins: a damaged page costs its revisions their authors, and nothing else", async () => {
+test("revision metadata: a corrupt page loses only the metadata of its own revisions", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
   const engines = new MemoryEngines(fs);

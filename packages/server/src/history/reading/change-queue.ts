@@ -1,6 +1,6 @@
 /**
- * Selects the first changes of a walk over the keys, and hands them out in order of revision. Versions are packed into
- * typed arrays, because hundreds of thousands of objects would burden the garbage collector.
+ * Selects the first N changes found by a key scan and returns them in revision order. Versions are packed
+ * into typed arrays, because hundreds of thousands of objects would put pressure on the garbage collector.
  */
 import type { Pause } from "../../lib/key-order.ts";
 import type { PastVersion } from "../archive/past-version.ts";
@@ -8,7 +8,7 @@ import type { SegmentReader } from "../archive/segment-reader.ts";
 
 export interface FoundChange {
   readonly version: PastVersion;
-  /** The version that it replaced or deleted, if that is wanted and known. */
+  /** The version that the change overwrote or deleted, if requested and known. */
   readonly previous: PastVersion | undefined;
 }
 
@@ -19,15 +19,15 @@ const FIRST_ROWS = 64;
 const SLICE_ROWS = 1024;
 
 export class ChangeQueue {
-  /** False once a change was left out. */
+  /** False once a change has been dropped because the queue was full. */
   hasAll = true;
   readonly #capacity: number;
-  /** 1 for the oldest first, −1 for the newest first. */
+  /** 1 for oldest first, −1 for newest first. */
   readonly #direction: number;
   readonly #segments: readonly SegmentReader[];
   #fields = new Float64Array(FIRST_ROWS * ROW_FIELDS);
   readonly #keys: string[] = [];
-  /** Row numbers: a heap with the last change on top until `sort`, and in order after it. */
+  /** Row numbers. Until `sort`, they form a heap with the last change on top; afterward they are sorted. */
   readonly #rows: number[] = [];
   #taken = 0;
 
@@ -37,7 +37,7 @@ export class ChangeQueue {
     this.#segments = segments;
   }
 
-  /** The number of changes that have not been taken. */
+  /** The number of unconsumed changes. */
   get length(): number {
     return this.#rows.length - this.#taken;
   }
@@ -56,7 +56,7 @@ export class ChangeQueue {
     this.#siftDown(rows.length);
   }
 
-  /** To be called once, after the last `add`. A heapsort, because it can pause. */
+  /** Call once, after the last `add`. Uses heapsort because it can yield partway through. */
   async sort(pause: Pause): Promise<void> {
     const rows = this.#rows;
     for (let end = rows.length - 1; end > 0; end--) {
@@ -66,7 +66,7 @@ export class ChangeQueue {
     }
   }
 
-  /** The change at a position below `length`. Its versions lack the creation revision. */
+  /** Returns the change at `position`. Its versions have no create revision. */
   at(position: number): FoundChange {
     const row = this.#rows[this.#taken + position]!;
     const [key, start] = [this.#keys[row]!, row * ROW_FIELDS];
@@ -77,7 +77,7 @@ export class ChangeQueue {
     };
   }
 
-  /** Removes the first changes. */
+  /** Removes the first `count` changes. */
   drop(count: number): void {
     this.#taken += count;
   }
@@ -125,7 +125,7 @@ export class ChangeQueue {
     return distance * this.#direction > 0;
   }
 
-  /** Compares two positions of the heap. */
+  /** Compares the rows at two heap positions. */
   #isAbove(a: number, b: number): boolean {
     const start = this.#rows[b]! * ROW_FIELDS;
     return this.#isAfter(this.#rows[a]!, this.#fields[start + MAIN]!, this.#fields[start + SUB]!);

@@ -7,36 +7,39 @@ import { ChangeQueue, type FoundChange } from "./change-queue.ts";
 import { PartSize } from "./part-size.ts";
 import type { PastView } from "./past-view.ts";
 
-/** How much memory a query trades for CPU time. */
+/** The memory that a query may use to save CPU time. */
 interface Allowance {
-  /** One walk over the keys selects so many changes; more take further walks. */
+  /** Maximum number of changes selected per key scan. More changes require further scans. */
   readonly changes: number;
-  /** Segments are in order of key, so the more records are read together, the fewer blocks are inflated twice. */
+  /** Segments are in key order, so reading more records at once inflates fewer blocks twice. */
   readonly prefetchBytes: number;
 }
 
 const SMALL: Allowance = { changes: 20_000, prefetchBytes: 0 };
 /** About 60 MB. */
 const LARGE: Allowance = { changes: 250_000, prefetchBytes: 16 * 1024 * 1024 };
-/** The memory of a prefetched change beside its records. */
+/** Memory used by a prefetched change, excluding its records. */
 const CHANGE_OVERHEAD_BYTES = 512;
 
-/** Limits the queries of a member that use the large allowance. The others are slower, but never wait. */
+/** Limits how many of a member's queries use the large budget. The others run more slowly but never wait. */
 export class LargeQueries {
   free = 2;
 }
 
 export interface ChangesQuery {
   readonly keys: Keys;
-  /** First and last revision, both included. */
+  /** First and last revision, inclusive. */
   readonly from: number;
   readonly to: number;
-  /** The reach that the reader was told. If `from` lies above it, the reader relies on getting all changes. */
+  /**
+   * The oldest readable revision as reported to the client. If `from` is above it, the client expects all
+   * changes.
+   */
   readonly reach: number;
   readonly newestFirst: boolean;
   readonly limit: number;
   readonly withPrevious: boolean;
-  /** The change after which the answer begins. */
+  /** The results start after this change. */
   readonly after: Place | undefined;
 }
 
@@ -47,13 +50,13 @@ export interface Place {
 
 export interface KeyChange {
   readonly version: PastVersion;
-  /** `mvccpb.KeyValue`; undefined for a deletion. */
+  /** The encoded `mvccpb.KeyValue`; undefined for a deletion. */
   readonly record: Uint8Array | undefined;
   readonly previous: Uint8Array | undefined;
   readonly origin: Origin | undefined;
 }
 
-/** Finds the changes of a range of keys, part by part. Between two parts anything may be written or compacted. */
+/** Reads the changes to a key range in batches. Writes and compactions may happen between batches. */
 export class Changes {
   readonly #query: ChangesQuery;
   readonly #large: LargeQueries;
@@ -61,10 +64,10 @@ export class Changes {
   #allowance = SMALL;
   #after: Place | undefined;
   #left: number;
-  /** Changes that were found and not returned, in order; valid for the view of this version. */
+  /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
   #found: ChangeQueue | undefined;
   #version = -1;
-  /** The first of `#found`, with their records in segments. */
+  /** The head of `#found`, whose archived records have been prefetched. */
   #prefetched: FoundChange[] = [];
   #records = new Map<PastVersion, Uint8Array>();
 
@@ -75,12 +78,15 @@ export class Changes {
     this.#left = query.limit;
   }
 
-  /** True if there are more changes than the limit allows. Known after the last part. */
+  /** True if there are more changes than the limit allows. Valid after the last batch. */
   get hasMore(): boolean {
     return this.#left === 0 && !this.#isRead;
   }
 
-  /** The next changes; none at the end. Throws compacted if the reader relies on some that are gone meanwhile. */
+  /**
+   * Returns the next batch; empty at the end. Throws the compacted error if expected changes have since been
+   * removed.
+   */
   async next(view: PastView): Promise<KeyChange[]> {
     if (this.#left === 0 || this.#isRead) return [];
     if (this.#hasLost(view)) throw EtcdError.from(EtcdErrors.compacted);
@@ -90,7 +96,7 @@ export class Changes {
     if (count === 0) return [];
     if (this.#prefetched.length === 0) await this.#prefetch(view, found, count);
     const changes = await this.#read(view, this.#prefetched.slice(0, count));
-    // Nothing has failed, or else this part is read again.
+    // Advance only after success, so that a failed batch can be retried.
     this.#prefetched.splice(0, changes.length);
     found.drop(changes.length);
     this.#left -= changes.length;
@@ -98,7 +104,7 @@ export class Changes {
     return changes;
   }
 
-  /** To be called in any case. */
+  /** Must always be called, even after an error. */
   close(): void {
     if (this.#allowance === LARGE) this.#large.free++;
     this.#allowance = SMALL;
@@ -156,10 +162,10 @@ export class Changes {
     const found = new ChangeQueue(capacity, newestFirst, view.readers);
     const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
     let last: PastVersion | undefined;
-    // A version written in a revision is dropped by a compaction to that revision at the earliest.
+    // A version written at revision R can only be dropped by a compaction to R or later.
     for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
       for (const version of versions) {
-        // The placeholder of a damaged record is not a change: nobody deleted the key.
+        // The placeholder for a corrupt record is not a change, because the key was never deleted.
         const isChange = version.segment?.isPlaceholder(version) !== true;
         if (isChange && version.main >= from && this.#isLeft(version)) {
           const isKnown = withPrevious && version.main > view.reach && replaces(version, last);
@@ -183,7 +189,7 @@ export class Changes {
   }
 }
 
-/** True if `change` replaced or deleted `last`, which precedes it in order of key and revision. */
+/** True if `change` overwrote or deleted `last`, its predecessor in key and revision order. */
 function replaces(change: PastVersion, last: PastVersion | undefined): boolean {
   if (last?.key !== change.key || last.version === 0) return false;
   return change.version === 0 || change.version === last.version + 1;

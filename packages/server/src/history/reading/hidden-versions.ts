@@ -1,4 +1,4 @@
-/** Questions about the versions in the store that purges hide. */
+/** Queries about versions that are still in the store but hidden by purges. */
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import { type Purge, purgeOf, purgesOf } from "../archive/purges.ts";
 import type { Keys } from "../archive/segment-reader.ts";
@@ -7,9 +7,9 @@ import { endOf, type LiveSource } from "./live-versions.ts";
 const SLICE_KEYS = 512;
 
 export interface HiddenCounts {
-  /** Versions that no earlier purge has hidden. */
+  /** Versions not already hidden by an earlier purge. */
   readonly hidden: number;
-  /** Purged values that etcd's API still serves. */
+  /** Purged values that the etcd API still serves. */
   readonly uncompacted: number;
 }
 
@@ -33,7 +33,7 @@ export async function countHidden(
   return counts;
 }
 
-/** True if a purge at `purgedAt` hides a value that one of the keys had at `revision`. */
+/** True if a purge at `purgedAt` hides a value that any of the keys had at `revision`. */
 export function hidesValueAt(
   source: LiveSource,
   keys: Keys,

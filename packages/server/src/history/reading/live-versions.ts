@@ -9,14 +9,17 @@ import type { Keys } from "../archive/segment-reader.ts";
 
 const SLICE_KEYS = 512;
 
-/** The store as readers of the history see it. */
+/** The store as seen by history readers. */
 export interface LiveSource {
   readonly state: StoreState;
   readonly purges: readonly Purge[];
   readonly slicer: TurnSlicer;
 }
 
-/** The revision that replaced or deleted a version: its own for a deletion, Infinity for the current value. */
+/**
+ * Returns the revision that overwrote or deleted a version: its own for a tombstone, Infinity for the current
+ * value.
+ */
 export function endOf(keyIndex: KeyIndex, position: number): number {
   const main = keyIndex.mainAt(position);
   if (keyIndex.versionAt(position) === 0) return main;
@@ -24,8 +27,8 @@ export function endOf(keyIndex: KeyIndex, position: number): number {
 }
 
 /**
- * The versions that no compaction has dropped and no purge hides, up to a revision, in order of key and revision. A
- * purge hides a key's oldest versions, so no older one can pass for a hidden one.
+ * Yields the uncompacted, unpurged versions up to `revision`, ordered by key and revision. A purge hides a
+ * key's oldest versions, so an older version can never be mistaken for a hidden one.
  */
 export async function* liveVersions(
   { state, purges, slicer }: LiveSource,

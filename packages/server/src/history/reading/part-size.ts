@@ -2,16 +2,16 @@ const BYTES = 512 * 1024;
 const VERSIONS_MAX = 1024;
 const GROWTH_MAX = 4;
 
-/** Chooses how many versions to read at a time, so that they take about half a megabyte. */
+/** Adapts the number of versions per read so that each batch is about 512 KiB. */
 export class PartSize {
-  /** The first part is small, because the size of the records is unknown. */
+  /** The first batch is small, because the record size is still unknown. */
   #versions = 2;
 
   get versions(): number {
     return this.#versions;
   }
 
-  /** To be called with the bytes of the last part. */
+  /** Call this with the records of the previous batch. */
   adapt(records: Iterable<Uint8Array>): void {
     let bytes = 0;
     for (const record of records) bytes += record.length;

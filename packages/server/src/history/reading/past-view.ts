@@ -1,6 +1,6 @@
 /**
- * All versions that are known at one moment: those in the store's index, and those that compactions have dropped. It is
- * valid while its reader is inside the archive.
+ * A point-in-time view of all known versions, both in the store's index and in the archive. It is valid only
+ * while the archive's read lock is held.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
@@ -32,11 +32,11 @@ export class PastView {
   readonly slicer: TurnSlicer;
   /** The oldest revision that can be read. */
   readonly reach: number;
-  /** Changes when another view would have other sources. */
+  /** The archive version at which the view was created. */
   readonly version: number;
   readonly readers: readonly SegmentReader[];
   readonly compactedTo: number;
-  /** They hide versions in the store. The segments have lost theirs already. */
+  /** The purges that hide versions in the store. They have already been applied to the segments. */
   readonly purges: readonly Purge[];
   readonly purgeCount: number;
 
@@ -52,16 +52,16 @@ export class PastView {
     this.purgeCount = archive.purgeCount;
   }
 
-  /** Throws compacted or future revision. */
+  /** Throws the compacted or future-revision error. */
   checkReadable(revision: number): void {
     if (revision < this.reach) throw EtcdError.from(EtcdErrors.compacted);
     if (revision > this.state.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
   }
 
   /**
-   * One source for the store, and one for each segment with versions that were replaced or deleted after `from`. Each
-   * has its versions up to `to`, in order of key and revision. A damaged record reads as a deletion, which masks
-   * older versions.
+   * Returns one source for the store and one for each segment with versions overwritten or deleted after
+   * `from`. Each yields its versions up to `to`, ordered by key and revision. A corrupt record reads as a
+   * tombstone, which masks older versions.
    */
   sources(keys: Keys, from: number, to: number): Versions[] {
     const upTo = Math.min(to, this.state.currentRevision);
@@ -71,7 +71,7 @@ export class PastView {
     ];
   }
 
-  /** The parts of a range in which a key may have had a value at `revision` that the sources lack. */
+  /** Returns the subranges in which a key may have had a value at `revision` that is missing from the sources. */
   async unknownAt(keys: Keys, revision: number): Promise<Keys[]> {
     const unknown: Keys[] = [];
     for (const reader of this.#readersAbove(revision)) {
@@ -92,7 +92,7 @@ export class PastView {
     return this.readers.filter(({ segment }) => segment.revision > revision);
   }
 
-  /** The `mvccpb.KeyValue` of each version. Throws `DamagedRecordError`. */
+  /** Reads the encoded `mvccpb.KeyValue` of each version. Throws `CorruptRecordError`. */
   async records(versions: readonly PastVersion[]): Promise<Map<PastVersion, Uint8Array>> {
     const records = new Map<PastVersion, Uint8Array>();
     const live = versions.filter(({ segment }) => segment === undefined);
@@ -105,7 +105,7 @@ export class PastView {
       if (record === undefined) throw this.state.damaged.met(version);
       records.set(version, copyBytes(record));
     }
-    // Neighbours share a block.
+    // Read in offset order, because adjacent records share a block.
     const past = versions.filter(({ segment }) => segment !== undefined);
     for (const version of past.sort((a, b) => a.recordStart - b.recordStart)) {
       records.set(version, await version.segment!.record(version));
@@ -114,7 +114,7 @@ export class PastView {
     return records;
   }
 
-  /** When a revision was made; 0 if unknown. */
+  /** Returns the timestamp of a revision, or 0 if it is unknown. */
   async timeOf(revision: number): Promise<number> {
     const known = this.origins.find(revision);
     if (known !== undefined) return known.timeMs;

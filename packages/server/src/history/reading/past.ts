@@ -1,4 +1,4 @@
-/** What was in the store, and who changed it, as far back as the history reaches. */
+/** Queries the retained history: earlier contents of the store, and who changed them. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Purge } from "../archive/purges.ts";
 import type { Keys } from "../archive/segment-reader.ts";
@@ -11,23 +11,26 @@ import { checkSuccessor, lastRevisionUpTo } from "./revision-at.ts";
 
 export interface Part<T> {
   readonly items: readonly T[];
-  /** Set in the first part of a range, which has no items: where an absent key may have existed. */
+  /**
+   * The subranges in which an absent key may have existed. Set in the first batch of a range, which has no
+   * items.
+   */
   readonly unknown?: readonly Keys[];
-  /** Set in the last part: whether the limit left any out, and for a range the number of its keys. */
+  /** Set in the last batch: whether the limit truncated the result and, for a range, the total key count. */
   readonly end?: { readonly hasMore: boolean; readonly count: number };
 }
 
 export class Past {
   readonly #sources: () => PastSources;
-  /** Kept from one part to the next, because a new one reads all directories again. */
+  /** Cached between batches, because a new view rereads all segment directories. */
   #view: PastView | undefined = undefined;
 
-  /** Create one for each request. The sources change when another member's snapshot replaces the store. */
+  /** Create one per request. The sources change when another member's snapshot replaces the store. */
   constructor(sources: () => PastSources) {
     this.#sources = sources;
   }
 
-  /** The oldest revision that can be read, and when it was made (0 if unknown). */
+  /** Returns the oldest readable revision and its timestamp (0 if unknown). */
   reach(): Promise<TimedRevision> {
     return this.#read(async (view) => ({
       revision: view.reach,
@@ -35,7 +38,10 @@ export class Past {
     }));
   }
 
-  /** When a revision was made; 0 if unknown. Rejects with compacted or future revision. */
+  /**
+   * Returns the timestamp of a revision, or 0 if unknown. Rejects with the compacted or future-revision
+   * error.
+   */
   timeOf(revision: number): Promise<number> {
     return this.#read((view) => {
       view.checkReadable(revision);
@@ -44,8 +50,8 @@ export class Past {
   }
 
   /**
-   * The newest revision that was not after `timeMs`. Rejects with compacted if it is not known any more, and with
-   * FailedPrecondition if the timestamps do not tell.
+   * Returns the newest revision at or before `timeMs`. Rejects with the compacted error if it is outside the
+   * retained history, and with FailedPrecondition if the timestamps are ambiguous.
    */
   revisionAt(timeMs: number): Promise<TimedRevision> {
     return this.#read(async (view) => {
@@ -57,7 +63,7 @@ export class Past {
     });
   }
 
-  /** As `revisionAt`, but takes the newest revision that is known. 0 if there is none. */
+  /** Like `revisionAt`, but falls back to the newest revision known to be at or before `timeMs`, or 0. */
   lastKnownAt(timeMs: number): Promise<number> {
     return this.#read(async (view) => {
       const found = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
@@ -65,7 +71,7 @@ export class Past {
     });
   }
 
-  /** `check` is called before each part, and may throw. */
+  /** `check` is called before each batch and may throw. */
   async *changes(
     query: ChangesQuery,
     check: () => void,
@@ -85,7 +91,7 @@ export class Past {
     yield { items: [], end: { hasMore: changes.hasMore, count: 0 } };
   }
 
-  /** As `changes`. Rejects with compacted or future revision. */
+  /** Yields a range in batches, like `changes`. Rejects with the compacted or future-revision error. */
   async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<Part<KeyAt>> {
     const range = new RangeAt(query);
     yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
@@ -100,12 +106,12 @@ export class Past {
     yield { items: [], end: { hasMore: !query.countOnly && count > found, count } };
   }
 
-  /** Counts the versions of a purge that are still in the store. */
+  /** Counts the purged versions that are still in the store. */
   countHidden(purge: Purge, earlier: readonly Purge[]): Promise<HiddenCounts> {
     return this.#read((view) => countHidden(view, purge, earlier));
   }
 
-  /** Gives up segments that cannot be read, and tries again without them. */
+  /** Discards unreadable segments and retries without them. */
   async #read<T>(work: (view: PastView) => Promise<T>): Promise<T> {
     for (;;) {
       const { archive } = this.#sources();

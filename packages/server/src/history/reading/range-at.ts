@@ -7,7 +7,7 @@ import type { Origin } from "../origins/origin-page.ts";
 import { PartSize } from "./part-size.ts";
 import type { PastView } from "./past-view.ts";
 
-/** Keys that one part counts at most. */
+/** Maximum number of keys counted per batch. */
 const COUNTED_MAX = 20_000;
 
 export interface RangeAtQuery {
@@ -19,21 +19,21 @@ export interface RangeAtQuery {
 }
 
 export interface KeyAt {
-  /** `mvccpb.KeyValue`. */
+  /** The encoded `mvccpb.KeyValue`. */
   readonly record: Uint8Array;
   readonly origin: Origin | undefined;
 }
 
-/** Reads a range of keys as it was at a revision, part by part. Between two parts anything may be written or compacted. */
+/** Reads a key range at a historical revision in batches. Writes and compactions may happen between batches. */
 export class RangeAt {
-  /** Keys so far; all keys of the range at the end. */
+  /** The number of keys seen so far; the total once the read is done. */
   count = 0;
   readonly #query: RangeAtQuery;
   readonly #size = new PartSize();
   #left: number;
-  /** Where the next part begins; undefined at the end. */
+  /** The first key of the next batch; undefined when done. */
   #next: string | undefined;
-  /** The unknown ranges that the reader was told, and the count of purges when that last held. */
+  /** The unknown ranges reported to the client, and the purge count at which they were last validated. */
   #unknown: readonly Keys[] = [];
   #purgeCount = 0;
 
@@ -47,7 +47,7 @@ export class RangeAt {
     return this.#next === undefined;
   }
 
-  /** To be called first. Returns the ranges in which an absent key may have existed. */
+  /** Must be called first. Returns the ranges in which an absent key may have existed. */
   async begin(view: PastView): Promise<readonly Keys[]> {
     const { keys, revision } = this.#query;
     view.checkReadable(revision);
@@ -56,7 +56,7 @@ export class RangeAt {
     return this.#unknown;
   }
 
-  /** The next keys, in order. There may be none before the end, while the rest is counted. */
+  /** Returns the next keys in order. A batch is empty while keys beyond the limit are being counted. */
   async next(view: PastView): Promise<KeyAt[]> {
     view.checkReadable(this.#query.revision);
     if (view.purgeCount !== this.#purgeCount) {
@@ -69,17 +69,17 @@ export class RangeAt {
     const { versions, next } = await this.#find(view, most);
     const records = isCounting ? new Map() : await view.records(versions);
     const found = isCounting ? [] : await this.#describe(view, versions, records);
-    // Nothing has failed, or else this part is read again.
+    // Advance only after success, so that a failed batch can be retried.
     this.count += versions.length;
     this.#left -= found.length;
     this.#next = next;
     return found;
   }
 
-  /** The reader takes any absent key outside of `#unknown` for one that did not exist. */
+  /** Throws unless `keys` was reported as unknown. The client assumes that any other absent key did not exist. */
   #checkTold(keys: Keys): void {
     if (this.#unknown.some((told) => contains(told, keys))) return;
-    const text = "history was purged or found damaged while it was being read; try again";
+    const text = "history was purged or found to be corrupt during the read; retry the request";
     throw new EtcdError(GrpcCode.Aborted, text);
   }
 
@@ -97,7 +97,7 @@ export class RangeAt {
     return found;
   }
 
-  /** Finds the next keys, and where to go on. */
+  /** Finds the next keys and the key to resume from. */
   async #find(
     view: PastView,
     most: number,
@@ -105,7 +105,7 @@ export class RangeAt {
     const { keys, revision } = this.#query;
     const rest = { start: this.#next!, end: keys.end };
     const found: PastVersion[] = [];
-    /** The newest version so far of the present key. */
+    /** The newest version of the current key seen so far. */
     let newest: PastVersion | undefined;
     const take = (version: PastVersion): void => {
       if (version.version > 0) found.push(version);

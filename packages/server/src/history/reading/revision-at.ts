@@ -1,14 +1,15 @@
 /**
- * Finds the revision that was current at a time. Timestamps come from the clocks of all members, so they may contradict
- * the order of revisions. One that lies in the future is certainly wrong, and is ignored. Otherwise nothing shows which
- * clock was right, and the lookup refuses: a guess would restore the wrong data.
+ * Finds the revision that was current at a given time. Timestamps come from the clocks of all members, so
+ * they can contradict revision order. A timestamp in the future is certainly wrong and is ignored. For any
+ * other conflict there is no way to tell which clock was right, so the lookup fails, because a guess could
+ * restore the wrong data.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { TimedPage } from "../origins/origin-page.ts";
 import type { TimedRevision } from "../origins/origins.ts";
 import type { PastView } from "./past-view.ts";
 
-/** A timestamp that is further ahead of this member's clock lies in the future. */
+/** A timestamp counts as being in the future if it is more than this far ahead of the local clock. */
 const CLOCK_SKEW_MS = 2000;
 
 interface Found extends TimedRevision {
@@ -16,7 +17,10 @@ interface Found extends TimedRevision {
   readonly laterMs: number;
 }
 
-/** The newest revision whose timestamp is not after `timeMs`; undefined if the history does not reach that far. */
+/**
+ * Returns the newest revision with a timestamp ≤ `timeMs`, or undefined if the history does not go back that
+ * far.
+ */
 export async function lastRevisionUpTo(
   view: PastView,
   timeMs: number,
@@ -40,7 +44,7 @@ export async function lastRevisionUpTo(
         continue;
       }
       found ??= { revision, timeMs: stampMs, laterMs };
-      // An exact match is a timestamp that was printed for this revision.
+      // An exact match means that the caller passed the timestamp displayed for this revision.
       if (found.timeMs === timeMs || page.highWaterAt(at) <= found.timeMs) return found;
       if (stampMs > found.timeMs && stampMs <= futureMs) {
         throw clocksDisagree(revision, found.revision);
@@ -49,7 +53,7 @@ export async function lastRevisionUpTo(
     await view.slicer.pause();
   }
   if (found !== undefined || view.reach > 0) return found;
-  // The first write makes revision 2.
+  // The first write creates revision 2.
   const isBeforeAll = view.state.currentRevision === 1 || (await view.timeOf(2)) > 0;
   return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
 }
@@ -64,8 +68,10 @@ export async function checkSuccessor(
   const next = found.revision + 1;
   const stampMs = await view.timeOf(next);
   if (stampMs > 0 && stampMs <= Math.min(found.laterMs, futureOf(timeMs, nowMs))) return;
-  const why = stampMs === 0 ? "has no timestamp" : "was written under a clock that was ahead";
-  throw refusal(`revision ${next} ${why}, so that time may mean ${found.revision} or a later one`);
+  const why = stampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
+  throw refusal(
+    `revision ${next} ${why}, so that time could refer to revision ${found.revision} or a later one`,
+  );
 }
 
 const futureOf = (timeMs: number, nowMs: number): number => Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
@@ -77,10 +83,10 @@ function clocksDisagree(earlier: number, later: number): EtcdError {
 }
 
 function refusal(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, `${reason}; give a revision instead`);
+  return new EtcdError(GrpcCode.FailedPrecondition, `${reason}; specify a revision instead`);
 }
 
-/** Below `oldest`, a page has only the revisions that left a version. */
+/** Below `oldest`, a page holds only the revisions that still have a version. */
 async function* pagesNewestFirst(view: PastView): AsyncGenerator<TimedPage & { oldest: number }> {
   for (const page of view.origins.timedPages().toReversed()) {
     yield { ...page, oldest: view.compactedTo };
