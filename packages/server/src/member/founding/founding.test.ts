@@ -22,7 +22,7 @@ function known(name: string, clientURLs: string[] = []): Member {
   return { id: computeMemberId(peerURLs, "token"), name, peerURLs, clientURLs, isLearner: false };
 }
 
-/** Answers only at the URLs in `at`. */
+/** Responds only at the URLs in `at`. */
 function answering(members: Member[], at: readonly string[]): FoundingOptions["fetchMembership"] {
   const answer: RemoteMembership = { clusterId: 7n, members };
   return (url) => Promise.resolve(at.includes(url) ? answer : undefined);
@@ -35,7 +35,7 @@ const refuses = (overrides: Partial<FoundingOptions>, message: RegExp): Promise<
     return true;
   });
 
-test("every member of a new cluster computes the same log and ids", async () => {
+test("every member of a new cluster computes the same log and IDs", async () => {
   const all = await Promise.all(
     cluster.map(({ name, peerURLs }) => found(options({ name, advertisePeerURLs: peerURLs }))),
   );
@@ -52,7 +52,7 @@ test("every member of a new cluster computes the same log and ids", async () => 
   assert.deepEqual(first!.hardState, { term: 1, vote: 0n, commit: 3 });
 });
 
-test("a member that has lost its disk does not found its cluster a second time", async () => {
+test("a member that lost its disk does not bootstrap its cluster again", async () => {
   const started = known("a", ["http://a:2379"]);
   await refuses(
     { fetchMembership: answering([started], ["http://c:2380"]) },
@@ -62,7 +62,7 @@ test("a member that has lost its disk does not found its cluster a second time",
   await found(options({ fetchMembership: neverStarted }));
 });
 
-test("an empty member does not bootstrap a cluster beside its restored peers", async () => {
+test("an empty member does not bootstrap a new cluster next to its restored peers", async () => {
   const fetchMembership = answering(
     cluster.map(({ name }) => known(name)),
     ["http://c:2380"],
@@ -70,7 +70,7 @@ test("an empty member does not bootstrap a cluster beside its restored peers", a
   await refuses({ fetchMembership }, /restored from a snapshot.*--initial-cluster-state=existing/);
 });
 
-test("a member that was added to a running cluster does not found another", async () => {
+test("a member that was added to a running cluster does not bootstrap a new one", async () => {
   const own = { ...known("a"), id: 99n, name: "" };
   const members = [own, known("b", ["http://b:2379"]), known("c", ["http://c:2379"])];
   const fetchMembership = answering(members, ["http://c:2380"]);
@@ -80,7 +80,7 @@ test("a member that was added to a running cluster does not found another", asyn
   await found(options({ fetchMembership: former }));
 });
 
-test("a member without its data cannot join under its old id", async () => {
+test("a member that lost its data cannot join under its old ID", async () => {
   const started = ["a", "b", "c"].map((name) => known(name, [`http://${name}:2379`]));
   const fetchMembership = answering(started, ["http://c:2380"]);
   const joining = { initialClusterState: "existing", fetchMembership } as const;
@@ -91,7 +91,7 @@ test("a member without its data cannot join under its old id", async () => {
   await found(options(joining), true);
 });
 
-test("a joining member takes its ids from the member that answers, if both agree on the members", async () => {
+test("a joining member takes its IDs from the responding peer if their member lists agree", async () => {
   const members = ["a", "b", "c"].map((name) => known(name));
   const fetchMembership = answering(members, ["http://c:2380"]);
   const joined = await found(options({ initialClusterState: "existing", fetchMembership }));
@@ -104,7 +104,7 @@ test("a joining member takes its ids from the member that answers, if both agree
   );
 });
 
-test("peer URLs are the same if they resolve to the same address", async () => {
+test("peer URLs match if they resolve to the same address", async () => {
   const resolveUrl = (url: string): Promise<string> =>
     Promise.resolve(url.replace("10.0.0.1", "a").replace("10.0.0.2", "b"));
   const byAddress = { advertisePeerURLs: ["http://10.0.0.1:2380"], resolveUrl };
@@ -121,7 +121,7 @@ test("peer URLs are the same if they resolve to the same address", async () => {
   );
 });
 
-test("contradictory settings are refused", async () => {
+test("contradictory settings are rejected", async () => {
   const existing = { initialClusterState: "existing" } as const;
   await refuses({ name: "x" }, /couldn't find local name "x"/);
   await refuses({ initialCluster: [...cluster, { ...cluster[0]!, name: "d" }] }, /duplicate url/);

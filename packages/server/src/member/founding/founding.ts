@@ -1,7 +1,6 @@
 /**
- * Makes a member without a log part of a cluster. It founds a new cluster with the members named on its
- * command line, or joins a running one. All members compute the same ids, and in a new cluster the same
- * first log entries.
+ * Bootstraps a member that has no log: it either creates a new cluster with the configured initial members or
+ * joins a running one. All members compute the same IDs and, in a new cluster, the same initial log entries.
  */
 import { assert } from "../../lib/assert.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
@@ -16,18 +15,18 @@ import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry, HardState } from "../../raft/messages.ts";
 import { HOW_TO_RESTORE, howToReplace } from "./rejoin.ts";
 
-/** The member cannot start until its operator acts. The message says what is wrong and what to do. */
+/** A startup failure that needs operator action. The message gives the cause and the remedy. */
 export class StartError extends Error {
   override readonly name = "StartError";
 }
 
-/** Another member's answer about its cluster. */
+/** The cluster membership as reported by a peer. */
 export interface RemoteMembership {
   readonly clusterId: bigint;
   readonly members: readonly Member[];
 }
 
-/** The members that the start names, and which of them this member is. */
+/** The initial cluster members, and this member's entry among them. */
 export interface Founders {
   readonly members: readonly InitialMember[];
   readonly own: InitialMember;
@@ -39,29 +38,29 @@ export interface FoundingOptions {
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: "new" | "existing";
   readonly initialClusterToken: string;
-  /** The id that the cluster has given this member; undefined if the peer URLs tell. */
+  /** The ID that the cluster assigned to this member. If undefined, the peer URLs identify the member. */
   readonly memberId?: bigint | undefined;
-  /** Named in messages, and checked for an unfinished restore. */
+  /** Used in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
-  /** Discovers the members if `initialCluster` does not name them. Rejects with StartError. */
+  /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
   readonly discover?: (() => Promise<Founders>) | undefined;
-  /** Resolves the host of a peer URL. Without it, two URLs are the same only if they are written alike. */
+  /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
   readonly resolveUrl?: ((url: string) => Promise<string>) | undefined;
-  /** Asks the member at a peer URL about its cluster; undefined if it gives no valid answer. */
+  /** Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. */
   readonly fetchMembership: (
     peerURL: string,
     timeoutMs: number,
   ) => Promise<RemoteMembership | undefined>;
 }
 
-/** The ids, first log entries and peers that a member starts with. */
+/** The IDs, initial log entries and peers that a member starts with. */
 export interface Founding {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   /** Committed membership entries of a new cluster; empty when joining. */
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
-  /** Members to connect to before the log names them. */
+  /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
 }
 
@@ -70,8 +69,8 @@ const JOIN_TIMEOUT_MS = 10_000;
 export const FOUNDING_TERM = 1;
 
 /**
- * Changes nothing on disk. Rejects with StartError. `hasLog`: the member has a log, even if an empty one,
- * so it has lost no data although the others know it already.
+ * Writes nothing to disk. Rejects with StartError. `hasLog` means that the member has a log, possibly empty,
+ * so it has not lost data even if its peers already know it.
  */
 export async function found(options: FoundingOptions, hasLog = false): Promise<Founding> {
   const founders = await (options.discover?.() ?? listedFounders(options));
@@ -92,7 +91,7 @@ async function listedFounders(options: FoundingOptions): Promise<Founders> {
   return { members, own };
 }
 
-/** The founding of a new cluster. Each of its members computes the same one. */
+/** Computes the initial state of a new cluster. Every initial member gets the same cluster ID and entries. */
 function newClusterFounding(founders: Founders, token: string): Founding {
   const members = founders.members.map(({ name, peerURLs }): Member => {
     const id = computeMemberId(peerURLs, token);
@@ -138,7 +137,10 @@ export function hasStarted(member: Member): boolean {
   return member.clientURLs.length > 0;
 }
 
-/** Only a restore gives the same initial members another cluster id. */
+/**
+ * Rejects if the peer's cluster was restored, which is the only way the same members get a different cluster
+ * ID.
+ */
 function refuseRestored({ clusterId, memberId }: Founding, remote: RemoteMembership): void {
   const hasSameMembers = computeClusterId(remote.members.map(({ id }) => id)) === clusterId;
   if (!hasSameMembers || remote.clusterId === clusterId) return;
@@ -148,26 +150,26 @@ function refuseRestored({ clusterId, memberId }: Founding, remote: RemoteMembers
   );
 }
 
-/** Refuses to found a cluster if a running one has added this member and waits for it. */
+/** Refuses to bootstrap a new cluster if a running cluster has added this member and is waiting for it. */
 function refuseExpected(own: InitialMember, founding: Founding, remote: RemoteMembership): void {
   const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, own.peerURLs));
   if (self === undefined || hasStarted(self) || remote.clusterId === founding.clusterId) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
   throw new StartError(
-    `member ${formatId(self.id)} was added to a cluster that runs already (${running.join(", ")}): ` +
+    `member ${formatId(self.id)} was added to a cluster that is already running (${running.join(", ")}): ` +
       "start it with --initial-cluster-state=existing",
   );
 }
 
 /**
- * A member without its data does not know its votes and the entries it has confirmed, so it must join as a
- * new one.
+ * A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new
+ * member.
  */
 function lostData(member: Member, { dataDirectory = "" }: FoundingOptions): string {
   const place = dataDirectory === "" ? "" : ` (${dataDirectory})`;
   return (
-    `, and its data are gone: its data directory${place} is empty. If that is the right directory, ` +
+    `, and has lost its data: its data directory${place} is empty. If that is the correct directory, ` +
     howToReplace(member)
   );
 }
@@ -189,7 +191,7 @@ async function joinCluster(
   const self = await ownRecord(options, { members, own }, remote);
   if (!hasLog && hasStarted(self)) {
     throw new StartError(
-      `member ${formatId(self.id)} has been part of the cluster${lostData(self, options)}`,
+      `member ${formatId(self.id)} was previously part of the cluster${lostData(self, options)}`,
     );
   }
   return {
@@ -201,7 +203,7 @@ async function joinCluster(
   };
 }
 
-/** Rejects with StartError if the cluster does not know this member. */
+/** Finds this member in the remote membership. Rejects with StartError if it is not there. */
 async function ownRecord(
   options: FoundingOptions,
   { members, own }: Founders,
@@ -212,17 +214,17 @@ async function ownRecord(
     const known = remote.members.find(({ id }) => id === memberId);
     if (known !== undefined) return known;
     throw new StartError(
-      `the cluster has removed member ${formatId(memberId)}, which has never started: ` +
-        `delete the data directory (${options.dataDirectory}), and join with another invitation`,
+      `member ${formatId(memberId)} was removed from the cluster before it ever started: ` +
+        `delete the data directory (${options.dataDirectory}) and join with a new invitation`,
     );
   }
   await refuseDifferentMembers(members, remote.members, options);
   const self = await findByUrls(remote.members, own.peerURLs, options);
-  assert(self !== undefined, "own peer URLs matched and yet are not found");
+  assert(self !== undefined, "local peer URLs passed validation but were not found");
   return self;
 }
 
-/** Asks one URL after the other until one answers. */
+/** Tries each URL in order and returns the first response. */
 async function firstAnswer(
   options: FoundingOptions,
   urls: readonly string[],

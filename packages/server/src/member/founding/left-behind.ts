@@ -1,8 +1,8 @@
 /**
- * A cluster that had lost its quorum was rescued from the data of one member. The other members that were left must
- * not come back by mistake: with members that were believed lost they could elect a leader, and go on as the old
- * cluster. A file in their data directories says so, and their starts are refused. The rescued member refuses them,
- * too; the file also works where that member cannot be reached.
+ * Fences off members that were excluded when a cluster was rescued from one member's data after quorum loss.
+ * If they restarted by mistake, they could elect a leader together with members presumed lost and revive the
+ * old cluster. A marker file in their data directories prevents them from starting. The rescued member also
+ * rejects them, but the marker works even if that member is unreachable.
  */
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -10,12 +10,12 @@ import { StartError } from "./founding.ts";
 
 const NAME = "LEFT-BEHIND";
 
-/** `rescued` names the member that went on, and says when. */
+/** Writes the marker. `rescued` describes which member the cluster was rescued from, and when. */
 export function leaveBehind(fs: FileSystem, dataDir: string, rescued: string): Promise<void> {
   return replaceFile(fs, `${dataDir}/member`, NAME, Buffer.from(`${rescued}\n`));
 }
 
-/** Reads what `leaveBehind` noted; undefined if the member was not left behind. */
+/** Returns the text written by `fenceMember`, or undefined if the member is not fenced. */
 export async function leftBehindBy(fs: FileSystem, dataDir: string): Promise<string | undefined> {
   const path = `${dataDir}/member/${NAME}`;
   if ((await tryStat(fs, path)) === undefined) return undefined;
@@ -24,7 +24,7 @@ export async function leftBehindBy(fs: FileSystem, dataDir: string): Promise<str
     .trimEnd();
 }
 
-/** Allows the member to start again, because its own data was chosen. */
+/** Removes the marker, for a member whose own data was selected for the rescue. */
 export async function takeAlong(fs: FileSystem, dataDir: string): Promise<void> {
   await fs.remove(`${dataDir}/member/${NAME}`);
   await fs.syncDirectory(`${dataDir}/member`);
@@ -34,7 +34,7 @@ export async function refuseLeftBehind(fs: FileSystem, dataDir: string): Promise
   const rescued = await leftBehindBy(fs, dataDir);
   if (rescued === undefined) return;
   throw new StartError(
-    `the cluster was rescued without this member (${dataDir}): ${rescued}; to take part again, ` +
+    `the cluster was rescued without this member (${dataDir}): ${rescued}; to rejoin, ` +
       'it needs an empty data directory and an invitation ("kvorumctl member invite")',
   );
 }

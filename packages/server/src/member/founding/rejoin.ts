@@ -1,11 +1,11 @@
-/** Advice for operators whose member has lost its data, or holds the data of another cluster. */
+/** Recovery hints for a member that has lost its data or holds another cluster's data. */
 import { formatId, type Member } from "../../membership/member.ts";
 
 export const HOW_TO_RESTORE: string =
   "restore every member into an empty data directory from the same snapshot, with the same kvorumctl release, " +
   "--initial-cluster, --initial-cluster-token and --bump-revision";
 
-/** Tells how to replace this member with a new one that has no data. */
+/** Returns instructions for replacing this member with a new, empty one. */
 export function howToReplace({
   id,
   name,

@@ -24,13 +24,13 @@ const data = encodeRaftRequest(7n, {
 });
 const origin: Entry = { index: 4, term: 2, type: "EntryNormal", data };
 
-test("the clock sets the term only until a restored cluster has had a leader", () => {
+test("the term is derived from the clock only until a restored cluster has had a leader", () => {
   const nowMs = Date.UTC(2027, 0, 1);
   assert.ok(campaignTermMin(restoredLog(), nowMs + 1000) > campaignTermMin(restoredLog(), nowMs));
   assert.equal(campaignTermMin(restoredLog(origin), nowMs), 0);
 });
 
-test("a leader that has not applied its origin accepts only the one in its log", () => {
+test("a leader that has not applied its origin ID accepts only the one in its log", () => {
   const cluster = { originId: undefined, version: undefined };
   const leader = { cluster, isLeader: true, log: restoredLog(origin) };
   assert.equal(isOtherOrigin(7n, leader), false);
@@ -39,7 +39,7 @@ test("a leader that has not applied its origin accepts only the one in its log",
   assert.equal(isOtherOrigin(8n, { ...leader, isLeader: false }), false);
 });
 
-test("an applied origin decides, and a member of a cluster without one accepts any", () => {
+test("an applied origin ID must match, and a cluster without one accepts any", () => {
   const local = (originId?: bigint) => ({
     cluster: { originId, version: "3.7.0" },
     isLeader: true,

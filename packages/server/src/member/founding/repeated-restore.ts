@@ -1,6 +1,6 @@
 /**
- * Keeps apart clusters that were restored from the same data. Their cluster ids are equal, because each member
- * computes the id offline. They differ in their terms, and in the origin id that the first leader commits.
+ * Keeps clusters that were restored from the same data separate. They have the same cluster ID, because each
+ * member computes it offline, but differ in their terms and in the origin ID that the first leader commits.
  */
 import type { Log } from "../../env/env.ts";
 import { formatId, type Member } from "../../membership/member.ts";
@@ -23,9 +23,9 @@ const TERM_EPOCH_MS = 1_735_689_600_000;
 const MS_PER_TERM = 250;
 
 /**
- * The lowest term in which a member campaigns. A restored cluster takes its first term from the clock, to get above
- * the terms of earlier restores: clients treat a lower term under the same cluster id as stale, and Raft treats entries
- * with the same index and term as equal.
+ * Returns the lowest term in which a member may campaign. A restored cluster derives its first term from the
+ * clock, so that it exceeds the terms of earlier restores. Clients treat a lower term under the same cluster
+ * ID as stale, and Raft assumes that entries with the same index and term are identical.
  */
 export function campaignTermMin(log: StableLog, wallMs: number): number {
   return isNewlyRestored(log) ? Math.floor((wallMs - TERM_EPOCH_MS) / MS_PER_TERM) : 0;
@@ -41,8 +41,9 @@ export function isUnusedRestore(log: StableLog): boolean {
 }
 
 /**
- * This member in the peer's cluster, if that has seen it run. For an unused restore, such a peer belongs to an earlier
- * restore: it would win the election with its longer log, and undo this one.
+ * Returns this member's record in the peer's cluster, if that cluster has seen it start. If the local restore
+ * is unused, such a peer belongs to an earlier restore, and would win the election with its longer log and
+ * undo this restore.
  */
 function earlierSelf(
   { memberId, clusterId }: Identity,
@@ -59,7 +60,7 @@ function earlierRestoreText(self: Member, url: string): string {
   );
 }
 
-/** For an unused restore. Rejects with StartError if a peer belongs to an earlier one. */
+/** Call only for an unused restore. Rejects with StartError if a peer belongs to an earlier restore. */
 export async function refuseEarlierRestore(
   identity: Identity,
   members: readonly Member[],
@@ -75,13 +76,16 @@ export async function refuseEarlierRestore(
 
 export interface EarlierRestoreFilterOptions {
   readonly identity: Identity;
-  /** `isUnusedRestore`, and no leader is known: the log shows a new term only once that is durable. */
+  /**
+   * True if `isUnusedRestore` holds and no leader is known. The log reflects a new term only once it is
+   * durable.
+   */
   readonly isUnused: () => boolean;
   readonly fetchMembership: FoundingOptions["fetchMembership"];
   readonly log: Pick<Log, "error">;
 }
 
-/** Repeats the check of `refuseEarlierRestore` for peers that come up after this member. */
+/** Repeats `checkNoEarlierRestore` for peers that start after this member. */
 export class EarlierRestoreFilter {
   readonly #options: EarlierRestoreFilterOptions;
   readonly #origins = new Map<bigint, "checking" | "own" | "earlier">();
@@ -90,11 +94,11 @@ export class EarlierRestoreFilter {
     this.#options = options;
   }
 
-  /** False if the messages of a peer with this origin id must be dropped. Raft sends them again. */
+  /** Returns false if messages from a peer with this origin ID must be dropped. Raft resends them. */
   accepts(originId: bigint, peer: Member | undefined): boolean {
     const state = this.#origins.get(originId);
     if (state === "earlier") return false;
-    // A member that was added after the restore cannot be checked, because its URL is unknown here.
+    // A member added after the restore cannot be checked, because its URL is not known here.
     if (state === "own" || peer === undefined || !this.#options.isUnused()) return true;
     if (state === undefined) void this.#check(originId, peer);
     return false;
@@ -105,7 +109,7 @@ export class EarlierRestoreFilter {
     this.#origins.set(originId, "checking");
     for (const url of peerURLs) {
       const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
-      // If this member has followed a leader meanwhile, the peer may have seen this very run.
+      // If this member has followed a leader in the meantime, the peer may know it from the current run.
       if (remote === undefined || !isUnused()) continue;
       const self = earlierSelf(identity, remote);
       this.#origins.set(originId, self === undefined ? "own" : "earlier");
@@ -123,13 +127,13 @@ export interface LocalOrigin {
 }
 
 /**
- * True if the messages of a peer with this origin id must be dropped. The handshake cannot decide that for a stream
- * that was opened before this member knew its own origin.
+ * Reports whether messages from a peer with this origin ID must be dropped. The handshake cannot check this
+ * for a stream that was opened before this member knew its own origin ID.
  */
 export function isOtherOrigin(originId: bigint, { cluster, isLeader, log }: LocalOrigin): boolean {
   if (cluster.originId !== undefined) return cluster.originId !== originId;
   if (cluster.version !== undefined || !isLeader) return false;
-  // A leader has every committed entry of its cluster, including the request whose id is the origin.
+  // A leader has all of its cluster's committed entries, including the request whose ID is the origin ID.
   return !log
     .entries(log.firstIndex(), log.lastIndex() + 1, Infinity)
     .filter(({ type, data }) => type === "EntryNormal" && data.length > 0)

@@ -1,4 +1,7 @@
-/** Detects a restore that lacked the cluster's flags, whose member would serve as a cluster of its own. */
+/**
+ * Detects a restore that was run without the cluster's flags, which would leave the member in a separate
+ * cluster.
+ */
 import type { Log } from "../../env/env.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import type { Member } from "../../membership/member.ts";
@@ -6,9 +9,9 @@ import { type FoundingOptions, PROBE_TIMEOUT_MS, StartError } from "./founding.t
 import { HOW_TO_RESTORE } from "./rejoin.ts";
 
 /**
- * For the first start after a restore. Rejects with StartError if `--initial-cluster` names a member that the restored
- * cluster lacks, and that runs in another. If it does not run, this only warns: operators also restore one member, keep
- * its flags, and add the others.
+ * Call on the first start after a restore. Rejects with StartError if `--initial-cluster` lists a member that
+ * is missing from the restored cluster and is running in another one. If that member is not running, this
+ * only warns, because operators also restore one member, keep its flags, and add the others later.
  */
 export async function checkRestoredMembership(
   restored: { readonly clusterId: bigint; readonly members: readonly Member[] },
@@ -26,13 +29,13 @@ export async function checkRestoredMembership(
   const probe = async (url: string): Promise<void> => {
     const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
     if (remote === undefined) return;
-    // Members that are each restored with the default flags share a cluster id, but every one is alone.
+    // Members restored with the default flags share a cluster ID, but each forms a single-member cluster.
     if (remote.clusterId === restored.clusterId && remote.members.length > 1) return;
     throw new StartError(`${problem}, and ${url} runs as a separate cluster: ${HOW_TO_RESTORE}`);
   };
   await Promise.all(missing.flatMap(({ peerURLs }) => peerURLs).map(probe));
-  log.warn(`${problem}; the restored membership applies`, {
+  log.warn(`${problem}; using the restored membership`, {
     "restored-members": restored.members.map((member) => member.name),
-    remedy: `if that is a mistake, ${HOW_TO_RESTORE}`,
+    remedy: `if this is unintended, ${HOW_TO_RESTORE}`,
   });
 }

@@ -1,11 +1,11 @@
-/** The traces of a restore that is running or was killed. They keep a member from starting there with no data. */
+/** Detects a running or interrupted restore, so that a member does not start in its directory without data. */
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { StartError } from "./founding.ts";
 
-/** The directory, inside the data directory, in which a restore builds `member`. */
+/** The subdirectory of the data directory in which a restore builds `member`. */
 export const RESTORE_STAGING = "restore.tmp";
-/** The lock of a restore, inside the data directory and inside a separate WAL directory. */
+/** The restore's lock file, in the data directory and in a separate WAL directory if there is one. */
 export const RESTORE_LOCK = "restore.lock";
 
 export async function hasUnfinishedRestore(fs: FileSystem, dataDir: string): Promise<boolean> {

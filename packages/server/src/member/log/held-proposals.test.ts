@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createMessage } from "../../raft/messages.ts";
 import { HeldProposals } from "./held-proposals.ts";
 
-test("a proposal that is refused again and again is dropped in time", () => {
+test("a proposal that is repeatedly rejected eventually expires", () => {
   const held = new HeldProposals();
   const proposal = createMessage("MsgProp", 1n);
   held.add(proposal, 0);

@@ -1,22 +1,21 @@
 /**
- * Proposals that other members have forwarded to this one when it could not take them, because it was handing
- * over, or had just done so. They are kept for the next leader. Otherwise their clients would hear nothing until
- * their requests time out.
+ * Buffers proposals that peers forwarded during or just after a leader transfer, so that they can be passed
+ * to the next leader. Otherwise their clients would get no response until they time out.
  */
 import { entriesSize } from "../../raft/log/entry-size.ts";
 import type { Message } from "../../raft/messages.ts";
 
-/** Clients wait a little longer than this. A late proposal would surprise them. */
+/** Slightly below the request timeout, so that a proposal is not submitted after its client has given up. */
 const HOLD_MS = 5_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 
 export class HeldProposals {
   #held: Message[] = [];
   #bytes = 0;
-  /** When each message becomes too old. The time of one that is refused again does not begin anew. */
+  /** When each message expires. The deadline is not reset if the message is rejected and buffered again. */
   readonly #untilMs = new WeakMap<Message, number>();
 
-  /** Drops the message if too much is held already. */
+  /** Drops the message if the buffer is full. */
   add(message: Message, nowMs: number): void {
     const bytes = entriesSize(message.entries);
     if (this.#bytes + bytes > BYTES_MAX) return;
@@ -25,7 +24,7 @@ export class HeldProposals {
     if (!this.#untilMs.has(message)) this.#untilMs.set(message, nowMs + HOLD_MS);
   }
 
-  /** Removes all messages, and returns those that are not too old. */
+  /** Empties the buffer and returns the messages that have not expired. */
   take(nowMs: number): Message[] {
     if (this.#held.length === 0) return [];
     const fresh = this.#held.filter((message) => this.#untilMs.get(message)! > nowMs);

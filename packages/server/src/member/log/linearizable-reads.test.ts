@@ -28,7 +28,7 @@ function setUp(): Fixture {
 const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
-test("reads that arrive before a round share it; those that arrive during it wait for the next", async () => {
+test("reads that arrive before a round share it, and those that arrive during it wait for the next", async () => {
   const { reads } = setUp();
   const [first, second] = [reads.wait(), reads.wait()];
   const round = reads.nextRound()!;
@@ -43,7 +43,7 @@ test("reads that arrive before a round share it; those that arrive during it wai
   await later;
 });
 
-test("a confirmed read waits until what was committed then is applied here", async () => {
+test("a confirmed read waits until its read index is applied locally", async () => {
   const { reads, state } = setUp();
   const read = reads.wait();
   reads.confirm(reads.nextRound()!, 12);
@@ -54,7 +54,7 @@ test("a confirmed read waits until what was committed then is applied here", asy
   await read;
 });
 
-test("an answer to an abandoned attempt confirms nothing", async () => {
+test("a response to an abandoned attempt is ignored", async () => {
   const { reads } = setUp();
   const read = reads.wait();
   const first = reads.nextRound()!;
@@ -70,7 +70,7 @@ test("an answer to an abandoned attempt confirms nothing", async () => {
   await read;
 });
 
-test("reads time out while queued, under way, or waiting for entries to be applied", async () => {
+test("reads time out while queued, in flight, or waiting for apply", async () => {
   const { reads } = setUp();
   const confirmed = reads.wait();
   reads.confirm(reads.nextRound()!, 99);
@@ -87,7 +87,7 @@ test("reads time out while queued, under way, or waiting for entries to be appli
   await assert.rejects(Promise.resolve(reads.wait()), is(EtcdErrors.stopped));
 });
 
-test("a read runs in the turn in which it becomes linearizable, and its result or error is passed on", async () => {
+test("a read runs as soon as it is linearizable, and its result or error is propagated", async () => {
   const { reads, state } = setUp();
   const seen: number[] = [];
   const read = reads.after(() => seen.push(state.applied));
@@ -120,7 +120,7 @@ test("an error thrown by a listener is not swallowed", () => {
   assert.deepEqual(failures, []);
 });
 
-test("what only the leader knows is refused when this member stops leading, other reads go on", async () => {
+test("leader-only reads are rejected on loss of leadership, and other reads continue", async () => {
   const { reads, state } = setUp();
   let count = 0;
   const asLeader = (): PromiseLike<void> => reads.afterAsLeader(() => void (count += 1));

@@ -1,18 +1,18 @@
 /**
- * Linearizable reads by ReadIndex (thesis §6.4): a read may be answered once the leader has confirmed
- * that it still leads and this member has applied all that was committed when it asked.
+ * Linearizable reads using ReadIndex (Raft thesis §6.4). A read can be served once the leader has confirmed
+ * its leadership and this member has applied everything that was committed when the read was requested.
  *
- * All reads that arrive while a round is under way share the next one. Every round and every retry has its
- * own id, so that a late answer to one never confirms another. No clock is trusted.
+ * All reads that arrive while a round is in flight share the next round. Every round and every retry has its
+ * own ID, so a late response never confirms a different round. Correctness does not depend on clocks.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { isLater, type Later, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
 import type { RequestIds } from "./request-ids.ts";
 
-/** A read that waits for a round. */
+/** A read waiting for a ReadIndex round. */
 class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
-  /** True if only the leader can answer it. */
+  /** True if only the leader can serve it. */
   readonly asLeader: boolean;
   readonly #read: () => T | Later<T>;
 
@@ -85,7 +85,7 @@ export interface LinearizableReadsOptions {
   readonly clock: Clock;
   readonly ids: RequestIds;
   readonly timeoutMs: number;
-  /** Called when a read waits for `nextRound`. */
+  /** Called when a read is waiting for `nextRound`. */
   readonly onQueued: () => void;
   readonly appliedIndex: () => number;
 }
@@ -109,38 +109,38 @@ export class LinearizableReads {
     return this.#stopped;
   }
 
-  /** Number of rounds that were repeated because no answer came in time. */
+  /** The number of rounds retried because the response timed out. */
   get slowTotal(): number {
     return this.#slowTotal;
   }
 
-  /** Number of rounds that were repeated because the leader changed. */
+  /** The number of rounds retried because the leader changed. */
   get lostTotal(): number {
     return this.#lostTotal;
   }
 
-  /** Resolves when a read of the local state is linearizable; rejects when that takes too long. */
+  /** Resolves when a local read would be linearizable. Rejects on timeout. */
   wait(): Reply<void> {
     return this.after(() => undefined);
   }
 
   /**
-   * Calls `read` in the turn in which a read of the local state becomes linearizable, and resolves with its
-   * result. Rejects when that takes too long. `read` must not call Raft.
+   * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result.
+   * Rejects on timeout. `read` must not call into Raft.
    */
   after<T>(read: () => T | Later<T>): Reply<T> {
     return this.#enqueue(read, false);
   }
 
   /**
-   * Like `after`, for what only the leader knows. Rejects with `not leader` as soon as this member stops
-   * leading. The caller can then ask the next leader at once, even if the disk holds up this member.
+   * Like `after`, for state that only the leader has. Rejects with `not leader` as soon as this member loses
+   * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
   afterAsLeader<T>(read: () => T | Later<T>): Reply<T> {
     return this.#enqueue(read, true);
   }
 
-  /** Call it when this member stops leading or leads anew. */
+  /** Rejects leader-only reads. Call when this member loses or regains leadership. */
   dropAsLeader(): void {
     for (const { batch } of this.#confirmed) batch.dropAsLeader();
     this.#round?.batch.dropAsLeader();
@@ -154,7 +154,7 @@ export class LinearizableReads {
     return pending;
   }
 
-  /** The context of a round to start now; undefined when none is due. */
+  /** Starts the next round and returns its context, or returns undefined if no round is due. */
   nextRound(): Uint8Array | undefined {
     if (this.#round !== undefined || this.#queued === undefined) return undefined;
     const batch = this.#queued;
@@ -162,7 +162,7 @@ export class LinearizableReads {
     return this.#start(batch);
   }
 
-  /** Raft has confirmed the round with this context: its reads may run once `index` is applied. */
+  /** Called when Raft confirms the round with this context. Its reads can run once `index` is applied. */
   confirm(context: Uint8Array, index: number): void {
     const round = this.#round;
     if (round === undefined || contextOf(round.id).compare(context) !== 0) return;
@@ -184,8 +184,8 @@ export class LinearizableReads {
   }
 
   /**
-   * Returns the context of a retry, under a new id, if the round has waited too long, or if `force` is set
-   * because its answer cannot come (the leader changed). Also rejects reads whose time is up.
+   * Rejects expired reads. Then, if the current round has timed out or `force` is set (after a leader
+   * change), restarts it under a new ID and returns its context.
    */
   retry(nowMs: number, force: boolean): Uint8Array | undefined {
     this.#expire(nowMs);
@@ -196,13 +196,13 @@ export class LinearizableReads {
     return this.#start(round.batch);
   }
 
-  /** Rejects all waiting reads and every later one. */
+  /** Rejects all pending and future reads. */
   stop(): void {
     this.#stopped = true;
     this.#rejectAll(() => true, EtcdError.from(EtcdErrors.stopped));
   }
 
-  /** The batch of the next round. */
+  /** Returns the batch for the next round, creating it if needed. */
   #openBatch(): ReadBatch {
     if (this.#queued === undefined) {
       const { clock, timeoutMs, onQueued } = this.#options;

@@ -12,7 +12,7 @@ import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
 
-/** Three puts that wait for their entries 11 to 13 of term 2. */
+/** Three pending puts, at entries 11 to 13 of term 2. */
 function setUp() {
   const proposals = new Proposals({
     clock: new ManualClock(),
@@ -36,7 +36,7 @@ function setUp() {
 const rejects = (reply: PromiseLike<unknown>, status: EtcdStatus): Promise<void> =>
   assert.rejects(Promise.resolve(reply), (error) => error instanceof EtcdError && error.is(status));
 
-test("a request is lost when an entry of a later term is applied, and not before", async () => {
+test("a proposal is lost only once an entry of a later term is applied", async () => {
   const { proposals, replies, entries, lost } = setUp();
   lost.overwritten(entries.slice(1));
   lost.applied(2);
@@ -54,7 +54,7 @@ test("a request is lost when an entry of a later term is applied, and not before
   assert.ok(!replies[0]!.isSettled);
 });
 
-test("requests that a snapshot may contain have an unknown outcome; later ones do not", async () => {
+test("proposals that a snapshot may include have an unknown outcome, and later ones do not", async () => {
   const { replies, entries, lost } = setUp();
   lost.replaced(entries, 12);
   await rejects(replies[0]!, EtcdErrors.timeoutDueToLeaderFail);

@@ -1,13 +1,12 @@
 /**
- * Answers requests whose entries have lost their place in the log, as soon as it is certain that no member
- * applies them.
+ * Fails proposals whose entries were overwritten, as soon as it is certain that no member will apply them.
  *
- * An entry that a new leader has overwritten here may be on another member still, which may lead next and commit
- * it. But terms only rise along a log: once an entry of a later term is applied, no entry of an earlier term will
- * be. The client is told `leader changed`: its request was not carried out.
+ * An entry that a new leader overwrote here may survive on another member, which could become leader and
+ * commit it. But terms never decrease along a log, so once an entry of a later term is applied, no entry of
+ * an earlier term will be. The client then gets `leader changed`, meaning that its request was not executed.
  *
- * When a snapshot takes the place of the log, this member cannot tell which requests it contains. Their
- * clients get an error that leaves the outcome open.
+ * When a snapshot replaces the log, this member cannot tell which requests it includes. Their clients get an
+ * error indicating that the outcome is unknown.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { decodeMemberChange } from "../../membership/member-change.ts";
@@ -29,7 +28,7 @@ export class LostProposals {
     this.#proposals = proposals;
   }
 
-  /** Call it with the entries of the log that a new leader's entries have replaced. */
+  /** Call with the log entries that a new leader has overwritten. */
   overwritten(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const pending = this.#requestOf(entry);
@@ -37,7 +36,7 @@ export class LostProposals {
     }
   }
 
-  /** Call it for each applied entry, with its term. */
+  /** Call with the term of each applied entry. */
   applied(term: number): void {
     if (this.#overwritten.length === 0) return;
     const isLost = (one: Overwritten): boolean => one.term < term;
@@ -47,7 +46,7 @@ export class LostProposals {
     this.#reject(lost, EtcdError.from(EtcdErrors.leaderChanged));
   }
 
-  /** Call it when a snapshot up to `index` replaces the log. `entries` are the log's unapplied entries. */
+  /** Call when a snapshot at `index` replaces the log. `entries` are the log's unapplied entries. */
   replaced(entries: readonly Entry[], index: number): void {
     this.overwritten(entries.filter((entry) => entry.index <= index));
     this.#reject(this.#overwritten, EtcdError.from(EtcdErrors.timeoutDueToLeaderFail));

@@ -16,7 +16,7 @@ function entry(index: number, term: number, bytes: number, isChange = false): En
 const all = (packed: PackedEntries, first: number): Entry[] =>
   Array.from({ length: packed.size }, (_none, at) => packed.at(first + at));
 
-test("packed entries come out as they went in, whatever is cut off at either end", () => {
+test("packed entries round-trip under truncation at either end", () => {
   const run = fc.record({
     count: fc.nat(600),
     bytes: fc.constantFrom(0, 1, 300, 5000, 70_000),
@@ -79,7 +79,7 @@ test("an entry that was read does not change when memory is reused", () => {
   assert.deepEqual(all(packed, size / 2 + 1), model.slice(size / 2));
 });
 
-test("a long log reads the same in its packed and unpacked parts", () => {
+test("a long log reads the same from its packed and unpacked parts", () => {
   const model = Array.from({ length: 9_000 }, (_none, at) =>
     entry(at + 1, 1 + (at >> 12), at % 50),
   );

@@ -1,7 +1,7 @@
 /**
- * Log entries in order of index, with their payloads packed into shared buffers. The entries kept for
- * lagging followers are seldom read, and ten thousand objects that live for half a second each burden the
- * garbage collector most.
+ * Log entries in index order, with their payloads packed into shared buffers. Entries retained for lagging
+ * followers are rarely read, and ten thousand objects that each live for half a second are the worst case for
+ * the garbage collector.
  */
 import { assert } from "../../lib/assert.ts";
 import { asBuffer, copyBytes, getUint32, putUint32 } from "../../lib/bytes.ts";
@@ -9,26 +9,26 @@ import { SlabPool } from "../../lib/slab-pool.ts";
 import type { Entry, EntryType } from "../../raft/messages.ts";
 
 const SLAB_BYTES = 64 * 1024;
-/** Payloads of this size or more are not copied, unless they would keep a much larger buffer in memory. */
+/** Payloads of at least this size are not copied, unless they would pin a much larger buffer. */
 const LONG_BYTES = 4 * 1024;
 /** Number of free slabs kept for reuse: 8 MiB. */
 const POOLED_SLABS_MAX = 128;
 /**
- * Size of a slab that follows a long payload. It is small, because long and short payloads may alternate,
- * and each short one between two long ones then needs a slab of its own.
+ * The size of a slab that follows a large payload. It is small because large and small payloads may
+ * alternate, in which case each small one needs its own slab.
  */
 const SMALL_SLAB_BYTES = 4 * 1024;
-/** A table at the end of each slab holds where each payload ends, in numbers of this size. */
+/** The size of an entry in the table of payload end offsets at the end of each slab. */
 const END_BYTES = 4;
 
-/** Consecutive entries of one term and one type, or a single entry with a long payload. */
+/** Consecutive entries of the same term and type, or a single entry with a large payload. */
 interface Slab {
   readonly first: number;
   readonly term: number;
   readonly type: EntryType;
   /**
-   * Payloads fill the buffer from the front, the table of their ends from the back. A long payload fills it
-   * alone.
+   * Payloads grow from the front of the buffer, and their end offsets from the back. A large payload is the
+   * whole buffer.
    */
   readonly bytes: Buffer;
   readonly isLong: boolean;
@@ -45,17 +45,17 @@ export class PackedEntries {
     return this.#next - this.#first;
   }
 
-  /** Adds an entry, which must follow the last one. Its payload must not change afterwards. */
+  /** Appends an entry, which must follow the last one. Its payload must not be modified afterward. */
   push(entry: Entry): void {
     if (this.size === 0) this.#restart(entry.index);
-    assert(entry.index === this.#next, `entry ${entry.index} packed where ${this.#next} belongs`);
+    assert(entry.index === this.#next, `packed entry ${entry.index}, expected ${this.#next}`);
     if (isLong(entry.data)) this.#slabs.push(newSlab(entry, asBuffer(entry.data), true));
     else this.#copyIn(entry);
     this.#next += 1;
   }
 
   /**
-   * Returns a new object that the caller may keep. Its payload must not be changed. The index must be
+   * Returns a new object that the caller may retain. Its payload must not be modified. The index must be
    * present.
    */
   at(index: number): Entry {
@@ -71,7 +71,7 @@ export class PackedEntries {
     return this.#slabOf(index).term;
   }
 
-  /** Bytes of the payloads in [start, end), which must all be present. */
+  /** Returns the payload bytes in [start, end), all of which must be present. */
   bytesIn(start: number, end: number): number {
     let bytes = 0;
     for (let index = start; index < end; ) {
@@ -83,7 +83,7 @@ export class PackedEntries {
     return bytes;
   }
 
-  /** Forgets the entries before `index`. */
+  /** Discards the entries before `index`. */
   dropBefore(index: number): void {
     if (index >= this.#next) return this.#restart(index);
     if (index <= this.#first) return;
@@ -91,7 +91,7 @@ export class PackedEntries {
     this.#first = index;
   }
 
-  /** Forgets the entry at `index` and all behind it. */
+  /** Discards the entry at `index` and all later ones. */
   truncate(index: number): void {
     if (index >= this.#next) return;
     if (index <= this.#first) return this.#restart(index);
@@ -159,13 +159,13 @@ function isLong({ length, buffer }: Uint8Array): boolean {
   return length >= LONG_BYTES && buffer.byteLength <= 2 * length;
 }
 
-/** Creates a slab for entries from `first` on, or for `first` alone if its payload is long. */
+/** Creates a slab for entries starting at `first`, or for `first` alone if its payload is large. */
 function newSlab(first: Entry, bytes: Buffer, long: boolean): Slab {
   const { index, term, type } = first;
   return { first: index, term, type, bytes, isLong: long, count: long ? 1 : 0 };
 }
 
-/** Where the payload of the slab's entry at `place` ends, and that of the next one begins. */
+/** Returns the end offset of the payload at `slot`, which is also where the next one starts. */
 function endOf(slab: Slab, place: number): number {
   if (place < 0) return 0;
   return slab.isLong ? slab.bytes.length : getUint32(slab.bytes, endPlace(slab, place));

@@ -52,7 +52,7 @@ function asPromise<T>(reply: Reply<T>): Promise<T> {
 const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
-test("queued requests are taken in order, and returned to the front", async () => {
+test("queued proposals are taken in order and requeued at the front", async () => {
   const { proposals, queued } = setUp();
   const all = ["a", "b", "c"].map((key) => proposals.submit("put", put(key), ANONYMOUS));
   assert.equal(queued(), 3);
@@ -70,7 +70,7 @@ test("queued requests are taken in order, and returned to the front", async () =
   }
 });
 
-test("an entry answers the request with the same bytes, not one that only shares its id", () => {
+test("an entry settles the proposal with the same bytes, not one that only shares its ID", () => {
   const { proposals } = setUp();
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
   const [pending] = proposals.takeQueued();
@@ -83,7 +83,7 @@ test("an entry answers the request with the same bytes, not one that only shares
   assert.equal(proposals.findById(id + 1n, data), undefined);
 });
 
-test("a proposal that later ones overtake is still answered, or times out", async () => {
+test("a proposal overtaken by later ones still completes or times out", async () => {
   const { proposals } = setUp();
   const all = ["a", "b", "c", "d"].map((key) => proposals.submit("put", put(key), ANONYMOUS));
   const [a, b, c, d] = proposals.takeQueued();
@@ -104,7 +104,7 @@ test("a proposal that later ones overtake is still answered, or times out", asyn
   assert.equal(proposals.pendingCount, 0);
 });
 
-test("a request that waits too long is rejected, and is not proposed afterwards", async () => {
+test("a proposal that times out is rejected and is not proposed afterward", async () => {
   const { proposals, time } = setUp();
   const first = proposals.submit("put", put("a"), ANONYMOUS);
   await time.run(TIMEOUT_MS / 2);
@@ -119,7 +119,7 @@ test("a request that waits too long is rejected, and is not proposed afterwards"
   assert.equal(proposals.pendingCount, 0);
 });
 
-test("requests of the leader itself are dropped when it stops leading; those of clients stay", async () => {
+test("leader-only proposals are dropped on loss of leadership, and client proposals are kept", async () => {
   const { proposals } = setUp();
   const decided = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
@@ -134,7 +134,7 @@ test("requests of the leader itself are dropped when it stops leading; those of 
   assert.equal(await proposed, undefined);
 });
 
-test("requests that are too long, too many or too late are refused and not kept", async () => {
+test("proposals that are too large, over the limit or after stop are rejected and not retained", async () => {
   const { proposals } = setUp(100);
   const long = PutRequest.create({ key: Buffer.alloc(200) });
   await assert.rejects(
@@ -161,7 +161,7 @@ test("requests that are too long, too many or too late are refused and not kept"
   assert.equal(proposals.pendingCount, 0);
 });
 
-test("long work sees requests for as long as they are awaited", async () => {
+test("background tasks see proposals as foreground work for as long as they are pending", async () => {
   const { time, proposals, foreground } = setUp();
   const answered = proposals.submit("put", put("a"), ANONYMOUS);
   const late = proposals.submit("put", put("b"), ANONYMOUS);

@@ -1,9 +1,10 @@
 /**
- * Client requests on their way through the log: queued until Raft takes them, then awaited until the
- * entry is applied here, or until time is up. When time is up the outcome is unknown, and the error
- * says so: the entry may still be applied.
+ * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied
+ * locally or it times out. After a timeout the outcome is unknown, as the error indicates, because the entry
+ * may still be applied.
  *
- * Bounded by bytes and count; at the bound new requests are refused with `too many requests`.
+ * Pending proposals are limited by count and bytes. Beyond that, new ones are rejected with
+ * `too many requests`.
  */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Caller } from "../../auth/caller.ts";
@@ -21,28 +22,28 @@ import {
 } from "../raft-request.ts";
 import type { RequestIds } from "./request-ids.ts";
 
-/** A proposal whose entry is awaited. */
+/** A proposal waiting for its entry to be applied. */
 export interface Pending {
   readonly id: bigint;
-  /** The entry's data. An entry that never leaves this process keeps this same object. */
+  /** The entry's data. An entry that never leaves this process retains this same object. */
   readonly data: Uint8Array;
-  /** Undefined if the caller proposes the entry by itself. */
+  /** Undefined if the caller proposes the entry itself. */
   readonly request: RaftRequest | undefined;
   readonly deadlineMs: number;
-  /** True if this member decided the request as the leader. It is void as soon as the member stops leading. */
+  /** True if this member made the proposal as the leader. It is invalid once the member loses leadership. */
   readonly asLeader: boolean;
   readonly reply: Reply<ApplyResponse | undefined>;
 }
 
 export interface ProposalsOptions {
   readonly clock: Clock;
-  /** Counts the requests that are awaited. */
+  /** Counts pending proposals. */
   readonly foreground: Foreground;
   readonly ids: RequestIds;
   readonly timeoutMs: number;
-  /** Longer encoded requests are refused. */
+  /** Larger encoded requests are rejected. */
   readonly requestBytesMax: number;
-  /** Called when something was queued. */
+  /** Called when a proposal is queued. */
   readonly onQueued: () => void;
   /** Creates the error for a request that was made at `startMs` (monotonic) and has timed out. */
   readonly timeoutError: (startMs: number) => EtcdError;
@@ -52,26 +53,26 @@ const NO_DATA = new Uint8Array(0);
 const OF_ANY_MEMBER = { asLeader: false };
 const PENDING_BYTES_MAX = 256 * 1024 * 1024;
 const PENDING_MAX = 65_536;
-/** Reserved for revoking leases: an overloaded cluster must still be able to get rid of expired keys. */
+/** Reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
 const PENDING_RESERVE = 4_096;
-/** `findByData` looks at this many of the oldest proposals. */
+/** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
 
 export class Proposals {
   readonly #options: ProposalsOptions;
   #queue: Pending[] = [];
-  /** Bytes and number of all waiting requests, whether queued or handed to Raft. */
+  /** Total size and count of pending proposals, whether queued or already passed to Raft. */
   #bytes = 0;
   #count = 0;
   #failedTotal = 0;
   /**
-   * Sorted by id, and by deadline because all requests wait equally long. Entries are mostly applied in the
-   * same order. Answered requests are removed when they reach the head.
+   * Sorted by ID, and therefore by deadline, since all proposals have the same timeout. Entries are usually
+   * applied in this order too. Settled proposals are removed when they reach the head.
    */
   readonly #line = new RingBuffer<Pending>(PENDING_MAX);
   /**
-   * Waiting requests that are not in the line: their caller proposes the entry by itself, or a later
-   * request was applied first because theirs is lost or delayed.
+   * Pending proposals that are not in `#inOrder`: either the caller proposes the entry itself, or the entry
+   * was lost or delayed and a later one was applied first.
    */
   readonly #aside = new Map<bigint, Pending>();
   #stopped = false;
@@ -102,7 +103,7 @@ export class Proposals {
     return reply as Reply<RaftRequestKinds[K]["response"]>;
   }
 
-  /** Waits for the entry with this id, which the caller proposes by itself. */
+  /** Waits for the entry with this ID, which the caller proposes itself. */
   expect(id: bigint): Reply<ApplyResponse | undefined> {
     const refusal = this.#refusal(0);
     if (refusal !== undefined) return Reply.rejected(EtcdError.from(refusal));
@@ -128,10 +129,7 @@ export class Proposals {
     this.#options.onQueued();
   }
 
-  /**
-   * Removes and returns the queued requests, in order. The caller hands them to Raft or puts them back with
-   * `requeue`.
-   */
+  /** Removes and returns the queued proposals in order. The caller must pass them to Raft or `requeue` them. */
   takeQueued(): Pending[] {
     const taken = this.#queue;
     this.#queue = [];
@@ -139,9 +137,8 @@ export class Proposals {
   }
 
   /**
-   * Call it when this member stops leading or leads anew. It rejects requests that the member decided as
-   * the former leader and has not proposed yet: they must not reach the log, not even through another
-   * member.
+   * Call when this member loses or regains leadership. Rejects queued proposals that it made during its
+   * previous leadership, which must not reach the log even through another member.
    */
   dropAsLeader(): void {
     const decided = this.#queue.filter(({ asLeader }) => asLeader);
@@ -153,8 +150,8 @@ export class Proposals {
   }
 
   /**
-   * Puts requests back at the head of the queue. Raft did not take them, because there is no leader or it
-   * accepts no proposals now.
+   * Returns proposals to the head of the queue after Raft dropped them, because there is no leader or it is
+   * not accepting proposals.
    */
   requeue(refused: Pending[]): void {
     const waiting = refused.filter((pending) => !pending.reply.isSettled);
@@ -162,8 +159,8 @@ export class Proposals {
   }
 
   /**
-   * Puts the requests of these entries back at the head of the queue. The entries must not have been sent
-   * to the leader.
+   * Returns the proposals for these entries to the head of the queue. The entries must not have been sent to
+   * the leader.
    */
   takeBack(entries: readonly Entry[]): void {
     const byData = new Map(this.#waiting().map((pending) => [pending.data, pending]));
@@ -185,8 +182,8 @@ export class Proposals {
   }
 
   /**
-   * Finds the request that proposed this same data object, which then need not be decoded again. It
-   * searches only near the head; `findById` finds the others.
+   * Finds the proposal with this exact data object, which avoids decoding the entry. Searches only near the
+   * head; `findById` finds the rest.
    */
   findByData(data: Uint8Array): Pending | undefined {
     const line = this.#line;
@@ -199,8 +196,8 @@ export class Proposals {
   }
 
   /**
-   * Finds the request that waits here for this entry. It compares the data too, because ids are not quite
-   * unique: they hold only 16 bits of the member id, and the time of its start.
+   * Finds the local proposal for this entry. Also compares the data, because IDs are not strictly unique:
+   * they contain only 16 bits of the member ID, plus the member's start time.
    */
   findById(id: bigint, data: Uint8Array): Pending | undefined {
     const pending = this.#aside.get(id) ?? this.#waitingAt(this.#placeOf(id));
@@ -212,13 +209,13 @@ export class Proposals {
     return this.#aside.get(id);
   }
 
-  /** Answers the request that `expect` registered under this id. */
+  /** Settles the request that `expect` registered under this ID. */
   complete(id: bigint, error: unknown): void {
     const pending = this.findExpected(id);
     if (pending !== undefined) this.settle(pending, undefined, error);
   }
 
-  /** Answers a request, if it still waits. */
+  /** Settles a proposal if it is still pending. */
   settle(pending: Pending, response: ApplyResponse | undefined, error: unknown): void {
     if (pending.reply.isSettled) return;
     this.#count -= 1;
@@ -229,7 +226,7 @@ export class Proposals {
     else pending.reply.reject(error);
   }
 
-  /** Rejects all requests that have waited too long. */
+  /** Rejects all proposals that have timed out. */
   expire(nowMs: number): void {
     const line = this.#line;
     for (let head = line.at(0); head !== undefined; head = line.at(0)) {
@@ -240,13 +237,13 @@ export class Proposals {
     for (const pending of this.#aside.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);
     }
-    // Filter the queue once for all requests: without a leader there may be tens of thousands.
+    // Filter the queue in one pass, because without a leader it may hold tens of thousands of proposals.
     if (this.#queue.some(({ reply }) => reply.isSettled)) {
       this.#queue = this.#queue.filter(({ reply }) => !reply.isSettled);
     }
   }
 
-  /** Rejects all waiting requests and every later one. */
+  /** Rejects all pending and future proposals. */
   stop(): void {
     this.#stopped = true;
     const all = this.#waiting();
@@ -267,7 +264,7 @@ export class Proposals {
     return [...this.#aside.values(), ...line.filter(({ reply }) => !reply.isSettled)];
   }
 
-  /** The place in the line of the request with this id, or -1. */
+  /** Returns the position in `#inOrder` of the proposal with this ID, or -1. */
   #placeOf(id: bigint): number {
     const line = this.#line;
     let low = 0;
@@ -280,7 +277,7 @@ export class Proposals {
     return line.at(low)?.id === id ? low : -1;
   }
 
-  /** Returns the request at this place if it still waits, after moving it to the head of the line. */
+  /** Returns the proposal at this position if it is still pending, and advances the head to it. */
   #waitingAt(place: number): Pending | undefined {
     const pending = this.#line.at(place);
     if (pending === undefined || pending.reply.isSettled) return undefined;
@@ -288,7 +285,7 @@ export class Proposals {
     return pending;
   }
 
-  /** Removes the first `count` requests from the line. Requests that still wait are set aside. */
+  /** Removes the first `count` proposals from `#inOrder`, moving any still pending to `#outOfOrder`. */
   #pass(count: number): void {
     for (let passed = 0; passed < count; passed++) {
       const pending = this.#line.shift()!;

@@ -25,13 +25,13 @@ const settings = { electionTicks: 10, preVote: false } as MemberSettings;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Member 1 of two, with a log on a disk in memory; the other one is played by the test. */
+/** Member 1 of two, with its WAL on an in-memory disk. The test plays the other member. */
 class TestLeader {
   readonly wal: Wal;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly driver: RaftDriver;
-  /** Messages to the other member that the test has not taken yet. */
+  /** Messages to the other member that the test has not consumed yet. */
   readonly sent: Message[] = [];
   readonly #clock = new ManualClock();
   #applied = 0;
@@ -56,7 +56,7 @@ class TestLeader {
     this.driver = this.#createDriver();
   }
 
-  /** Returns a leader that has applied an entry of its term, because it answers no reads before. */
+  /** Returns a leader that has applied an entry of its own term, since it serves no reads before that. */
   static async elect(): Promise<TestLeader> {
     const wal = await createWal(testEnv(), "wal", { nodeId: OWN, clusterId: 1n });
     const leader = new TestLeader(wal);
@@ -136,7 +136,7 @@ function answerTo(message: Message): Message {
   return Object.assign(answer, { from: PEER, term, context, index });
 }
 
-test("entries are on their way to disk and peers before the reads of the same turn run", async () => {
+test("entries are dispatched to disk and peers before reads from the same Ready run", async () => {
   const leader = await TestLeader.elect();
   const { driver, proposals, reads, wal } = leader;
   const before = wal.last.index;
@@ -146,7 +146,7 @@ test("entries are on their way to disk and peers before the reads of the same tu
   }));
   const round = await leader.take("MsgHeartbeat");
   leader.sent.length = 0;
-  // The core hands out the confirmed read together with the entry.
+  // The core returns the confirmed read and the entry in one Ready.
   const put = proposals.submit("put", PutRequest.create({ key: Buffer.from("k") }), ANONYMOUS);
   driver.receive([answerTo(round)]);
   assert.deepEqual(await read, { isAtDisk: true, isAtPeer: true });
@@ -154,7 +154,7 @@ test("entries are on their way to disk and peers before the reads of the same tu
   await leader.stop();
 });
 
-test("a proposal that a peer sends during a transfer reaches the next leader", async () => {
+test("a proposal forwarded during a leader transfer reaches the next leader", async () => {
   const leader = await TestLeader.elect();
   const { driver } = leader;
   driver.run((node) => node.transferLeader(PEER));

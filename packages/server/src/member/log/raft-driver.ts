@@ -1,13 +1,13 @@
 /**
- * Drives the Raft core: feeds it ticks, messages, proposals and reads, and carries out its output.
+ * Drives the Raft core: feeds it ticks, messages, proposals and reads, and processes its output.
  *
- * The core runs with asynchronous storage writes. Entries go to the WAL as `MsgStorageAppend` and count for
- * this member only when the append has been reported durable; committed entries go to the apply queue as
- * `MsgStorageApply`. Messages to peers that do not depend on our disk (a leader's appends) leave in the
- * same turn, in parallel with the disk write. Everything that arrives during a turn is processed together
- * at its end, so proposals share one log write and reads one round.
+ * The core uses asynchronous storage writes. Entries go to the WAL as `MsgStorageAppend`, and this member
+ * acknowledges them only once they are durable. Committed entries go to the apply queue as `MsgStorageApply`.
+ * Messages that do not depend on the local disk (a leader's appends) are sent in parallel with the disk
+ * write. All input from one event-loop iteration is processed together at its end, so proposals share one WAL
+ * write and reads share one round.
  *
- * Any failure to write ends the member: `onFatal` is called and nothing is acknowledged afterwards.
+ * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -45,20 +45,20 @@ export interface RaftDriverOptions {
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly tickMs: number;
-  /** Takes committed entries; calls back when they have been applied. */
+  /** Applies committed entries and calls `done` when finished. */
   readonly applyEntries: (entries: readonly Entry[], done: () => void) => void;
-  /** Called with entries of the log that another leader's entries have overwritten. */
+  /** Called with log entries that another leader has overwritten. */
   readonly onOverwritten: (entries: readonly Entry[]) => void;
-  /** Replaces the durable state, the WAL and the stable log by a received snapshot. */
+  /** Replaces the durable state, the WAL and the stable log with a received snapshot. */
   readonly installSnapshot: (message: Message) => Promise<void>;
-  /** Sends a snapshot of the current state, which may be newer than the one that `message` names. */
+  /** Sends a snapshot of the current state, which may be newer than the one `message` describes. */
   readonly sendSnapshot: (message: Message) => void;
   readonly onLeaderChange: (leader: NodeId, isLeader: boolean) => void;
   readonly onTick: (nowMs: number) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
-/** A tick that is this late shows that the process was paused. */
+/** A tick this late indicates that the process was paused. */
 const PAUSE_MS = 1_000;
 
 export class RaftDriver {
@@ -67,15 +67,15 @@ export class RaftDriver {
   #stopped = false;
   #leader: NodeId = NONE;
   #isLeader = false;
-  /** Set while a snapshot is being installed: appends wait for it. */
+  /** Set while a snapshot is being installed. Appends wait for it. */
   #installing: Promise<void> | undefined;
-  /** Resolves when everything handed to the WAL so far is durable. */
+  /** Resolves when everything written to the WAL so far is durable. */
   #lastWrite: Promise<void> = Promise.resolve();
-  /** The core's newest hard state. The one in the WAL may have an older commit index. */
+  /** The core's latest hard state. The copy in the WAL may have an older commit index. */
   #hardState: HardState;
   /** True if a proposal could not be forwarded since the last tick. */
   #isLeaderUnreachable = false;
-  /** When the present leader became known; undefined before the first. */
+  /** When the current leader became known. Undefined until there has been a leader. */
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
   readonly #held = new HeldProposals();
@@ -83,7 +83,10 @@ export class RaftDriver {
   #lateHeartbeats = 0;
   /** Monotonic time at which the next tick is due. */
   #nextTickMs: number;
-  /** No request times out before this time: after a pause of the process, answers may be about to arrive. */
+  /**
+   * Proposals do not time out before this time, because responses may be about to arrive after a process
+   * pause.
+   */
   #patientUntilMs = 0;
 
   constructor(options: RaftDriverOptions) {
@@ -96,17 +99,17 @@ export class RaftDriver {
     return this.#leader;
   }
 
-  /** Monotonic ms; undefined before the first leader. */
+  /** When the current leader became known, in monotonic ms. Undefined until there has been a leader. */
   get leaderKnownMs(): number | undefined {
     return this.#leaderKnownMs;
   }
 
-  /** Number of leaders that have become known since the start. */
+  /** The number of leader changes seen since startup. */
   get leaderChanges(): number {
     return this.#leaderChanges;
   }
 
-  /** Number of heartbeats that this member, as the leader, has sent a whole interval late. */
+  /** The number of heartbeats that this member, as the leader, sent a full interval late. */
   get lateHeartbeats(): number {
     return this.#lateHeartbeats;
   }
@@ -130,7 +133,7 @@ export class RaftDriver {
     return () => void this.#leaderListeners.delete(listener);
   }
 
-  /** True while a snapshot is being installed; another one cannot be accepted then. */
+  /** True while a snapshot is being installed, during which no other snapshot can be accepted. */
   get isInstalling(): boolean {
     return this.#installing !== undefined;
   }
@@ -140,7 +143,7 @@ export class RaftDriver {
     await this.#installing?.catch(() => undefined);
   }
 
-  /** Processes the core's input and output at the end of this turn. */
+  /** Schedules processing of the core's input and output at the end of this event-loop iteration. */
   wake(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
@@ -150,7 +153,7 @@ export class RaftDriver {
     });
   }
 
-  /** Takes messages from peers, in order. Messages from removed or unknown members are dropped. */
+  /** Steps peer messages in order. Messages from removed or unknown members are dropped. */
   receive(messages: readonly Message[]): void {
     if (this.#stopped) return;
     this.#guard(() => {
@@ -160,8 +163,8 @@ export class RaftDriver {
   }
 
   /**
-   * Takes a snapshot that is durable here. If the core accepts it, it adopts the snapshot's membership at
-   * once. No older entry may be applied after that, so the installation begins in this turn.
+   * Steps a snapshot that is already durable locally. If the core accepts it, it immediately adopts the
+   * snapshot's membership. No older entry may be applied after that, so installation starts synchronously.
    */
   receiveSnapshot(message: Message): void {
     if (this.#stopped) return;
@@ -175,7 +178,7 @@ export class RaftDriver {
     try {
       this.#options.node.step(message);
     } catch (error) {
-      // Refusals leave the core as it was.
+      // These errors leave the core unchanged.
       const isProposal = isRaftError(error, "ErrProposalDropped");
       const refused =
         isProposal ||
@@ -186,14 +189,14 @@ export class RaftDriver {
     }
   }
 
-  /** Any other refused proposal of a peer is dropped, and times out there. */
+  /** Buffers a peer's proposal during a leader change. Otherwise it is dropped and times out on the peer. */
   #keepForNextLeader(proposal: Message): void {
     const { lead, leadTransferee } = this.#options.node.basicStatus();
     const isLeaderChanging = lead === NONE || leadTransferee !== NONE;
     if (isLeaderChanging) this.#held.add(proposal, this.#options.clock.monotonicMs());
   }
 
-  /** The peers' proposals become this member's, because the next leader takes only those from it. */
+  /** Resubmits buffered proposals with this member as the sender, which the next leader requires. */
   #proposeHeld(): void {
     if (this.#leader === NONE) return;
     for (const message of this.#held.take(this.#options.clock.monotonicMs())) {
@@ -209,8 +212,8 @@ export class RaftDriver {
   }
 
   /**
-   * Proposes a membership change. If no leader accepts it, it is dropped, and the caller's wait for the
-   * entry times out as for any other lost proposal.
+   * Proposes a membership change. If no leader accepts it, it is dropped and the caller times out, as with
+   * any lost proposal.
    */
   proposeConfChange(change: ConfChange): void {
     this.run((node) => {
@@ -222,18 +225,18 @@ export class RaftDriver {
     });
   }
 
-  /** Index of the last entry that a follower is known to have; 0 if unknown. */
+  /** Returns a follower's match index, or 0 if unknown. */
   matchOf(id: NodeId): number {
     return this.#options.node.status().progress.get(id)?.match ?? 0;
   }
 
-  /** The last entry that each member is known to have synced; empty unless this member leads. */
+  /** Returns each member's match index. Empty unless this member is the leader. */
   matches(): ReadonlyMap<NodeId, number> {
     const { progress } = this.#options.node.status();
     return new Map([...progress].map(([id, { match }]) => [id, match]));
   }
 
-  /** True if this member leads, and another one needs a snapshot of it. */
+  /** True if this member is the leader and a follower needs a snapshot. */
   get isSendingSnapshot(): boolean {
     const { progress } = this.#options.node.status();
     return [...progress.values()].some(({ state }) => state === "StateSnapshot");
@@ -243,13 +246,13 @@ export class RaftDriver {
     return this.#options.node.basicStatus();
   }
 
-  /** True if a follower has at least `share` of the leader's log. False if that is unknown. */
+  /** Reports whether a follower has at least `fraction` of the leader's log. False if unknown. */
   isCaughtUp(id: NodeId, share: number): boolean {
     const leaderMatch = this.matchOf(this.#options.id);
     return leaderMatch > 0 && this.matchOf(id) >= leaderMatch * share;
   }
 
-  /** Entries of the leader's log that the member lacks. Only the leader knows. */
+  /** Returns how many entries the member is behind the leader. Only meaningful on the leader. */
   lagOf(id: NodeId): number {
     return this.matchOf(this.#options.id) - this.matchOf(id);
   }
@@ -265,7 +268,7 @@ export class RaftDriver {
       const ready = node.ready();
       if (ready.softState !== undefined) this.#noteLeader(ready.softState);
       this.#dispatch(ready.messages);
-      // Reads come after the messages, so that disk and peers already work while the reads run.
+      // Run reads after dispatching messages, so that they overlap with disk and network I/O.
       for (const read of ready.readStates) {
         this.#options.reads.confirm(read.context, read.index);
       }
@@ -273,7 +276,7 @@ export class RaftDriver {
     }
   }
 
-  /** The only voter campaigns at once: nobody else can lead, so it need not wait for an election timeout. */
+  /** A sole voter campaigns immediately instead of waiting for an election timeout. */
   #campaignIfAlone(): void {
     if (this.#leader !== NONE) return;
     const { node, id } = this.#options;
@@ -286,7 +289,7 @@ export class RaftDriver {
   #propose(): void {
     const { node, proposals } = this.#options;
     if (!proposals.hasQueued || this.#leader === NONE || this.#isLeaderUnreachable) return;
-    // The core may have stepped down since its last output, in the middle of a turn.
+    // The core may have stepped down since its last Ready, earlier in this event-loop iteration.
     if (node.basicStatus().raftState !== "StateLeader") proposals.dropAsLeader();
     const taken = proposals.takeQueued();
     if (taken.length === 0) return;
@@ -319,7 +322,7 @@ export class RaftDriver {
     for (const listener of [...this.#leaderListeners]) listener();
     if (lead === NONE) return;
     this.#proposeHeld();
-    // The former leader's read rounds are never answered, and proposals may have waited for a new leader.
+    // The previous leader will not respond to read rounds, and proposals may be waiting for a leader.
     this.#retryReads(true);
     this.wake();
   }
@@ -341,7 +344,7 @@ export class RaftDriver {
     if (outgoing.length > 0) this.#send(outgoing);
   }
 
-  /** A proposal for a leader that cannot be reached is kept, and forwarded again at the next tick. */
+  /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
     const { transport, proposals } = this.#options;
     for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
@@ -353,7 +356,10 @@ export class RaftDriver {
 
   #append(message: Message): void {
     if (message.snapshot !== undefined) {
-      assert(this.#installing === undefined, "a snapshot arrived while another is installed");
+      assert(
+        this.#installing === undefined,
+        "a snapshot arrived while another was being installed",
+      );
       // Writes that follow the snapshot must not restore an older hard state.
       this.#hardState = hardStateOf(message) ?? this.#hardState;
       const install = this.#options.installSnapshot(message).then(() => {
@@ -374,11 +380,11 @@ export class RaftDriver {
     const known = this.#hardState;
     const hardState = hardStateOf(message) ?? known;
     this.#hardState = hardState;
-    // A commit index alone needs no sync: if it is lost, the leader sends it again.
+    // A commit index change alone needs no sync, because the leader resends it if it is lost.
     const voted = hardState.term !== known.term || hardState.vote !== known.vote;
     const sync = message.entries.length > 0 || voted;
     const write = wal.append({ hardState, entries: message.entries }, { sync });
-    // The responses may confirm entries of earlier messages, so they wait for those writes too.
+    // The responses may acknowledge entries from earlier messages, so wait for those writes too.
     this.#lastWrite = sync ? write : Promise.all([this.#lastWrite, write]).then(() => undefined);
     await this.#lastWrite;
     this.#noteOverwritten(message.entries[0]);
@@ -402,7 +408,7 @@ export class RaftDriver {
     });
   }
 
-  /** Delivers the responses of finished storage work, to the core itself and to peers. */
+  /** Delivers the responses of completed storage work to the local core and to peers. */
   #deliver(responses: readonly Message[]): void {
     if (this.#stopped) return;
     const outgoing: Message[] = [];
@@ -420,7 +426,7 @@ export class RaftDriver {
     clock.setTimer(delay, () => {
       if (this.#stopped) return;
       this.#guard(() => this.#tick());
-      // Ticks missed during a pause of the process are not made up for: they would cause an election.
+      // Do not replay ticks missed during a process pause, because that would trigger an election.
       this.#nextTickMs = Math.max(this.#nextTickMs, clock.monotonicMs()) + tickMs;
       this.#scheduleTick();
     });
@@ -461,7 +467,7 @@ export class RaftDriver {
   }
 }
 
-/** The hard state that a MsgStorageAppend carries; undefined when it did not change. */
+/** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */
 function hardStateOf(message: Message): HardState | undefined {
   if (message.term === 0 && message.vote === NONE && message.commit === 0) return undefined;
   assert(message.term > 0, `hard state without a term: commit ${message.commit}`);

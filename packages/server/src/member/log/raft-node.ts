@@ -8,16 +8,16 @@ export interface RaftNodeOptions {
   readonly id: bigint;
   readonly settings: MemberSettings;
   readonly stableLog: StableLog;
-  /** Index of the last entry that the state machine contains. */
+  /** The applied index. */
   readonly applied: number;
   readonly campaignTermMin?: number;
   readonly env: Pick<Env, "random" | "log">;
 }
 
-/** Limit on the payload of one message; a single longer entry is sent alone. */
+/** Maximum payload of one message. A single larger entry is sent on its own. */
 export const MESSAGE_BYTES_MAX: number = 256 * 1024;
 const INFLIGHT_MESSAGES_MAX = 512;
-/** Limit on what a lagging follower is sent at once, because the leader encodes it in a single turn. */
+/** Maximum bytes in flight to a lagging follower, because the leader encodes them in one event-loop iteration. */
 const INFLIGHT_BYTES_MAX = 4 * 1024 * 1024;
 const COMMITTED_BYTES_MAX = 16 * 1024 * 1024;
 const UNCOMMITTED_BYTES_MAX = 512 * 1024 * 1024;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RequestIds } from "./request-ids.ts";
 
-test("ids rise, and differ from those of another member or a later start", () => {
+test("IDs increase, and differ across members and restarts", () => {
   const START_MS = 1_800_000_000_000;
   const ids = new RequestIds(0xabcd1234n, START_MS);
   const first = Array.from({ length: 1_000 }, () => ids.next());

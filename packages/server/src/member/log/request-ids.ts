@@ -1,8 +1,8 @@
 /**
- * Ids for proposals and read rounds, unique in the cluster and across restarts: 16 bits of the member id,
- * 40 bits that begin as the start time in milliseconds, and 8 bits of counter that carry into them (etcd's
- * idutil). Ids could repeat after a restart only if the member had used 256 of them per millisecond since
- * its last start.
+ * Generates IDs for proposals and read rounds that are unique across the cluster and across restarts, like
+ * etcd's idutil: 16 bits of member ID, 40 bits initialized to the start time in milliseconds, and an 8-bit
+ * counter that carries into them. IDs repeat after a restart only if the member averaged 256 IDs per
+ * millisecond since its last start.
  */
 const LOW_BITS = 48n;
 const COUNTER_BITS = 8n;

@@ -22,7 +22,7 @@ function setUp(): StableLog {
   });
 }
 
-test("the log returns its entries, and tells compacted entries from future ones", () => {
+test("the log returns its entries, and distinguishes compacted from unavailable ones", () => {
   const log = setUp();
   assert.deepEqual([log.firstIndex(), log.lastIndex(), log.bytes], [6, 10, 50]);
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("the log returns its entries, and tells compacted entries from future ones"
   assert.throws(() => log.entries(6, 12, 100), /beyond last/);
 });
 
-test("appending replaces the entries from the same index on, and refuses gaps", () => {
+test("append overwrites entries from the same index on, and rejects gaps", () => {
   const log = setUp();
   log.append([entry(8, 2, 1), entry(9, 2, 1)]);
   assert.deepEqual([log.lastIndex(), log.term(7), log.term(8), log.bytes], [9, 1, 2, 22]);
@@ -68,7 +68,7 @@ test("the log is compacted only up to its checkpoint", () => {
   assert.equal(log.snapshot().metadata.index, 20);
 });
 
-test("only a few large entries are packed in one turn, but at least as many as were appended", () => {
+test("only a few large entries are packed at a time, but at least as many as were appended", () => {
   const log = setUp();
   const data = Buffer.alloc(256 * 1024);
   const long = Array.from({ length: 5000 }, (_none, at): Entry => {

@@ -1,7 +1,7 @@
 /**
- * The stable part of the Raft log, in memory: entries before and after the last checkpoint, all of which
- * the WAL holds too. Entries older than the checkpoint are kept for followers that lag a little; one that
- * lags more gets a snapshot.
+ * The in-memory copy of the stable Raft log. It holds entries from before and after the last checkpoint, all
+ * of which are also in the WAL. Entries older than the checkpoint are retained for slightly lagging
+ * followers; a follower that is further behind gets a snapshot.
  */
 import { assert } from "../../lib/assert.ts";
 import { RaftError } from "../../raft/errors.ts";
@@ -18,11 +18,11 @@ import type { LogStorage } from "../../raft/storage.ts";
 import { PackedEntries } from "./packed-entries.ts";
 
 /**
- * At most this many recent entries, and at least half as many, are not packed. Unapplied entries should
- * remain the objects that were proposed, because any other object must be decoded again.
+ * Between half this many and this many recent entries stay unpacked. Unapplied entries should remain the
+ * objects that were proposed, because copies have to be decoded.
  */
 const RECENT_MAX = 4096;
-/** Limit on the bytes copied in one turn, which takes about a millisecond. */
+/** Maximum bytes copied per event-loop iteration, which takes about a millisecond. */
 const PACKED_BYTES_MAX = 1024 * 1024;
 
 /** A position in the log. */
@@ -59,7 +59,7 @@ export class StableLog implements LogStorage {
     this.append(contents.entries);
   }
 
-  /** Payload bytes of the entries held. */
+  /** Total payload bytes of the retained entries. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -103,7 +103,7 @@ export class StableLog implements LogStorage {
     return { metadata: this.#checkpoint, data: EMPTY_BYTES };
   }
 
-  /** Adds durable entries. They replace all entries from the first one's index on. */
+  /** Appends durable entries, replacing any existing entries at or after the first one's index. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -125,7 +125,7 @@ export class StableLog implements LogStorage {
     this.#hardState = state;
   }
 
-  /** The state machine is durable up to here. */
+  /** Records the position up to which the state machine is durable. */
   setCheckpoint(checkpoint: SnapshotMetadata): void {
     assert(
       checkpoint.index >= this.#checkpoint.index,
@@ -134,7 +134,7 @@ export class StableLog implements LogStorage {
     this.#checkpoint = checkpoint;
   }
 
-  /** Forgets entries up to and including `index`, which lies at or below the checkpoint. */
+  /** Discards entries up to and including `index`, which must not exceed the checkpoint. */
   compact(index: number): void {
     if (index <= this.#previous.index) return;
     assert(index <= this.#checkpoint.index, `compact ${index} beyond ${this.#checkpoint.index}`);
@@ -147,7 +147,7 @@ export class StableLog implements LogStorage {
     this.#previous = { index, term };
   }
 
-  /** The lowest index to compact to, so that at most `bytes` remain. */
+  /** Returns the lowest compaction index that leaves at most `bytes`. */
   indexRetaining(bytes: number): number {
     const end = this.lastIndex() + 1;
     let [low, high] = [this.firstIndex(), end];
@@ -159,7 +159,7 @@ export class StableLog implements LogStorage {
     return low - 1;
   }
 
-  /** Replaces the whole log by a received snapshot. */
+  /** Replaces the whole log with a received snapshot. */
   reset(snapshot: SnapshotMetadata): void {
     this.#previous = { index: snapshot.index, term: snapshot.term };
     this.#packed.clear();
@@ -188,8 +188,8 @@ export class StableLog implements LogStorage {
   }
 
   /**
-   * Packs the older half of the recent entries, or as many as one turn has time to copy. It packs at least
-   * `countMin` entries, to keep pace with appends.
+   * Packs the older half of the recent entries, limited by `PACKED_BYTES_MAX`. Packs at least `countMin`
+   * entries, to keep up with appends.
    */
   #pack(countMin: number): void {
     const countMax = this.#recent.length - RECENT_MAX / 2;
@@ -204,7 +204,7 @@ export class StableLog implements LogStorage {
     for (const entry of this.#recent.splice(0, count)) this.#packed.push(entry);
   }
 
-  /** Forgets the entry at `index` and all after it. `index` is at most one after the last entry. */
+  /** Discards the entry at `index` and all later ones. `index` is at most one past the last entry. */
   #truncate(index: number): void {
     this.#bytes -= this.#bytesIn(index, this.lastIndex() + 1);
     this.#recent.length = Math.max(0, Math.min(this.#recent.length, index - this.#firstRecent));

@@ -34,7 +34,7 @@ async function run(
   return compacted;
 }
 
-test("periodic keeps one period and compacts once a period", async () => {
+test("periodic mode retains one period and compacts once per period", async () => {
   const compacted = await run({ mode: "periodic", periodMs: 10 * MINUTE_MS }, 30);
   assert.deepEqual(compacted, [
     [10, 1],
@@ -43,7 +43,7 @@ test("periodic keeps one period and compacts once a period", async () => {
   ]);
 });
 
-test("a period of more than an hour is kept whole, and compacted hourly", async () => {
+test("a period longer than an hour is fully retained and compacted hourly", async () => {
   const compacted = await run({ mode: "periodic", periodMs: 120 * MINUTE_MS }, 240);
   assert.deepEqual(compacted, [
     [120, 1],
@@ -52,7 +52,7 @@ test("a period of more than an hour is kept whole, and compacted hourly", async 
   ]);
 });
 
-test("revision keeps a number of revisions, and compacts every five minutes", async () => {
+test("revision mode retains a number of revisions and compacts every five minutes", async () => {
   const compacted = await run({ mode: "revision", revisions: 7 }, 15);
   assert.deepEqual(compacted, [
     [10, 4],
@@ -60,13 +60,13 @@ test("revision keeps a number of revisions, and compacts every five minutes", as
   ]);
 });
 
-test("only the leader compacts, and off means off", async () => {
+test("only the leader compacts, and only when enabled", async () => {
   const followed = await run({ mode: "periodic", periodMs: 10 * MINUTE_MS }, 30, () => false);
   assert.deepEqual(followed, []);
   assert.deepEqual(await run({ mode: "off" }, 30), []);
 });
 
-test("another compaction counts from the moment that it is set, and the same one goes on", async () => {
+test("changing the policy restarts the schedule, and setting the same policy does not", async () => {
   const periodic = (minutes: number): AutoCompaction => {
     return { mode: "periodic", periodMs: minutes * MINUTE_MS };
   };

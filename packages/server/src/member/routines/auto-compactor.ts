@@ -1,11 +1,11 @@
 /**
- * Automatic compaction (`--auto-compaction-mode`, `--auto-compaction-retention`), as in etcd. Only the
- * leader proposes it.
+ * Automatic compaction (`--auto-compaction-mode`, `--auto-compaction-retention`), as in etcd. Only the leader
+ * proposes compactions.
  *
- * - `periodic` keeps the history of the last `periodMs`. An interval is one period, but at most an hour.
- *   The current revision is noted ten times per interval. Once per interval the store is compacted to the
- *   revision of one period ago.
- * - `revision` keeps the last `revisions` revisions, and compacts every five minutes.
+ * - `periodic` retains the revisions of the last `periodMs`. The interval is one period, capped at an hour.
+ *   The current revision is sampled ten times per interval, and once per interval the store is compacted to
+ *   the sample from one period ago.
+ * - `revision` retains the last `revisions` revisions, and compacts every five minutes.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
@@ -14,7 +14,7 @@ import type { Proposals } from "../log/proposals.ts";
 import type { AutoCompaction } from "../../config/auto-compaction.ts";
 
 export interface AutoCompactorOptions {
-  /** A function, because the cluster may set another one. */
+  /** A function, because a cluster setting can change the policy at run time. */
   readonly compaction: () => AutoCompaction;
   readonly isLeader: () => boolean;
   readonly currentRevision: () => number;
@@ -29,7 +29,7 @@ const SAMPLES_PER_INTERVAL = 10;
 export class AutoCompactor {
   readonly #options: AutoCompactorOptions;
   #compaction: AutoCompaction;
-  /** Revisions at the last sampling times, oldest first; the oldest is one period old. */
+  /** Sampled revisions, oldest first. The oldest is one period old. */
   #samples: number[] = [];
   #nextSampleMs: number | undefined;
   #nextCompactionMs = 0;
@@ -40,7 +40,7 @@ export class AutoCompactor {
     this.#compaction = options.compaction();
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     this.#follow(this.#options.compaction());
     const compaction = this.#compaction;
@@ -59,7 +59,7 @@ export class AutoCompactor {
     }
   }
 
-  /** Another compaction begins as if the process did. */
+  /** Restarts the schedule if the policy has changed, as on process startup. */
   #follow(compaction: AutoCompaction): void {
     if (compaction === this.#compaction) return;
     const isSame = JSON.stringify(compaction) === JSON.stringify(this.#compaction);
@@ -80,10 +80,7 @@ export class AutoCompactor {
     return this.#intervalMs / SAMPLES_PER_INTERVAL;
   }
 
-  /**
-   * History is counted from the start of this process, because it does not know when earlier revisions were
-   * made.
-   */
+  /** Retention is measured from now, because this process has no samples for earlier revisions. */
   #start(nowMs: number): void {
     const compaction = this.#compaction;
     const isPeriodic = compaction.mode === "periodic";

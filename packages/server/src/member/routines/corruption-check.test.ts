@@ -9,7 +9,7 @@ const answersOf = (...hashes: number[]) =>
   hashes.map((hash, i) => ({ id: BigInt(i + 1), hash, compactRevision: 1 }));
 const ids = (found: readonly { readonly id: bigint }[]): bigint[] => found.map(({ id }) => id);
 
-test("corruption: members that differ from the majority are wrong; without a majority all are suspect", () => {
+test("corruption: members that differ from the majority are flagged, or all of them if there is no majority", () => {
   assert.deepEqual(ids(findDeviant(answersOf(7, 7, 7), 3)), []);
   assert.deepEqual(ids(findDeviant(answersOf(7, 8, 7), 3)), [2n]);
   assert.deepEqual(ids(findDeviant(answersOf(7, 8), 2)), [1n, 2n]);
@@ -27,7 +27,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} } as unknown as Log;
 const answer = (hash: number, compactRevision = 1): Promise<HashKVResponse> =>
   Promise.resolve(HashKVResponse.create({ hash, compactRevision }));
 
-/** The check of member 1 at revision 9, and the members that it raises the alarm for. */
+/** Returns member 1's check at revision 9, and the members for which it raises the alarm. */
 function checkOf(
   options: Pick<CorruptionCheckOptions, "hashOf"> & Partial<CorruptionCheckOptions>,
 ) {
@@ -48,7 +48,7 @@ function checkOf(
   return { check, clock, raised };
 }
 
-test("corruption: the leader waits for members that are behind, and raises an alarm for those that differ", async () => {
+test("corruption: the leader waits for lagging members and raises an alarm for mismatched ones", async () => {
   const asked = new Map<bigint, number>();
   const { check, clock, raised } = checkOf({
     members: () => [1n, 2n, 3n, 4n],
@@ -68,11 +68,11 @@ test("corruption: the leader waits for members that are behind, and raises an al
   }
   await done;
   assert.equal(asked.get(2n), 3);
-  // Two of four members are not a majority, so all that answered are suspect.
+  // Two of four members are not a majority, so all that responded are flagged.
   assert.deepEqual(raised, [1n, 2n, 3n]);
 });
 
-test("corruption: the newest compaction that all members have finished is compared, once", async () => {
+test("corruption: the latest compaction completed by all members is compared once", async () => {
   const asked: number[] = [];
   const { check, raised } = checkOf({
     compactedRevisions: () => [3, 5, 7],
@@ -88,7 +88,7 @@ test("corruption: the newest compaction that all members have finished is compar
   assert.deepEqual(asked, [7, 5, 7]);
 });
 
-test("corruption: a member that differs from another does not take part", async () => {
+test("corruption: a member that differs from a peer refuses to start", async () => {
   const of = (...hashes: (number | undefined)[]): Promise<void> =>
     checkOf({
       hashOf: (id) => {
@@ -109,7 +109,7 @@ test("corruption: members with other compacted revisions do not prevent a start"
   await check.checkAtStart();
 });
 
-test("corruption: a member with damaged records is not compared, raises no alarm, and is not reported as sound", async () => {
+test("corruption: a member with corrupt records is not compared, raises no alarm, and is not reported as passing", async () => {
   const damaged = (): Promise<never> =>
     Promise.reject(new EtcdError(15, 'kvorum: damaged on this member: key "k" at revision 2'));
   for (const damagedId of [1n, 2n]) {

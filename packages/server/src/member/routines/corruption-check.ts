@@ -1,7 +1,7 @@
 /**
- * Compares the members' data by hashes. The leader does so at intervals, and raises the CORRUPT alarm for
- * members that differ from the majority; the cluster then refuses writes until an operator has acted. A
- * member may also compare itself with the others when it starts, and refuses to take part if it differs.
+ * Detects divergence by comparing members' hashes. The leader checks periodically and raises the CORRUPT
+ * alarm for members that differ from the majority, after which the cluster rejects writes until an operator
+ * intervenes. A member can also compare itself with its peers at startup, and refuses to start on a mismatch.
  */
 import {
   AlarmRequest_AlarmAction,
@@ -18,16 +18,16 @@ import { StartError } from "../founding/founding.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 const RETRY_MS = 100;
-/** Number of times that a member is asked if it has not reached the revision yet. */
+/** Maximum attempts for a member that has not reached the revision yet. */
 const TRIES = 50;
 
 export interface CorruptionCheckOptions {
   readonly memberId: bigint;
   readonly members: () => readonly bigint[];
   readonly currentRevision: () => number;
-  /** Revisions of the last compactions that are finished here. Members remember the hashes of these. */
+  /** The revisions of the most recent completed local compactions, whose hashes members cache. */
   readonly compactedRevisions: () => readonly number[];
-  /** Asks a member, or this one itself, for its hash; undefined if it cannot be reached. */
+  /** Requests the hash of a member, which may be this one. Returns undefined if it is unreachable. */
   readonly hashOf: (id: bigint, revision: number) => Promise<HashKVResponse> | undefined;
   readonly proposals: Pick<Proposals, "submit">;
   readonly clock: Clock;
@@ -42,21 +42,24 @@ interface Answer {
 
 export class CorruptionCheck {
   readonly #options: CorruptionCheckOptions;
-  /** Compactions up to this revision are known to be alike on all members. */
+  /** Compaction hashes up to this revision are known to match on all members. */
   #checkedRevision = 0;
 
   constructor(options: CorruptionCheckOptions) {
     this.#options = options;
   }
 
-  /** Compares at the newest revision. Resolves when all members have been asked and the alarms are raised. */
+  /**
+   * Compares hashes at the current revision. Resolves after all members are queried and any alarms are
+   * raised.
+   */
   async check(): Promise<void> {
     await this.#compare(this.#options.currentRevision());
   }
 
   /**
-   * Compares at the newest unchecked compaction that all members have finished. This costs next to nothing,
-   * because each member computed the hash while it compacted.
+   * Compares hashes at the latest unchecked compaction that all members have completed. This is nearly free,
+   * because each member computed the hash during compaction.
    */
   async checkCompactions(): Promise<void> {
     const { compactedRevisions, log } = this.#options;
@@ -72,9 +75,8 @@ export class CorruptionCheck {
   }
 
   /**
-   * Call it before this member takes part. Rejects with StartError if another member has different data at
-   * this member's newest revision. Members that do not answer, or have compacted differently, are not
-   * compared.
+   * Call before starting Raft. Rejects with StartError if another member has different data at this member's
+   * current revision. Skips members that do not respond or have a different compact revision.
    */
   async checkAtStart(): Promise<void> {
     const { memberId, members, currentRevision, log } = this.#options;
@@ -82,15 +84,15 @@ export class CorruptionCheck {
     const others = members().filter((id) => id !== memberId);
     const asked = await Promise.all(others.map((id) => this.#ask(id, revision, 1)));
     const answers = asked.filter((answer) => answer !== undefined);
-    // The own hash reads the whole store, so it is only computed if others have answered. Nobody answers
-    // while a whole cluster starts.
+    // The local hash scans the whole store, so compute it only if a peer responded. None does while the whole
+    // cluster is starting.
     const own = answers.length === 0 ? undefined : await this.#ask(memberId, revision, 1);
     const isUnlike = ({ hash, compactRevision }: Answer): boolean =>
       compactRevision === own?.compactRevision && hash !== own.hash;
     if (answers.some(isUnlike)) {
       throw new StartError(`${formatId(memberId)} found data inconsistency with peers`);
     }
-    // There is no own hash if records are damaged. Reading them fails, which is not an inconsistency.
+    // The local hash fails if records are corrupt. That is a read error, not an inconsistency.
     if (answers.length > 0 && own === undefined) return;
     log.info("initial corruption checking passed; no corruption", {
       revision,
@@ -116,7 +118,7 @@ export class CorruptionCheck {
     return answers.length === ids.length && isComparable;
   }
 
-  /** Undefined if the member does not answer; the next check asks again. */
+  /** Resolves to undefined if the member does not respond. The next check retries. */
   async #ask(id: bigint, revision: number, triesMax: number): Promise<Answer | undefined> {
     const { hashOf, clock, log } = this.#options;
     for (let tries = 1; ; tries++) {
@@ -127,7 +129,11 @@ export class CorruptionCheck {
       } catch (error) {
         const isBehind = error instanceof EtcdError && error.is(EtcdErrors.futureRevision);
         if (!isBehind || tries === triesMax) {
-          log.warn("cannot compare with a member", { "member-id": formatId(id), revision, error });
+          log.warn("failed to fetch a member's hash for comparison", {
+            "member-id": formatId(id),
+            revision,
+            error,
+          });
           return undefined;
         }
         await sleep(clock, RETRY_MS);
@@ -143,8 +149,8 @@ export class CorruptionCheck {
 }
 
 /**
- * Returns the members that differ from the majority of all members, or all comparable ones if no majority
- * agrees. Hashes cover what compaction has left, so only members with the same compacted revision are
+ * Returns the members that differ from the majority of all members, or all comparable members if there is no
+ * majority. Hashes cover only uncompacted revisions, so only members with the same compact revision are
  * compared.
  */
 export function findDeviant(answers: readonly Answer[], members: number): readonly Answer[] {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { defragmentForGain } from "./defragment-for-gain.ts";
 
-test("the store is defragmented if that frees enough, and a failure is only logged", async () => {
+test("the store is defragmented if that frees enough space, and a failure is only logged", async () => {
   const space = { sizeBytes: 100, sizeInUseBytes: 60 };
   const events: string[] = [];
   const log = {

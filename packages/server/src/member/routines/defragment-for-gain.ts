@@ -8,8 +8,8 @@ export interface Defragmentation {
 }
 
 /**
- * Defragments the store if that frees at least `bytesMin`, according to the sizes that a status reports.
- * Never rejects.
+ * Defragments the store if that would free at least `bytesMin`, based on the sizes reported by Status. Never
+ * rejects.
  */
 export async function defragmentForGain(
   bytesMin: number,
