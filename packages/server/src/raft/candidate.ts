@@ -8,8 +8,8 @@ import { handleSnapshot } from "./replication/handle-snapshot.ts";
 import { broadcastAppend } from "./replication/send.ts";
 
 /**
- * Candidates and pre-candidates count the answers to their own kind of request, and become followers when
- * another member leads the term.
+ * Handles a message as a candidate or pre-candidate: tallies the responses to its own kind of vote request,
+ * and becomes a follower when another member is the leader of the term.
  */
 export function stepCandidate(raft: Raft, message: Message): void {
   switch (message.type) {
@@ -45,7 +45,7 @@ export function stepCandidate(raft: Raft, message: Message): void {
 function handleVoteResponse(raft: Raft, message: Message): void {
   const wanted = raft.state === "StatePreCandidate" ? "MsgPreVoteResp" : "MsgVoteResp";
   if (message.type !== wanted) {
-    // A late answer to the pre-vote that led to this candidacy.
+    // A late response to the pre-vote that led to this candidacy.
     return;
   }
   raft.tracker.recordVote(message.from, !message.reject);

@@ -18,12 +18,12 @@ function entries(first: number, last: number, bytes = 1): Entry[] {
   }));
 }
 
-/** An append of the entries behind `index` up to `last`. */
+/** Returns an append of the entries in (`index`, `last`]. */
 function append(to: bigint, index: number, last: number, fields: Partial<Message> = {}): Message {
   return message("MsgApp", to, { index, logTerm: 2, entries: entries(index + 1, last), ...fields });
 }
 
-test("appends of one turn to one follower become one, with the last commit index", () => {
+test("appends to the same follower are merged and carry the latest commit index", () => {
   const given = [
     append(2n, 10, 12, { commit: 8 }),
     append(3n, 10, 12, { commit: 8 }),
@@ -42,7 +42,7 @@ test("appends of one turn to one follower become one, with the last commit index
   );
 });
 
-test("appends that do not follow each other stay apart, and so do long ones", () => {
+test("non-contiguous or large appends are not merged", () => {
   const apart: Message[][] = [
     [append(2n, 10, 12), append(2n, 13, 14)],
     [append(2n, 10, 12), append(2n, 10, 12)],
@@ -54,7 +54,7 @@ test("appends that do not follow each other stay apart, and so do long ones", ()
   assert.deepEqual(coalesceMessages(long, 4), [append(2n, 10, 14), append(2n, 14, 15)]);
 });
 
-test("the last acknowledgement replaces earlier ones, but not refusals", () => {
+test("the last acknowledgment replaces earlier ones, but not rejections", () => {
   const ack = (index: number, fields: Partial<Message> = {}): Message =>
     message("MsgAppResp", 2n, { index, ...fields });
   assert.deepEqual(coalesceMessages([ack(5), ack(7), ack(7), ack(9)], NO_LIMIT), [ack(9)]);
@@ -66,7 +66,7 @@ test("the last acknowledgement replaces earlier ones, but not refusals", () => {
   for (const given of apart) assert.deepEqual(coalesceMessages(given, NO_LIMIT), given);
 });
 
-test("nothing else is joined", () => {
+test("other messages are not merged", () => {
   const context = Buffer.from("c");
   const given = [
     message("MsgHeartbeat", 2n, { context }),

@@ -1,9 +1,10 @@
 /**
- * Joins messages that leave in one turn. A leader sends separate messages for each proposal and for each newly
- * committed index, and each message costs its receiver a pass through the core and an answer.
+ * Coalesces the messages sent in one event-loop iteration. A leader sends a separate message for each
+ * proposal and each newly committed index, and each message costs its receiver a pass through the core and a
+ * response.
  *
- * Raft tolerates lost messages, so an acknowledgement that a later one includes is left out. The messages to
- * one receiver keep their order.
+ * Raft tolerates message loss, so an acknowledgment that a later one supersedes is dropped. Messages to the
+ * same receiver keep their order.
  */
 import { payloadsSize } from "./log/entry-size.ts";
 import { createMessage, type Message, type NodeId } from "./messages.ts";
@@ -14,7 +15,7 @@ interface Last {
   bytes: number;
 }
 
-/** Joined appends have at most `bytesMax` of payload. The given messages are not changed. */
+/** A merged append carries at most `bytesMax` of payload. The input messages are not modified. */
 export function coalesceMessages(messages: readonly Message[], bytesMax: number): Message[] {
   const coalesced: Message[] = [];
   const lastTo = new Map<NodeId, Last>();
@@ -52,7 +53,7 @@ function tryJoin(first: Message, second: Message): Message | undefined {
   return joined;
 }
 
-/** True if the message carries more than entries or an acknowledgement. */
+/** True if the message carries more than entries or an acknowledgment, and so cannot be merged. */
 function isParticular({ reject, context, snapshot }: Message): boolean {
   return reject || context.length > 0 || snapshot !== undefined;
 }

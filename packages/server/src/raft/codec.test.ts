@@ -29,7 +29,7 @@ import {
   snapshotMetadata,
 } from "./testing/arbitraries.ts";
 
-/** A plain copy, equal for equal contents, whatever kind of byte array or object holds them. */
+/** Returns a plain copy that compares equal for equal contents, regardless of the byte array or object type. */
 function canonical(value: unknown): unknown {
   if (value instanceof Uint8Array) return [...value];
   if (Array.isArray(value)) return value.map(canonical);
@@ -45,7 +45,7 @@ function roundTrips<T>(
   encode: (value: T) => Uint8Array,
   decode: (bytes: Uint8Array) => T,
 ): void {
-  test(`${name} survives encoding`, () => {
+  test(`${name} round-trips through encoding`, () => {
     fc.assert(
       fc.property(values, (value) => {
         assert.deepEqual(canonical(decode(encode(value))), canonical(value));
@@ -53,7 +53,7 @@ function roundTrips<T>(
     );
   });
 
-  test(`${name} cut short or followed by more is refused`, () => {
+  test(`${name} that is truncated or has trailing bytes is rejected`, () => {
     fc.assert(
       fc.property(values, fc.nat(), (value, at) => {
         const bytes = encode(value);
@@ -63,7 +63,7 @@ function roundTrips<T>(
     );
   });
 
-  test(`decoding noise as ${name} yields a value or a CodecError`, () => {
+  test(`decoding random bytes as ${name} yields a value or a CodecError`, () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
         try {
@@ -97,7 +97,7 @@ roundTrips("a ConfState", confStates, encodeConfState, decodeConfState);
 roundTrips("snapshot metadata", snapshotMetadata, encodeSnapshotMetadata, decodeSnapshotMetadata);
 roundTrips("a message", peerMessages, encodeMessage, decodeMessage);
 
-test("a membership change survives its way through an entry", () => {
+test("a membership change round-trips through an entry", () => {
   fc.assert(
     fc.property(confChanges, (change) => {
       const { type, data } = encodeConfChange(change);
@@ -107,7 +107,7 @@ test("a membership change survives its way through an entry", () => {
   );
 });
 
-test("leaving a joint configuration takes no bytes", () => {
+test("the change that leaves a joint configuration encodes to zero bytes", () => {
   const change = {
     transition: "ConfChangeTransitionAuto" as const,
     changes: [],
@@ -127,13 +127,13 @@ test("varints hold every safe integer", () => {
   );
 });
 
-test("a varint beyond the safe integers or without end is refused", () => {
+test("an unsafe or unterminated varint is rejected", () => {
   const tooLarge = Buffer.from("ffffffffffffff7f", "hex");
   assert.throws(() => new ByteReader(tooLarge).varint(), CodecError);
   assert.throws(() => new ByteReader(Buffer.alloc(16, 0xff)).varint(), CodecError);
 });
 
-test("a count of more items than bytes remain is refused before anything is allocated", () => {
+test("an item count that exceeds the remaining bytes is rejected before allocation", () => {
   const writer = new ByteWriter();
   writer.varint(Number.MAX_SAFE_INTEGER);
   assert.throws(() => decodeConfState(writer.bytes()), CodecError);
@@ -153,7 +153,7 @@ test("local messages have no encoding", () => {
   assert.throws(() => encodeMessage(toDisk), InvariantError);
 });
 
-test("a peer cannot pass for the local storage", () => {
+test("a peer cannot impersonate the local storage", () => {
   const message = createMessage("MsgAppResp", 1n);
   message.from = 2n;
   const bytes = Buffer.from(encodeMessage(message));

@@ -1,13 +1,13 @@
 /**
- * Raft's types as bytes, for the write-ahead log and for peers.
+ * Binary encoding of the Raft types, for the write-ahead log and for peers.
  *
- * Each type has a `write` that appends to a ByteWriter, a `read` that takes its part from a ByteReader, and
- * here an `encode` and a `decode` of a whole buffer. Decoding throws CodecError on anything that is not exactly
- * one value. Byte strings in decoded values (entry data, contexts, snapshot data) are views of the input: a
- * caller that reuses the input buffer must copy them first.
+ * Each type has a `write` that appends to a ByteWriter, and a `read` that consumes from a ByteReader. This
+ * file adds `encode` and `decode` for whole buffers. Decoding throws CodecError on anything that is not
+ * exactly one value. Byte strings in decoded values (entry data, contexts, snapshot data) are views of the
+ * input: a caller that reuses the input buffer must copy them first.
  *
- * The formats are private to Kvorum and carry no version of their own; the file or the handshake
- * around them does.
+ * The formats are private to Kvorum and carry no version of their own; the enclosing file or the handshake
+ * does.
  */
 import { asConfChangeV2, type AnyConfChange, isConfChangeV2 } from "./confchange/conf-change.ts";
 import { ByteReader } from "./codec/byte-reader.ts";
@@ -40,7 +40,7 @@ import type {
   SnapshotMetadata,
 } from "./messages.ts";
 
-/** The most bytes that an encoded entry has besides its data. */
+/** An upper bound on the size of an encoded entry, excluding its data. */
 const ENTRY_HEADER_BYTES = 32;
 
 export function encodeEntry(entry: Entry): Uint8Array {
@@ -75,7 +75,7 @@ export function decodeSnapshotMetadata(bytes: Uint8Array): SnapshotMetadata {
   return decode(readSnapshotMetadata, bytes);
 }
 
-/** Only for messages between members; a local one is a broken invariant. */
+/** Encodes a message between members. Passing a local message is an invariant violation. */
 export function encodeMessage(message: Message): Uint8Array {
   return encode(writeMessage, message);
 }
@@ -85,14 +85,14 @@ export function decodeMessage(bytes: Uint8Array): Message {
   return decode(readMessage, bytes);
 }
 
-/** A membership change as the entry that carries it through the log. */
+/** Encodes a membership change as the type and data of a log entry. */
 export function encodeConfChange(change: AnyConfChange): { type: EntryType; data: Uint8Array } {
   return isConfChangeV2(change)
     ? { type: "EntryConfChangeV2", data: encode(writeConfChangeV2, change) }
     : { type: "EntryConfChange", data: encode(writeConfChange, change) };
 }
 
-/** The membership change in an entry of type EntryConfChange or EntryConfChangeV2. */
+/** Decodes the membership change in an entry of type EntryConfChange or EntryConfChangeV2. */
 export function decodeConfChange(entry: Entry): AnyConfChange {
   return entry.type === "EntryConfChange"
     ? decodeConfChangeV1(entry.data)
@@ -107,7 +107,7 @@ function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   return decode(readConfChangeV2, bytes);
 }
 
-/** The membership change of an entry in its general form. */
+/** Decodes the membership change in an entry and converts it to a ConfChangeV2. */
 export function decodeAsConfChangeV2(entry: Entry): ConfChangeV2 {
   return asConfChangeV2(decodeConfChange(entry));
 }

@@ -10,19 +10,19 @@ export interface RaftLogger {
   error(message: string): void;
 }
 
-/** The only randomness of the core: a uniform integer in [0, n). */
+/** The core's only source of randomness. Returns a uniform integer in [0, n). */
 export interface RaftRandom {
   nextInt(n: number): number;
 }
 
 /**
- * `ReadOnlySafe` asks a quorum whether the leader still leads. `ReadOnlyLeaseBased` trusts the
- * election timeout instead and is unsafe where clocks jump or the process may pause.
+ * `ReadOnlySafe` confirms leadership with a quorum. `ReadOnlyLeaseBased` relies on the election timeout
+ * instead, and is unsafe if clocks jump or the process pauses.
  */
 export type ReadOnlyOption = "ReadOnlySafe" | "ReadOnlyLeaseBased";
 
 export interface Config {
-  /** Identity of the local member; not zero, not a local target. */
+  /** The id of the local member. Must not be zero or a local message target. */
   id: NodeId;
   /**
    * Ticks without a message from the leader after which a follower campaigns; the actual timeout is
@@ -31,36 +31,48 @@ export interface Config {
   electionTick: number;
   /** Ticks between two heartbeats of a leader. */
   heartbeatTick: number;
-  /** Where the stable log, the hard state and the membership are read from. */
+  /** The source of the stable log, the hard state and the membership. */
   storage: LogStorage;
   random: RaftRandom;
   logger?: RaftLogger;
-  /** Restart only: entries up to here are not handed out for applying again. */
+  /**
+   * The last applied index, set only on restart. Entries up to this index are not returned for applying
+   * again.
+   */
   applied?: number;
-  /** Storage work goes out as messages and comes back as responses; `advance` is not used. */
+  /** If true, storage work is issued as messages and completed by their responses, and `advance` is not used. */
   asyncStorageWrites?: boolean;
-  /** Bytes of entries per MsgApp; at least one entry is always sent. Default: no limit. */
+  /** The maximum size of the entries in one MsgApp. At least one entry is always sent. Default: no limit. */
   maxSizePerMsg?: number;
-  /** Bytes of committed entries handed out and not yet applied. Default: `maxSizePerMsg`. */
+  /**
+   * The maximum size of committed entries that have been returned in a Ready but not yet applied. Default:
+   * `maxSizePerMsg`.
+   */
   maxCommittedSizePerReady?: number;
-  /** Payload bytes of a leader's uncommitted tail; more is refused. Default: no limit. */
+  /**
+   * The maximum payload size of a leader's uncommitted entries. Further proposals are dropped. Default: no
+   * limit.
+   */
   maxUncommittedEntriesSize?: number;
-  /** MsgApps in flight to one follower while it replicates. */
+  /** The maximum number of in-flight MsgApps to one follower in `StateReplicate`. */
   maxInflightMsgs: number;
-  /** Payload bytes in flight to one follower; at least `maxSizePerMsg`. Default: no limit. */
+  /** The maximum in-flight payload bytes to one follower. Must be at least `maxSizePerMsg`. Default: no limit. */
   maxInflightBytes?: number;
-  /** ReadIndex requests awaiting the term's first commit or a quorum; more are dropped. */
+  /**
+   * The maximum number of ReadIndex requests waiting for the term's first commit or for a quorum. Further
+   * ones are dropped.
+   */
   maxPendingReads?: number;
-  /** The leader steps down when a quorum is silent for an election timeout. */
+  /** If true, the leader steps down when a quorum has been inactive for an election timeout. */
   checkQuorum?: boolean;
-  /** Ask for votes before raising the term (thesis §9.6). */
+  /** Enables the pre-vote phase before incrementing the term (thesis §9.6). */
   preVote?: boolean;
-  /** A candidate skips the terms below this one. */
+  /** The minimum term in which this member campaigns. Lower terms are skipped. */
   campaignTermMin?: number;
   readOnlyOption?: ReadOnlyOption;
-  /** Followers refuse proposals instead of forwarding them to the leader. */
+  /** If true, followers drop proposals instead of forwarding them to the leader. */
   disableProposalForwarding?: boolean;
-  /** Admit membership changes unchecked; one that is invalid when applied ends the process. */
+  /** Admits membership changes without validation. A change that is invalid when applied crashes the process. */
   disableConfChangeValidation?: boolean;
   /** A leader that was removed or demoted steps down once the change is applied. */
   stepDownOnRemoval?: boolean;
@@ -78,7 +90,7 @@ const silentLogger: RaftLogger = {
 
 const PENDING_READS_MAX = 65_536;
 
-/** Fills in the defaults. Throws ErrInvalidConfig when the values contradict each other. */
+/** Fills in the defaults. Throws ErrInvalidConfig if the values are inconsistent. */
 export function resolveConfig(config: Config): ResolvedConfig {
   const maxSizePerMsg = config.maxSizePerMsg ?? NO_LIMIT;
   const resolved: ResolvedConfig = {

@@ -1,6 +1,9 @@
 import { InvariantError } from "../lib/assert.ts";
 
-/** Reasons for which the core or its storage refuses work. None of them harms the caller's state. */
+/**
+ * The reasons for which the core or its storage rejects an operation. None of them corrupts the caller's
+ * state.
+ */
 export type RaftErrorCode =
   | "ErrProposalDropped"
   | "ErrCompacted"
@@ -22,10 +25,10 @@ const TEXTS: Record<RaftErrorCode, string> = {
   ErrInvalidConfig: "raft: invalid configuration",
 };
 
-/** This member has lost entries that it had confirmed to the leader. */
+/** This member has lost entries that it had acknowledged to the leader. */
 export class LostEntriesError extends InvariantError {}
 
-/** Refused work: test `code`. Broken invariants are `InvariantError`s instead. */
+/** A rejected operation; check `code` for the reason. Invariant violations throw `InvariantError` instead. */
 export class RaftError extends Error {
   override readonly name = "RaftError";
   readonly code: RaftErrorCode;

@@ -6,7 +6,10 @@ import { handleAppend } from "./replication/handle-append.ts";
 import { handleHeartbeat } from "./replication/handle-heartbeat.ts";
 import { handleSnapshot } from "./replication/handle-snapshot.ts";
 
-/** Followers obey the leader of their term, and forward to it the requests that only a leader can handle. */
+/**
+ * Handles a message as a follower: accepts appends from the leader of its term, and forwards requests that
+ * only the leader can handle.
+ */
 export function stepFollower(raft: Raft, message: Message): void {
   switch (message.type) {
     case "MsgApp":
@@ -35,7 +38,7 @@ export function stepFollower(raft: Raft, message: Message): void {
       forgetLeader(raft);
       break;
     case "MsgTimeoutNow":
-      // No pre-vote is needed, because the leader itself has asked for the election.
+      // No pre-vote is needed, because the leader itself requested the election.
       raft.config.logger.info(
         `${hex(raft.id)} [term ${raft.term}] received MsgTimeoutNow from ${hex(message.from)} ` +
           "and starts an election to get leadership",
@@ -75,7 +78,7 @@ function forward(raft: Raft, message: Message): void {
 }
 
 /**
- * Lets this member vote before the leader's lease has run out. Ignored with lease-based reads, whose safety
+ * Lets this member vote before the leader's lease expires. Ignored with lease-based reads, whose safety
  * depends on that lease.
  */
 function forgetLeader(raft: Raft): void {

@@ -1,4 +1,4 @@
-/** The interaction scripts of etcd's raft, followed message by message. */
+/** Runs the interaction scripts of etcd's raft, comparing message by message. */
 import { testScripts } from "./testing/datadriven.ts";
 import { startInteraction } from "./testing/interaction.ts";
 

@@ -1,25 +1,28 @@
 /**
- * The leader's side of ReadIndex (thesis §6.4): note the commit index, make sure of still being
- * the leader, answer. Until the first commit of its own term the leader cannot know how far the
- * log is committed, so reads wait for that before anything else.
+ * The leader's side of ReadIndex (thesis §6.4): record the commit index, confirm leadership with a quorum,
+ * and respond. The leader does not know the true commit index until it has committed an entry in its own
+ * term, so reads first wait for that.
  */
 import { createMessage, hex, type Message, NONE } from "./messages.ts";
 import type { Raft } from "./raft.ts";
 import { broadcastHeartbeat } from "./replication/send.ts";
 
-/** A request of this member or a follower. Over the limit it is dropped; the reader asks again. */
+/**
+ * Handles a request from this member or a follower. Requests over the limit are dropped, and the reader
+ * retries.
+ */
 export function handleReadIndex(raft: Raft, message: Message): void {
   if (raft.pendingReads.length + raft.readIndexQueue.length >= raft.config.maxPendingReads) {
     raft.config.logger.warn(`${hex(raft.id)} has too many pending reads; dropping MsgReadIndex`);
   } else if (!raft.committedEntryInCurrentTerm()) {
-    // Holds for a single voter too: restarted, it may not know yet what it had committed.
+    // This applies to a single voter too: after a restart, it may not yet know what it had committed.
     raft.pendingReads.push(message);
   } else {
     startRead(raft, message);
   }
 }
 
-/** To be called after a commit: it may be the first of the term. */
+/** Call this after every commit, because it may be the first of the term. */
 export function releasePendingReads(raft: Raft): void {
   if (raft.pendingReads.length === 0 || !raft.committedEntryInCurrentTerm()) return;
   const reads = raft.pendingReads;
@@ -40,14 +43,17 @@ function startRead(raft: Raft, message: Message): void {
   broadcastHeartbeat(raft);
 }
 
-/** A heartbeat's response with a context confirms that its sender still follows this leader. */
+/** A heartbeat response with a context confirms that its sender still follows this leader. */
 export function handleReadConfirmation(raft: Raft, message: Message): void {
   if (raft.config.readOnlyOption !== "ReadOnlySafe" || message.context.length === 0) return;
   raft.readIndexQueue.acknowledge(message.from, message.context);
   answerConfirmedReads(raft);
 }
 
-/** Also to be called when a new configuration may need fewer confirmations. */
+/**
+ * Responds to the reads that a quorum has confirmed. Also call this after a configuration change, which may
+ * shrink the quorum.
+ */
 export function answerConfirmedReads(raft: Raft): void {
   for (const read of raft.readIndexQueue.takeConfirmed(raft.tracker.config.voters)) {
     respond(raft, read.request, read.index);

@@ -8,7 +8,7 @@ import { propose } from "./replication/propose.ts";
 import { broadcastHeartbeat, maybeSendAppend } from "./replication/send.ts";
 import type { Progress } from "./tracker/progress.ts";
 
-/** The leader takes proposals and reads, and follows up on what the members report. */
+/** Handles a message as the leader: proposals, reads, and responses from the other members. */
 export function stepLeader(raft: Raft, message: Message): void {
   switch (message.type) {
     case "MsgProp":
@@ -28,7 +28,7 @@ export function stepLeader(raft: Raft, message: Message): void {
   }
 }
 
-/** Handles messages about one member, sent by it or on its behalf. */
+/** Handles messages that concern one member's progress, sent by it or on its behalf. */
 function stepReport(raft: Raft, message: Message): void {
   const progress = raft.tracker.get(message.from);
   if (progress === undefined) {
@@ -56,7 +56,8 @@ function stepReport(raft: Raft, message: Message): void {
 }
 
 /**
- * Steps down unless a quorum was heard since the last check, because this member may have lost its followers.
+ * Steps down unless a quorum has been active since the last check, because this member may have lost its
+ * followers.
  */
 function checkQuorum(raft: Raft): void {
   if (!raft.tracker.quorumActive()) {
@@ -69,8 +70,9 @@ function checkQuorum(raft: Raft): void {
 }
 
 /**
- * A heartbeat response ends the pause of appends. A member that is behind or being probed gets an append, which
- * restarts a stream whose messages were all lost, or ends the probe of a member that has caught up.
+ * A heartbeat response unpauses appends. A member that is lagging or being probed gets an append. This
+ * restarts replication if all in-flight messages were lost, or completes the probe of a member that has
+ * caught up.
  */
 function handleHeartbeatResponse(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;
@@ -82,8 +84,8 @@ function handleHeartbeatResponse(raft: Raft, progress: Progress, message: Messag
 }
 
 /**
- * The snapshot was delivered or lost. In both cases the next append waits: for the follower's answer to a
- * delivered snapshot, for a heartbeat response after a lost one.
+ * Handles the report that a snapshot was delivered or lost. Either way appends are paused: until the
+ * follower's response if it was delivered, or until a heartbeat response if it was lost.
  */
 function handleSnapshotStatus(progress: Progress, message: Message): void {
   if (progress.state !== "StateSnapshot") return;
@@ -95,7 +97,7 @@ function handleSnapshotStatus(progress: Progress, message: Message): void {
   progress.appendFlowPaused = true;
 }
 
-/** A stream of appends was probably lost: a probe finds out which of them arrived. */
+/** In-flight appends were probably lost, so probe to find out which of them arrived. */
 function handleUnreachable(progress: Progress): void {
   if (progress.state === "StateReplicate") progress.becomeProbe();
 }

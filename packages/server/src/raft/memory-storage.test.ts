@@ -24,13 +24,13 @@ function termsOf(storage: MemoryStorage): number[] {
   return entries.map(({ term }) => term);
 }
 
-test("a new storage holds nothing, from index 1 on", () => {
+test("a new storage is empty and starts at index 1", () => {
   const storage = new MemoryStorage();
   assert.deepEqual([storage.firstIndex(), storage.lastIndex(), storage.term(0)], [1, 0, 0]);
   assert.deepEqual(storage.initialState().hardState, { term: 0, vote: 0n, commit: 0 });
 });
 
-test("terms are known from the snapshot's index to the last", () => {
+test("terms are available from the snapshot index to the last index", () => {
   const storage = createStorage();
   assert.deepEqual(
     [3, 4, 6].map((index) => storage.term(index)),
@@ -40,7 +40,7 @@ test("terms are known from the snapshot's index to the last", () => {
   assert.throws(() => storage.term(7), refusal("ErrUnavailable"));
 });
 
-test("entries come within the limit, at least one, and not from before the log", () => {
+test("entries respects the size limit, returns at least one entry, and rejects compacted indexes", () => {
   const storage = createStorage();
   const counts = [0, 40, NO_LIMIT].map((maxBytes) => storage.entries(4, 7, maxBytes).length);
   assert.deepEqual(counts, [1, 2, 3]);
@@ -65,7 +65,7 @@ test("an append discards everything from its first index on", () => {
   assert.throws(() => createStorage().append(entriesOf(8, [8])), InvariantError);
 });
 
-test("arrays that were handed out do not change with the log", () => {
+test("returned arrays are unaffected by later changes to the log", () => {
   const storage = createStorage();
   const before = storage.entries(4, 7, NO_LIMIT);
   storage.append(entriesOf(5, [9, 9]));
@@ -76,7 +76,7 @@ test("arrays that were handed out do not change with the log", () => {
   );
 });
 
-test("compaction keeps the term where the log now begins", () => {
+test("compaction retains the term of the last compacted entry", () => {
   const storage = createStorage();
   storage.compact(5);
   assert.deepEqual([storage.firstIndex(), storage.term(5), termsOf(storage)], [6, 5, [6]]);
@@ -84,7 +84,7 @@ test("compaction keeps the term where the log now begins", () => {
   assert.throws(() => storage.compact(7), InvariantError);
 });
 
-test("a snapshot is of a place in the log, and newer than the last one", () => {
+test("a snapshot must be within the log and newer than the previous one", () => {
   const storage = createStorage();
   const { metadata } = storage.createSnapshot(5, undefined, Buffer.from("x"));
   assert.deepEqual([metadata.index, metadata.term, metadata.confState.voters], [5, 5, [1n]]);

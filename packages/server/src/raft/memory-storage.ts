@@ -13,11 +13,11 @@ import {
 import type { LogStorage } from "./storage.ts";
 
 /**
- * The stable log in memory. It is the reference implementation of LogStorage, and a server's copy of the log
- * that it writes to files.
+ * An in-memory stable log. It is the reference implementation of LogStorage, and also the server's copy of
+ * the log that it writes to files.
  *
- * `#entries[0]` is a placeholder for the last compacted position: it carries the term there and no
- * data, and makes `#entries[i]` the entry at index `#entries[0].index + i`.
+ * `#entries[0]` is a placeholder for the last compacted position: it holds that position's term and no data,
+ * and makes `#entries[i]` the entry at index `#entries[0].index + i`.
  */
 export class MemoryStorage implements LogStorage {
   #hardState: HardState = emptyHardState();
@@ -66,8 +66,8 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Replaces the whole contents by a received snapshot. Throws ErrSnapOutOfDate when the present
-   * snapshot is at least as new; one at index zero (membership alone) may always be replaced.
+   * Replaces the entire contents with a received snapshot. Throws ErrSnapOutOfDate if the current snapshot is
+   * at least as new. A snapshot at index zero (membership only) can always be replaced.
    */
   applySnapshot(snapshot: Snapshot): void {
     const current = this.#snapshot.metadata.index;
@@ -79,9 +79,9 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Records a snapshot of the applied state at `index`; the log stays as it is. Without
-   * `confState` the membership of the previous snapshot is kept.
-   * Throws ErrSnapOutOfDate when the present snapshot is at least as new.
+   * Records a snapshot of the applied state at `index`, without changing the log. If `confState` is
+   * undefined, the previous snapshot's membership is kept. Throws ErrSnapOutOfDate if the current snapshot is
+   * at least as new.
    */
   createSnapshot(index: number, confState: ConfState | undefined, data: Uint8Array): Snapshot {
     if (index <= this.#snapshot.metadata.index) throw new RaftError("ErrSnapOutOfDate");
@@ -100,8 +100,8 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Forgets all entries up to and including `index`, which must have been applied. Throws
-   * ErrCompacted when that has been done already.
+   * Discards all entries up to and including `index`, which must have been applied. Throws ErrCompacted if
+   * they are already compacted.
    */
   compact(index: number): void {
     const offset = this.#offset();

@@ -1,37 +1,34 @@
 /**
  * The types of the Raft core: entries of the log, messages between members, and the state that a member must
- * find on its disk after a restart.
+ * persist across restarts.
  *
- * Terms and indexes are plain numbers (checked to be safe integers where bytes are decoded), ids
- * are bigint. A `Message` always comes from `createMessage`, so that every message in the process
- * has one hidden class; unused fields keep their zero value.
+ * Terms and indexes are plain numbers (checked to be safe integers where bytes are decoded), ids are bigint.
+ * A `Message` always comes from `createMessage`, so that every message in the process has one hidden class;
+ * unused fields keep their zero value.
  *
- * Ownership: entries and snapshots are immutable once they have a place in a log, and are shared
- * between messages, the unstable log, storage and the application without copies. A message handed
- * to `step` belongs to the core from then on.
+ * Ownership: entries and snapshots are immutable once they are in a log, and are shared between messages, the
+ * unstable log, storage and the application without copies. A message passed to `step` belongs to the core
+ * from then on.
  */
 
-/** Identity of a member. Never reused, and never one of the reserved values below. */
+/** A member id. It is never reused, and is never one of the reserved values below. */
 export type NodeId = bigint;
 
-/** No member: no leader known, no vote cast. */
+/** The placeholder id for no member: no known leader, or no vote cast. */
 export const NONE: NodeId = 0n;
 
-/** Addressee of MsgStorageAppend: the part of the process that writes the local log to disk. */
+/** The target of MsgStorageAppend: the component that writes the local log to disk. */
 export const LOCAL_APPEND_THREAD: NodeId = 0xffff_ffff_ffff_ffffn;
 
-/**
- * Addressee of MsgStorageApply: the part of the process that applies committed entries to the local state
- * machine.
- */
+/** The target of MsgStorageApply: the component that applies committed entries to the local state machine. */
 export const LOCAL_APPLY_THREAD: NodeId = 0xffff_ffff_ffff_fffen;
 
-/** Stands for no limit, in bytes or in number. */
+/** Disables a size or count limit. */
 export const NO_LIMIT: number = Number.POSITIVE_INFINITY;
 
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Order is the codec's numbering: append only. */
+/** The codec encodes the position in this array, so only append to it. */
 export const ENTRY_TYPES = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"] as const;
 export type EntryType = (typeof ENTRY_TYPES)[number];
 
@@ -46,7 +43,7 @@ export interface Entry {
 export interface HardState {
   term: number;
   vote: NodeId;
-  /** Index known to be committed. Losing an update of this field alone does no harm. */
+  /** The highest index known to be committed. Losing an update of this field alone is harmless. */
   commit: number;
 }
 
@@ -57,7 +54,7 @@ export interface ConfState {
   votersOutgoing: NodeId[];
   /** Outgoing voters that become learners once the joint configuration is left. */
   learnersNext: NodeId[];
-  /** Whether the leader leaves the joint configuration by itself. */
+  /** True if the leader leaves the joint configuration automatically. */
   autoLeave: boolean;
 }
 
@@ -72,7 +69,7 @@ export interface Snapshot {
   data: Uint8Array;
 }
 
-/** Order is the codec's numbering: append only. */
+/** The codec encodes the position in this array, so only append to it. */
 export const MESSAGE_TYPES = [
   "MsgHup",
   "MsgBeat",
@@ -107,24 +104,24 @@ export interface Message {
   from: NodeId;
   /** Zero for local messages and forwarded requests, which belong to no term. */
   term: number;
-  /** Term of the entry at `index`; in a rejection, of the entry at `rejectHint`. */
+  /** The term of the entry at `index`, or, in a rejection, of the entry at `rejectHint`. */
   logTerm: number;
   index: number;
-  /** Sender's commit index; in MsgStorageAppend part of the hard state. */
+  /** The sender's commit index. In MsgStorageAppend, it is part of the hard state. */
   commit: number;
   /** Only in MsgStorageAppend: part of the hard state. */
   vote: NodeId;
   entries: Entry[];
   snapshot: Snapshot | undefined;
   reject: boolean;
-  /** In a rejected MsgAppResp: the highest index at which the logs may still agree. */
+  /** In a rejected MsgAppResp: the highest index at which the logs may still match. */
   rejectHint: number;
   context: Uint8Array;
-  /** To be delivered once a storage message's work is done and, for appends, durable. */
+  /** The messages to deliver once a storage message's work is complete and, for appends, durable. */
   responses: Message[];
 }
 
-/** A blank message; the caller fills in what its type uses. */
+/** Returns a zero-valued message. The caller sets the fields that its type uses. */
 export function createMessage(type: MessageType, to: NodeId = NONE): Message {
   return {
     type,
@@ -144,7 +141,7 @@ export function createMessage(type: MessageType, to: NodeId = NONE): Message {
   };
 }
 
-/** Order is the codec's numbering: append only. */
+/** The codec encodes the position in this array, so only append to it. */
 export const CONF_CHANGE_TYPES = [
   "ConfChangeAddNode",
   "ConfChangeRemoveNode",
@@ -153,7 +150,7 @@ export const CONF_CHANGE_TYPES = [
 ] as const;
 export type ConfChangeType = (typeof CONF_CHANGE_TYPES)[number];
 
-/** Order is the codec's numbering: append only. */
+/** The codec encodes the position in this array, so only append to it. */
 export const CONF_CHANGE_TRANSITIONS = [
   "ConfChangeTransitionAuto",
   "ConfChangeTransitionJointImplicit",
@@ -163,7 +160,7 @@ export type ConfChangeTransition = (typeof CONF_CHANGE_TRANSITIONS)[number];
 
 export interface ConfChangeSingle {
   type: ConfChangeType;
-  /** Zero makes the change a no-op: the application refused it after it was committed. */
+  /** Zero makes the change a no-op, meaning that the application rejected it after it was committed. */
   nodeId: NodeId;
 }
 
@@ -186,7 +183,7 @@ export interface ConfChangeV2 {
   context: Uint8Array;
 }
 
-/** Ids are written in hexadecimal wherever people read them. */
+/** Formats an id in hexadecimal, as in all human-readable output. */
 export function hex(id: NodeId): string {
   return id.toString(16);
 }
@@ -208,12 +205,12 @@ export function isLocalMessageTarget(id: NodeId): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD;
 }
 
-/** Types that only ever originate within a member, so that a peer must not send them. */
+/** Reports whether messages of this type originate only within a member. A peer must not send them. */
 export function isLocalMessage(type: MessageType): boolean {
   return LOCAL_MESSAGES.has(type);
 }
 
-/** Types that answer an earlier message; from an unknown sender they are refused. */
+/** Reports whether this type is a response. Responses from unknown senders are rejected. */
 export function isResponseMessage(type: MessageType): boolean {
   return RESPONSE_MESSAGES.has(type);
 }

@@ -21,7 +21,10 @@ const THREE = {
   autoLeave: false,
 };
 
-/** Member 1 of three, whose log holds entries of `terms` from index 2 on, in the last one's term. */
+/**
+ * Returns member 1 of three. Its log holds entries with `terms` from index 2 on, and its term defaults to the
+ * last of them.
+ */
 function memberWithLog(terms: readonly number[], term = terms.at(-1) ?? 1): Member {
   const storage = new MemoryStorage();
   storage.applySnapshot({
@@ -37,7 +40,7 @@ function typesOf(messages: readonly Message[]): string[] {
   return messages.map(({ type, to }) => `${type} to ${to}`).sort();
 }
 
-test("§5.1: a member takes over a higher term and becomes a follower, whatever it was", () => {
+test("§5.1: a member in any role adopts a higher term and becomes a follower", () => {
   for (const type of ["MsgApp", "MsgHeartbeat", "MsgVote", "MsgAppResp"] as const) {
     for (const role of ["follower", "candidate", "leader"]) {
       const cluster = new TestCluster(3);
@@ -53,7 +56,7 @@ test("§5.1: a member takes over a higher term and becomes a follower, whatever 
   }
 });
 
-test("§5.1: requests of an earlier term change nothing", () => {
+test("§5.1: requests from an earlier term change nothing", () => {
   const member = memberWithLog([1, 2], 5);
   exchange(
     member,
@@ -65,7 +68,7 @@ test("§5.1: requests of an earlier term change nothing", () => {
   assert.deepEqual(logTerms(member), [1, 2]);
 });
 
-test("§5.2: a follower that hears nothing starts an election; one that hears the leader does not", () => {
+test("§5.2: a follower starts an election after a timeout, but not while it receives heartbeats", () => {
   const silent = startMember(1n, THREE);
   for (let i = 0; i < 20; i++) {
     silent.raw.tick();
@@ -88,7 +91,7 @@ test("§5.2: a candidate enters the next term and votes for itself", () => {
   assert.deepEqual([term, vote, raftState], [1, 1n, "StateCandidate"]);
 });
 
-test("§5.2: a majority of the votes makes a leader, a majority of refusals a follower", () => {
+test("§5.2: a candidate becomes leader on a majority of votes, and follower on a majority of rejections", () => {
   const cases = [
     { votes: {}, state: "StateCandidate" },
     { votes: { 2: true }, state: "StateCandidate" },
@@ -108,7 +111,7 @@ test("§5.2: a majority of the votes makes a leader, a majority of refusals a fo
   }
 });
 
-test("§5.2: a member votes once per term, and the same way when asked again", () => {
+test("§5.2: a member votes once per term, and repeats its vote on a duplicate request", () => {
   const member = startMember(1n, THREE);
   const ask = (from: number): boolean[] =>
     exchange(member, messageFrom(from, "MsgVote", 1, { index: 1, logTerm: 1 })).map(
@@ -127,7 +130,7 @@ test("§5.2: a vote survives a restart", () => {
   assert.equal(answer?.reject, true);
 });
 
-test("§5.2: a candidate yields to a leader of its term", () => {
+test("§5.2: a candidate steps down for a leader of its term", () => {
   for (const type of ["MsgApp", "MsgHeartbeat"] as const) {
     const member = startMember(1n, THREE);
     member.raw.campaign();
@@ -138,7 +141,7 @@ test("§5.2: a candidate yields to a leader of its term", () => {
   }
 });
 
-test("§5.2: election timeouts are random, and different from one election to the next", () => {
+test("§5.2: election timeouts are randomized for each election", () => {
   const member = startMember(1n, THREE);
   const timeouts = new Set<number>();
   for (let i = 0; i < 200; i++) {
@@ -165,7 +168,7 @@ test("§5.3: the leader's entry is committed, and applied everywhere, once a maj
   assert.deepEqual(cluster.get(3).applied, ["a", "b"]);
 });
 
-test("§5.3: an append is refused unless the previous entry matches", () => {
+test("§5.3: an append is rejected unless the previous entry matches", () => {
   const cases = [
     { index: 3, logTerm: 2, rejected: false },
     { index: 2, logTerm: 1, rejected: false },
@@ -183,7 +186,7 @@ test("§5.3: an append is refused unless the previous entry matches", () => {
   }
 });
 
-test("§5.3: a conflicting tail is replaced, a matching one is kept however late the append", () => {
+test("§5.3: a conflicting tail is replaced, and a matching tail survives a delayed append", () => {
   const cases = [
     { prev: 3, prevTerm: 2, terms: [3], expected: [1, 2, 3] },
     { prev: 2, prevTerm: 1, terms: [3, 4], expected: [1, 3, 4] },
@@ -205,11 +208,11 @@ test("§5.3: a conflicting tail is replaced, a matching one is kept however late
   }
 });
 
-test("§5.3: a conflict with a committed entry is never resolved but reported", () => {
+test("§5.3: a conflict with a committed entry is reported, never overwritten", () => {
   const member = memberWithLog([1, 2]);
   exchange(member, messageFrom(2, "MsgHeartbeat", 3, { commit: 3 }));
   const entries = entriesOf(2, [1, 3]);
-  // Entries below the commit index are not even looked at.
+  // Entries below the commit index are not compared.
   exchange(member, messageFrom(2, "MsgApp", 3, { index: 1, logTerm: 1, entries }));
   assert.deepEqual(logTerms(member), [1, 2]);
   assert.throws(
@@ -218,7 +221,7 @@ test("§5.3: a conflict with a committed entry is never resolved but reported", 
   );
 });
 
-test("§5.3: a leader brings every kind of diverged log into line with its own (figure 7)", () => {
+test("§5.3: a leader reconciles every kind of divergent log with its own (figure 7)", () => {
   const leaderTerms = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   const followers = [
     [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -254,7 +257,7 @@ test("§5.3: logs that differ are reconciled with one probe per term, not per en
   assert.deepEqual(logTerms(cluster.get(2)), logTerms(cluster.get(1)));
 });
 
-test("§5.4.1: a vote goes only to a log that is at least as complete", () => {
+test("§5.4.1: a vote is granted only to a log that is at least as up to date", () => {
   const cases = [
     { ours: [1, 2], index: 3, logTerm: 2, granted: true },
     { ours: [1, 2], index: 4, logTerm: 2, granted: true },
@@ -290,7 +293,7 @@ test("§8: a new leader appends an empty entry of its term", () => {
   assert.equal(cluster.get(2).raw.basicStatus().commit, 2);
 });
 
-test("a commit index beyond the log stops the member: its log was lost", () => {
+test("a commit index beyond the log stops the member, because its log was lost", () => {
   const storage = new MemoryStorage();
   storage.setHardState({ term: 3, vote: 1n, commit: 5 });
   assert.throws(() => restartMember(1n, storage), InvariantError);
@@ -302,7 +305,7 @@ test("a commit index beyond the log stops the member: its log was lost", () => {
   );
 });
 
-test("an append whose entries do not follow one another is ignored", () => {
+test("an append with non-consecutive entries is ignored", () => {
   const cases = [
     entriesOf(9, [3]),
     [...entriesOf(4, [3]), ...entriesOf(6, [3])],
@@ -317,7 +320,7 @@ test("an append whose entries do not follow one another is ignored", () => {
   }
 });
 
-test("a proposal that is delivered twice makes two entries and changes neither", () => {
+test("a proposal that is delivered twice creates two independent entries", () => {
   const cluster = new TestCluster(3);
   const { raw } = cluster.elect(1);
   const proposal = createMessage("MsgProp", 1n);

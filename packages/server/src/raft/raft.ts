@@ -1,6 +1,6 @@
 /**
- * The state machine of one member: it takes messages and ticks, and gives messages and state changes. The
- * behaviour of each role is in follower.ts, candidate.ts and leader.ts; this file holds the state that the
+ * The state machine of one member: it consumes messages and ticks, and produces messages and state changes.
+ * The behavior of each role is in follower.ts, candidate.ts and leader.ts; this file holds the state that the
  * roles share, the transitions between them, and the sending of messages.
  *
  *                    timeout             pre-vote won            vote won
@@ -8,7 +8,7 @@
  *         ^                           |                     |                  |
  *         +------ lost, higher term, another leader --------+------------------+
  *
- * Only files of this folder may use the fields; all other code uses RawNode.
+ * Only files in this directory may access the fields; all other code uses RawNode.
  */
 import { assert, fail } from "../lib/assert.ts";
 import { stepCandidate } from "./candidate.ts";
@@ -48,40 +48,40 @@ export class Raft {
   term = 0;
   vote: NodeId = NONE;
   state: RaftState = "StateFollower";
-  /** The leader of `term` as far as known. */
+  /** The leader of `term`, or NONE if unknown. */
   lead: NodeId = NONE;
-  /** The member that the leader is handing over to; NONE if there is no transfer. */
+  /** The target of the leader transfer in progress, or NONE. */
   leadTransferee: NodeId = NONE;
   isLearner = false;
   tracker: ProgressTracker;
   /**
-   * While a received snapshot is being installed: the configuration it replaces. Changes that were
-   * handed out for applying before the snapshot came belong to this one.
+   * The configuration being replaced while a received snapshot is installed. Changes that were returned for
+   * applying before the snapshot arrived apply to this tracker.
    */
   supersededTracker: ProgressTracker | undefined;
-  /** To be sent at once. Never addressed to this member. */
+  /** Messages that can be sent immediately. Never addressed to this member. */
   messages: Message[] = [];
-  /** To be sent when all that is unstable now is durable. May be addressed to this member. */
+  /** Messages to send once all currently unstable state is durable. May be addressed to this member. */
   messagesAfterAppend: Message[] = [];
   readStates: ReadState[] = [];
   readonly readIndexQueue: ReadIndexQueue = new ReadIndexQueue();
   /** Reads that wait for the leader's first commit of its term. */
   pendingReads: Message[] = [];
   /**
-   * The last membership change in the log that may be unapplied has at most this index: another one is admitted
-   * only when everything up to here is applied. Leader only.
+   * An upper bound on the index of the last unapplied membership change. Another change is admitted only
+   * after this index is applied. Leader only.
    */
   pendingConfIndex = 0;
-  /** Payload bytes appended and not yet applied; an estimate that is never too high. Leader only. */
+  /** A lower-bound estimate of the payload bytes that are appended but not yet applied. Leader only. */
   uncommittedSize = 0;
-  /** Ticks since the last message of the leader; at the leader, since the last quorum check. */
+  /** Ticks since the last message from the leader or, on the leader, since the last quorum check. */
   electionElapsed = 0;
   /** Ticks since the last heartbeat. Leader only. */
   heartbeatElapsed = 0;
-  /** Redrawn with every change of role, from [electionTick, 2 × electionTick). */
+  /** A random value in [electionTick, 2 × electionTick), reset on every role change. */
   randomizedElectionTimeout = 0;
 
-  /** Restores from storage. Starts as a follower that knows no leader. */
+  /** Restores the state from storage and starts as a follower with no known leader. */
   constructor(config: ResolvedConfig) {
     this.id = config.id;
     this.config = config;
@@ -111,7 +111,7 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.log.committed };
   }
 
-  /** One unit of time: campaigns, heartbeats and quorum checks come from here. */
+  /** Advances the logical clock by one tick, which drives campaigns, heartbeats and quorum checks. */
   tick(): void {
     if (this.state === "StateLeader") {
       tickHeartbeat(this);
@@ -121,8 +121,8 @@ export class Raft {
   }
 
   /**
-   * Takes in one message, which the core owns from now on. Throws ErrProposalDropped when no leader takes a
-   * proposal; no other message is refused.
+   * Processes one message and takes ownership of it. Throws ErrProposalDropped if a proposal cannot be
+   * accepted or forwarded. No other message is rejected.
    */
   step(message: Message): void {
     if (message.term > this.term && !admitHigherTerm(this, message)) return;
@@ -165,9 +165,10 @@ export class Raft {
   }
 
   /**
-   * Queues a message. Answers that vote, in an election or for an append, wait until all state that is unstable
-   * now is durable: a vote that a crash can undo must not be counted (paper §5.1, thesis §3.8). Rejections wait
-   * too, because they may depend on unstable state. All other messages may leave before the disk is done.
+   * Queues a message. Vote and append responses are held until all currently unstable state is durable,
+   * because a vote that a crash can undo must not be counted (paper §5.1, thesis §3.8). Rejections are held
+   * too, because they may depend on unstable state. All other messages may be sent before the disk write
+   * completes.
    */
   send(message: Message): void {
     if (message.from === NONE) message.from = this.id;
@@ -183,12 +184,13 @@ export class Raft {
   #stampTerm(message: Message): void {
     const { type, term } = message;
     if (isElectionMessage(type)) {
-      // A pre-vote is for a term that its sender has not entered, so the caller must say which.
+      // A pre-vote is for a term that its sender has not entered, so the caller must set the term.
       if (term === 0) fail(`term should be set when sending ${type} [term(${this.term})]`);
       return;
     }
     if (term !== 0) fail(`term should not be set when sending ${type} [term(${term})]`);
-    // Forwarded requests carry no term: whichever member leads at their arrival handles them, in its own term.
+    // Forwarded requests carry no term: the member that is the leader when they arrive handles them in its
+    // own term.
     if (type !== "MsgProp" && type !== "MsgReadIndex") message.term = this.term;
   }
 
@@ -208,7 +210,7 @@ export class Raft {
     this.config.logger.info(`${hex(this.id)} became candidate at term ${this.term}`);
   }
 
-  /** Neither term nor vote changes: a pre-vote is only a question. */
+  /** Changes neither the term nor the vote, because a pre-vote is non-binding. */
   becomePreCandidate(): void {
     assert(this.state !== "StateLeader", "invalid transition [leader -> pre-candidate]");
     this.tracker.resetVotes();
@@ -258,7 +260,7 @@ export class Raft {
     this.readIndexQueue.reset();
   }
 
-  /** Whether this member may become leader: a voter, and not in the middle of a snapshot. */
+  /** Reports whether this member can become leader: it is a voter and has no pending snapshot. */
   promotable(): boolean {
     const own = this.tracker.get(this.id);
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;

@@ -5,7 +5,7 @@ import { RandomCluster } from "./testing/random-cluster.ts";
 const SEEDS = 25;
 const STEPS = 2500;
 
-test("no faults break agreement, and after them the group goes on", () => {
+test("safety holds under random faults, and the group makes progress afterward", () => {
   let applied = 0;
   let reads = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {

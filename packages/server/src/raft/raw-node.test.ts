@@ -1,4 +1,4 @@
-/** The duties of a RawNode's owner, and the guarantees that it gets. */
+/** Tests the contract between a RawNode and its owner. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InvariantError } from "../lib/assert.ts";
@@ -27,7 +27,7 @@ function refusal(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
 }
 
-/** A lone voter that leads, its storage work done up to here. */
+/** Starts a single-voter leader with no outstanding storage work. */
 function startAsyncLeader(): Member {
   const member = startMember(1n, confStateOf(1n), { asyncStorageWrites: true });
   member.raw.campaign();
@@ -40,7 +40,7 @@ function startAsyncLeader(): Member {
   return member;
 }
 
-/** Does a storage message's work and delivers its responses. */
+/** Performs a storage message's work and delivers its responses. */
 function finish({ raw, storage }: Member, message: Message): void {
   if (message.to === LOCAL_APPEND_THREAD) storage.append(message.entries);
   for (const response of message.responses) {
@@ -54,7 +54,7 @@ function only(messages: readonly Message[], to: bigint): Message {
   return found[0]!;
 }
 
-test("an invalid configuration is refused with its reason", () => {
+test("an invalid configuration is rejected with a reason", () => {
   const valid = {
     id: 1n,
     electionTick: 10,
@@ -86,7 +86,7 @@ test("peers may not send local messages", () => {
   }
 });
 
-test("responses of unknown members are refused", () => {
+test("responses from unknown members are rejected", () => {
   const { raw } = startMember(1n, confStateOf(1n, 2n));
   const types = MESSAGE_TYPES.filter((type) => isResponseMessage(type) && !isLocalMessage(type));
   assert.ok(types.length > 0);
@@ -95,7 +95,7 @@ test("responses of unknown members are refused", () => {
   }
 });
 
-test("a proposal without a leader, or of nothing, is refused", () => {
+test("a proposal without a leader or without entries is rejected", () => {
   const { raw } = startMember(1n, confStateOf(1n, 2n));
   assert.throws(() => raw.propose([Buffer.from("x")]), refusal("ErrProposalDropped"));
   raw.campaign();
@@ -104,7 +104,7 @@ test("a proposal without a leader, or of nothing, is refused", () => {
   assert.throws(() => raw.step(empty), refusal("ErrProposalDropped"));
 });
 
-test("followers forward proposals unless told not to", () => {
+test("followers forward proposals unless forwarding is disabled", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.propose(2, "a", "b");
@@ -125,7 +125,7 @@ test("entries proposed together are consecutive", () => {
   assert.deepEqual(cluster.get(3).applied, ["a", "b", "c", "d"]);
 });
 
-test("a vote waits for the disk, and a granted one says so by mustSync", () => {
+test("a vote response waits for the disk, and a granted vote sets mustSync", () => {
   const { raw } = startMember(1n, confStateOf(1n, 2n), { asyncStorageWrites: true });
   raw.step(messageFrom(2, "MsgVote", 3, { index: 1, logTerm: 1 }));
   const ready = raw.ready();
@@ -157,7 +157,7 @@ test("a new commit index alone needs no sync", () => {
   assert.equal(ready.mustSync, false);
 });
 
-test("a leader sends entries beside its own write, but counts itself only after it", () => {
+test("a leader sends entries in parallel with its own write, but counts itself only after the write", () => {
   const member = startAsyncLeader();
   const { raw } = member;
   const before = raw.basicStatus().commit;
@@ -176,7 +176,7 @@ test("a leader sends entries beside its own write, but counts itself only after 
   assert.equal(raw.basicStatus().applied, before + 1);
 });
 
-test("appends overlap, and each acknowledgement commits its own part", () => {
+test("appends can overlap, and each acknowledgment commits its own entries", () => {
   const member = startAsyncLeader();
   const { raw } = member;
   const base = raw.basicStatus().commit;
@@ -194,7 +194,7 @@ test("appends overlap, and each acknowledgement commits its own part", () => {
   }
 });
 
-test("an acknowledgement from before a change of term releases nothing", () => {
+test("an acknowledgment from an earlier term releases no unstable entries", () => {
   const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
@@ -208,7 +208,7 @@ test("an acknowledgement from before a change of term releases nothing", () => {
   assert.equal(raw.raft.log.unstable.length, 0);
 });
 
-test("in asynchronous mode nothing is applied before it is durable here", () => {
+test("in asynchronous mode, entries are applied only once they are locally durable", () => {
   const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const entries: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
@@ -220,7 +220,7 @@ test("in asynchronous mode nothing is applied before it is durable here", () => 
   assert.equal(raw.ready().committedEntries.length, 1);
 });
 
-test("what is handed out for applying stays within its byte limit until confirmed", () => {
+test("unacknowledged committed entries stay within their byte limit", () => {
   const member = startMember(1n, confStateOf(1n), {
     asyncStorageWrites: true,
     maxCommittedSizePerReady: 250,
@@ -255,7 +255,7 @@ test("what is handed out for applying stays within its byte limit until confirme
   assert.equal(raw.basicStatus().applied, raw.basicStatus().commit);
 });
 
-test("plain mode insists on advance, asynchronous mode knows none", () => {
+test("synchronous mode requires advance, and asynchronous mode forbids it", () => {
   const plain = startMember(1n, confStateOf(1n));
   plain.raw.campaign();
   plain.raw.ready();
@@ -264,7 +264,7 @@ test("plain mode insists on advance, asynchronous mode knows none", () => {
   assert.throws(() => raw.advance(), InvariantError);
 });
 
-test("a Ready is not given twice, and none is left when its work is done", () => {
+test("a Ready is returned only once, and none remains after its work is done", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   for (const { raw } of cluster.members) {
@@ -278,7 +278,7 @@ test("a Ready is not given twice, and none is left when its work is done", () =>
   }
 });
 
-test("entries in a Ready are not changed by what the member does next", () => {
+test("entries in a Ready are not modified by later operations", () => {
   const member = startMember(1n, confStateOf(1n, 2n, 3n), { asyncStorageWrites: true });
   const { raw } = member;
   const first: Entry[] = [{ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("x") }];
@@ -296,7 +296,7 @@ test("entries in a Ready are not changed by what the member does next", () => {
   );
 });
 
-test("a leader's status shows how far each member is", () => {
+test("a leader's status reports the progress of each member", () => {
   const cluster = new TestCluster(2, {}, 1);
   cluster.elect(1);
   cluster.isolate(3);
@@ -319,7 +319,7 @@ test("a leader's status shows how far each member is", () => {
   assert.equal(cluster.get(2).raw.status().progress.size, 0);
 });
 
-test("a message's fields keep one shape, whatever its type", () => {
+test("all message types have the same object shape", () => {
   const shapes = new Set(MESSAGE_TYPES.map((type) => Object.keys(createMessage(type)).join()));
   assert.equal(shapes.size, 1);
 });

@@ -26,25 +26,25 @@ import {
 } from "./ready.ts";
 import { type BasicStatus, basicStatusOf, type Status, statusOf } from "./status.ts";
 
-/** How the delivery of a snapshot to a follower ended. */
+/** The outcome of sending a snapshot to a follower. */
 export type SnapshotStatus = "SnapshotFinish" | "SnapshotFailure";
 
 /**
- * One Raft member, to be driven by its owner: feed it with `tick`, `step` and requests, and while
- * `hasReady`, take a `ready` and do what it says (see Ready). Synchronous throughout; nothing here
- * may be called from within a callback of the storage.
+ * One Raft member, driven by its owner. Feed it with `tick`, `step` and requests, and while `hasReady` is
+ * true, process the result of `ready` (see Ready). All methods are synchronous, and none may be called from
+ * within a storage callback.
  *
- * Errors: RaftError for refused work, InvariantError when this member's state or its storage is
- * broken beyond what it can safely go on with. After the latter it must not be used any more.
+ * Methods throw RaftError for rejected operations, and InvariantError if this member's state or storage is
+ * too corrupt to continue safely. After an InvariantError the node must not be used again.
  */
 export class RawNode {
-  /** The core itself, for the tests of this folder. All other code uses the methods below. */
+  /** The core, exposed for the tests in this directory. All other code uses the methods below. */
   readonly raft: Raft;
   readonly #async: boolean;
   #sentLead: NodeId;
   #sentState: RaftState;
   #sentHardState: HardState;
-  /** Plain mode: messages that the core steps when `advance` reports the last Ready as done. */
+  /** In synchronous mode, the messages to step when `advance` reports the last Ready as processed. */
   #stepsOnAdvance: Message[] = [];
 
   /** Restores the member from `config.storage`. Throws ErrInvalidConfig. */
@@ -57,20 +57,20 @@ export class RawNode {
     this.#sentHardState = this.raft.hardState();
   }
 
-  /** One unit of time has passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     this.raft.tick();
   }
 
-  /** Starts an election now, by pre-vote if so configured. Ignored by leaders and learners. */
+  /** Starts an election immediately, with a pre-vote if configured. Ignored by leaders and learners. */
   campaign(): void {
     this.raft.step(createMessage("MsgHup"));
   }
 
   /**
-   * Proposes one entry per payload, consecutive in the log, all or none. The payloads must not be changed any
-   * more. Throws ErrProposalDropped when there is no leader or it takes no proposals. A proposal that was
-   * forwarded, or whose leader is replaced, can still be lost without notice.
+   * Atomically proposes one entry per payload, at consecutive indexes. The payloads must not be modified
+   * afterward. Throws ErrProposalDropped if there is no leader or it is not accepting proposals. A proposal
+   * can still be lost silently if it is forwarded or the leader changes.
    */
   propose(payloads: readonly Uint8Array[]): void {
     const entries: Entry[] = new Array(payloads.length);
@@ -81,8 +81,8 @@ export class RawNode {
   }
 
   /**
-   * Proposes a membership change. The leader replaces a change that is not allowed by an empty entry, so the
-   * outcome is known only when the entry is applied. Throws ErrProposalDropped.
+   * Proposes a membership change. The leader replaces a disallowed change with an empty entry, so the outcome
+   * is known only when the entry is applied. Throws ErrProposalDropped.
    */
   proposeConfChange(change: AnyConfChange): void {
     const { type, data } = encodeConfChange(change);
@@ -97,17 +97,17 @@ export class RawNode {
   }
 
   /**
-   * Makes a committed membership change take effect; to be called as its entry is applied. To refuse it, call
-   * with every `nodeId` zero, or not at all. Returns the configuration to store from this entry on.
+   * Applies a committed membership change. Call this when its entry is applied. To reject the change, set
+   * every `nodeId` to zero or skip the call. Returns the configuration to persist as of this entry.
    */
   applyConfChange(change: AnyConfChange): ConfState {
     return applyConfChange(this.raft, asConfChangeV2(change));
   }
 
   /**
-   * Takes in a message from a peer, or a response from the local storage; the core owns it from then on. The
-   * caller has verified `from`. Throws ErrStepLocalMsg, ErrStepPeerNotFound or ErrProposalDropped; a refused
-   * message may simply be dropped.
+   * Processes a message from a peer or a response from the local storage, and takes ownership of it. The
+   * caller must have verified `from`. Throws ErrStepLocalMsg, ErrStepPeerNotFound or ErrProposalDropped; a
+   * rejected message can safely be dropped.
    */
   step(message: Message): void {
     if (!isLocalMessageTarget(message.from)) {
@@ -122,9 +122,9 @@ export class RawNode {
   }
 
   /**
-   * Asks for an index such that a state applied up to it reflects everything committed before this
-   * call. The answer comes in a Ready, marked with `context`, or never: ask again after a while,
-   * with another context.
+   * Requests a read index: state applied up to that index reflects everything committed before this call. The
+   * result arrives in a Ready, tagged with `context`. The request may be lost, so retry after a timeout with
+   * a new context.
    */
   readIndex(context: Uint8Array): void {
     const message = createMessage("MsgReadIndex");
@@ -132,26 +132,26 @@ export class RawNode {
     this.raft.step(message);
   }
 
-  /** Asks the leader to hand over to `transferee`. The transfer may fail without an error. */
+  /** Asks the leader to transfer leadership to `transferee`. The transfer may fail silently. */
   transferLeader(transferee: NodeId): void {
     const message = createMessage("MsgTransferLeader");
     message.from = transferee;
     this.raft.step(message);
   }
 
-  /** Makes a follower forget its leader, so that it may vote for another at once. */
+  /** Makes a follower forget its leader, so that it can vote for another candidate immediately. */
   forgetLeader(): void {
     this.raft.step(createMessage("MsgForgetLeader"));
   }
 
-  /** The last messages to `id` were probably lost. */
+  /** Reports that the last messages to `id` were probably lost. */
   reportUnreachable(id: NodeId): void {
     const message = createMessage("MsgUnreachable");
     message.from = id;
     this.raft.step(message);
   }
 
-  /** To be called for every MsgSnap sent: until this call, or an answer, `id` gets no appends. */
+  /** Must be called for every MsgSnap sent. `id` gets no appends until this call or until it responds. */
   reportSnapshot(id: NodeId, status: SnapshotStatus): void {
     const message = createMessage("MsgSnapStatus");
     message.from = id;
@@ -159,7 +159,7 @@ export class RawNode {
     this.raft.step(message);
   }
 
-  /** Whether `ready` would have anything in it. */
+  /** Reports whether `ready` would return any work. */
   hasReady(): boolean {
     const raft = this.raft;
     return (
@@ -175,8 +175,8 @@ export class RawNode {
   }
 
   /**
-   * Takes the outstanding work. In plain mode `advance` must follow before the next call; with
-   * AsyncStorageWrites the storage messages' responses take its place, and Readies may overlap.
+   * Returns the outstanding work. In synchronous mode, `advance` must be called before the next call. With
+   * AsyncStorageWrites, the responses to the storage messages replace `advance`, and Readies may overlap.
    */
   ready(): Ready {
     assert(this.#stepsOnAdvance.length === 0, "two accepted Ready structs without call to Advance");
@@ -243,7 +243,7 @@ export class RawNode {
     }
   }
 
-  /** Plain mode: everything in the last Ready has been done. */
+  /** Reports that the last Ready has been fully processed. Synchronous mode only. */
   advance(): void {
     assert(!this.#async, "Advance must not be called when using AsyncStorageWrites");
     const steps = this.#stepsOnAdvance;

@@ -1,4 +1,7 @@
-/** Linearizable reads: what a confirmed index must cover, and when there must be none. */
+/**
+ * Tests linearizable reads: the entries that a read index must cover, and the cases in which none may be
+ * returned.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ReadIndexQueue } from "./read-index.ts";
@@ -34,7 +37,7 @@ test("a read is confirmed at the commit index, on the leader, a follower and a l
   }
 });
 
-test("a leader that is cut off confirms nothing", () => {
+test("a partitioned leader confirms no reads", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.isolate(1);
@@ -53,7 +56,7 @@ test("a leader that is cut off confirms nothing", () => {
   assert.deepEqual(readsOf(cluster, 1), [], "nor does it later");
 });
 
-test("before the first commit of its term the leader lets reads wait", () => {
+test("the leader postpones reads until the first commit of its term", () => {
   const leader = startMember(1n, VOTERS);
   exchange(leader, messageFrom(2, "MsgHeartbeat", 4));
   leader.raw.campaign();
@@ -78,14 +81,14 @@ test("before the first commit of its term the leader lets reads wait", () => {
   );
 });
 
-test("a lone voter, too, lets reads wait for the first commit of its term", () => {
+test("a single voter also postpones reads until the first commit of its term", () => {
   const alone = startMember(1n, { ...VOTERS, voters: [1n] });
   alone.raw.campaign();
   drain(alone);
   alone.raw.propose([Buffer.from("acknowledged")]);
   drain(alone);
   assert.deepEqual(alone.applied, ["acknowledged"]);
-  // Its commit index need not have reached the disk before it crashed.
+  // Its commit index may not have been persisted before the crash.
   alone.storage.setHardState({ term: 1, vote: 1n, commit: 1 });
   const restarted = restartMember(1n, alone.storage);
   restarted.raw.campaign();
@@ -117,14 +120,14 @@ test("many reads share one round of heartbeats", () => {
   );
 });
 
-test("a read without a leader gets no answer", () => {
+test("a read without a leader gets no response", () => {
   const cluster = new TestCluster(3);
   cluster.get(1).raw.readIndex(context("x"));
   cluster.settle();
   assert.deepEqual(readsOf(cluster, 1), []);
 });
 
-test("reads beyond the limit are dropped, the earlier ones answered", () => {
+test("reads beyond the limit are dropped, and the earlier ones are served", () => {
   const cluster = new TestCluster(3, { maxPendingReads: 2 });
   cluster.elect(1);
   for (const text of ["a", "b", "c"]) {
@@ -137,7 +140,7 @@ test("reads beyond the limit are dropped, the earlier ones answered", () => {
   );
 });
 
-test("lease-based reads are answered without a round", () => {
+test("lease-based reads are served without a round of heartbeats", () => {
   const cluster = new TestCluster(3, { checkQuorum: true, readOnlyOption: "ReadOnlyLeaseBased" });
   cluster.elect(1);
   cluster.isolate(1);
@@ -146,7 +149,7 @@ test("lease-based reads are answered without a round", () => {
   assert.deepEqual(readsOf(cluster, 1), [["x", 2]]);
 });
 
-test("reads are answered when the last other voter leaves", () => {
+test("pending reads are served when the last other voter is removed", () => {
   const cluster = new TestCluster(2);
   cluster.elect(1);
   cluster.get(1).raw.proposeConfChange({
@@ -164,7 +167,7 @@ test("reads are answered when the last other voter leaves", () => {
   );
 });
 
-test("an acknowledgement that was never asked for confirms nothing", () => {
+test("an unsolicited acknowledgment confirms no reads", () => {
   const voters = { incoming: new Set([1n, 2n, 3n]), outgoing: new Set<bigint>() };
   const forged = [new Uint8Array(3), new Uint8Array(8).fill(0xff), Buffer.alloc(9)];
   for (const position of [1.5, 7, Number.MAX_VALUE, Number.POSITIVE_INFINITY]) {

@@ -5,25 +5,24 @@ import type { AckedIndexer } from "./quorum/majority.ts";
 /** A confirmed read: state applied up to `index` includes all that was committed before it. */
 export interface ReadState {
   index: number;
-  /** As given to `readIndex`. */
+  /** The context that was passed to `readIndex`. */
   context: Uint8Array;
 }
 
 export interface ReadIndexRequest {
   request: Message;
-  /** The leader's commit index when the request came in. */
+  /** The leader's commit index when the request arrived. */
   index: number;
 }
 
 const CONTEXT_BYTES = 8;
 
 /**
- * Reads that wait for a quorum to confirm that the leader still leads (thesis §6.4).
+ * Reads that are waiting for a quorum to confirm leadership (thesis §6.4).
  *
- * Requests are numbered from 1 in order of arrival within the term. A heartbeat carries the number
- * of the latest one, its response acknowledges that and all before it, and the number that a
- * quorum has acknowledged is found the same way as a commit index. So any number of reads share
- * one round of heartbeats.
+ * Requests are numbered from 1 in order of arrival within the term. A heartbeat carries the latest number,
+ * and its response acknowledges that request and all earlier ones. The quorum-acknowledged number is computed
+ * like a commit index, so any number of reads can share one round of heartbeats.
  */
 export class ReadIndexQueue implements AckedIndexer {
   #confirmed = 0;
@@ -38,7 +37,7 @@ export class ReadIndexQueue implements AckedIndexer {
     this.#waiting.push({ request, index });
   }
 
-  /** The context for the next heartbeat; undefined when no read waits. */
+  /** Returns the context for the next heartbeat, or undefined if no read is waiting. */
   heartbeatContext(): Uint8Array | undefined {
     if (this.#waiting.length === 0) return undefined;
     const context = new Uint8Array(CONTEXT_BYTES);
@@ -46,7 +45,7 @@ export class ReadIndexQueue implements AckedIndexer {
     return context;
   }
 
-  /** Takes a member's acknowledgement. A position that no heartbeat can have carried is ignored. */
+  /** Records a member's acknowledgment. Ignores a position that no heartbeat can have carried. */
   acknowledge(from: NodeId, context: Uint8Array): void {
     if (context.length !== CONTEXT_BYTES) return;
     const position = viewOf(context).getFloat64(0);
@@ -60,7 +59,7 @@ export class ReadIndexQueue implements AckedIndexer {
     return this.#acked.get(id);
   }
 
-  /** Takes out the requests that a quorum of `voters` has confirmed, oldest first. */
+  /** Removes and returns the requests that a quorum of `voters` has confirmed, oldest first. */
   takeConfirmed(voters: JointConfig): ReadIndexRequest[] {
     const confirmed = Math.min(jointCommittedIndex(voters, this), this.#latest());
     if (confirmed <= this.#confirmed) return [];
@@ -69,7 +68,7 @@ export class ReadIndexQueue implements AckedIndexer {
     return taken;
   }
 
-  /** Forgets all reads: the term is over, so they must not be answered any more. */
+  /** Drops all reads. The term has ended, so they must not get a response. */
   reset(): void {
     this.#confirmed = 0;
     this.#waiting = [];

@@ -11,48 +11,48 @@ import {
 import type { Raft, RaftState } from "./raft.ts";
 import type { ReadState } from "./read-index.ts";
 
-/** State that the owner may show or act on, but need not store. */
+/** Volatile state that the owner may report or act on, but does not need to persist. */
 export interface SoftState {
   lead: NodeId;
   raftState: RaftState;
 }
 
 /**
- * Work for the owner of a RawNode. Empty parts are empty arrays or undefined.
+ * Work for the owner of a RawNode. Absent parts are empty arrays or undefined.
  *
- * Plain mode, in this order: make `entries`, `hardState` and `snapshot` durable (`mustSync` false:
- * whenever convenient); send `messages`; apply `snapshot`, then `committedEntries`; `advance`.
- * With this order some messages, such as MsgApp, wait for the disk although a crash could not make them wrong.
+ * In synchronous mode, process it in this order: persist `entries`, `hardState` and `snapshot` (lazily if
+ * `mustSync` is false); send `messages`; apply `snapshot`, then `committedEntries`; call `advance`. With this
+ * order, some messages such as MsgApp wait for the disk even though a crash could not invalidate them.
  *
- * With AsyncStorageWrites `messages` holds all the work; the other parts only show its content. Messages to
- * LOCAL_APPEND_THREAD go to the disk and those to LOCAL_APPLY_THREAD to the state machine, each kind in order
- * and without loss. When one is done, its `responses` are delivered, to this member through `step`, to others
- * over the network. An append that has responses is done when it is durable. All other messages may be sent at
- * once.
+ * With AsyncStorageWrites, `messages` holds all the work, and the other fields are informational. Messages to
+ * LOCAL_APPEND_THREAD go to the disk, and messages to LOCAL_APPLY_THREAD go to the state machine, each
+ * reliably and in order. When one completes, deliver its `responses`: to this member through `step`, and to
+ * others over the network. An append that has responses completes only when it is durable. All other messages
+ * may be sent immediately.
  *
- * A received snapshot overtakes entries that are still to be applied. From the Ready that brings it on, entries
- * at or below its index must not be applied any more, but their responses are still delivered. If the state
- * machine is durable on its own, the hard state that a member restarts with must have everything applied as
- * committed.
+ * A received snapshot supersedes entries that are still waiting to be applied. Starting with the Ready that
+ * contains it, entries at or below its index must not be applied, but their responses are still delivered. If
+ * the state machine is durable on its own, the commit index that a member restarts with must cover everything
+ * that was applied.
  */
 export interface Ready {
   softState: SoftState | undefined;
   hardState: HardState | undefined;
   readStates: ReadState[];
-  /** To append to stable storage, in place of everything there from the first entry's index on. */
+  /** Entries to append to stable storage, overwriting everything from the first entry's index on. */
   entries: Entry[];
-  /** To install in place of stable storage and state machine. Never together with `entries`. */
+  /** A snapshot that replaces stable storage and the state machine. Never set together with `entries`. */
   snapshot: Snapshot | undefined;
-  /** Committed, to be applied in order. */
+  /** Committed entries, to be applied in order. */
   committedEntries: Entry[];
   messages: Message[];
-  /** Whether `entries` and `hardState` must be on disk before `messages` are sent. */
+  /** True if `entries` and `hardState` must be durable before `messages` are sent. */
   mustSync: boolean;
 }
 
 /**
- * The message to the disk: entries, hard state and snapshot, and the answers that wait for them. Undefined when
- * there is nothing to write and no answer waits.
+ * Builds the MsgStorageAppend: entries, hard state and snapshot, plus the responses that wait for them.
+ * Returns undefined if there is nothing to write and no response is waiting.
  */
 export function storageAppendMessage(raft: Raft, ready: Ready): Message | undefined {
   const { entries, hardState, snapshot } = ready;
@@ -74,8 +74,8 @@ export function storageAppendMessage(raft: Raft, ready: Ready): Message | undefi
     message.vote = hardState.vote;
     message.commit = hardState.commit;
   }
-  // The leader's acknowledgement to itself comes first, while the entries it counts are still in
-  // memory, and only then the response that releases them.
+  // The leader's self-acknowledgment comes first, while the entries that it counts are still in memory. The
+  // response that releases them comes last.
   message.responses = waiting;
   const response = storageAppendResponse(raft, ready);
   if (response !== undefined) message.responses.push(response);
@@ -83,13 +83,13 @@ export function storageAppendMessage(raft: Raft, ready: Ready): Message | undefi
 }
 
 /**
- * The response that tells the core that everything handed out so far is durable.
+ * Builds the response that tells the core that everything issued so far is durable.
  *
- * It names the current end of the log, even when this Ready writes no entries, and carries the current term. If
- * it comes back in a later term, it proves nothing about the entries: they may have been replaced, and then
- * replaced again by the same ones, while the disk still has to write the state between. So the core ignores
- * such a response. Every new term must write its hard state, which brings another response, until one comes
- * back in the term it was sent in.
+ * It carries the current end of the log, even if this Ready writes no entries, and the current term. If it
+ * arrives in a later term, it proves nothing about the entries: they may have been overwritten and then
+ * restored while the disk has yet to write the intermediate state (the ABA problem). The core therefore
+ * ignores such a response. Every new term writes its hard state, which produces another response, so one
+ * eventually arrives in the term in which it was sent.
  */
 export function storageAppendResponse(raft: Raft, ready: Ready): Message | undefined {
   const hasEntries = raft.log.unstable.length > 0;
@@ -105,7 +105,7 @@ export function storageAppendResponse(raft: Raft, ready: Ready): Message | undef
   return response;
 }
 
-/** The message to the state machine; undefined when there is nothing to apply. */
+/** Builds the MsgStorageApply. Returns undefined if there is nothing to apply. */
 export function storageApplyMessage(raft: Raft, ready: Ready): Message | undefined {
   const response = storageApplyResponse(raft, ready);
   if (response === undefined) return undefined;

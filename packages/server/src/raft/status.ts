@@ -3,16 +3,16 @@ import type { Raft, RaftState } from "./raft.ts";
 import type { ProgressState } from "./tracker/progress.ts";
 import type { TrackerConfig } from "./tracker/tracker-config.ts";
 
-/** The member's own state. Cheap. */
+/** The member's own state, which is cheap to compute. */
 export interface BasicStatus {
   id: NodeId;
-  /** The leader as far as known. */
+  /** The leader, or NONE if unknown. */
   lead: NodeId;
   raftState: RaftState;
   term: number;
   vote: NodeId;
   commit: number;
-  /** The applied index, as confirmed to the core. */
+  /** The applied index that has been reported to the core. */
   applied: number;
   leadTransferee: NodeId;
   isLearner: boolean;
@@ -24,7 +24,7 @@ export interface ProgressStatus {
   next: number;
   state: ProgressState;
   isLearner: boolean;
-  /** Heard from since the last quorum check. */
+  /** True if the member has been active since the last quorum check. */
   recentActive: boolean;
   paused: boolean;
   pendingSnapshot: number;
@@ -34,7 +34,7 @@ export interface ProgressStatus {
 
 export interface Status extends BasicStatus {
   config: TrackerConfig;
-  /** In ascending order of id; empty unless this member leads. */
+  /** In ascending order of id. Empty unless this member is the leader. */
   progress: ReadonlyMap<NodeId, ProgressStatus>;
 }
 

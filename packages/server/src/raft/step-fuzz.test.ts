@@ -1,4 +1,7 @@
-/** A member handles any message of a peer or stops with a broken invariant; it never fails in another way. */
+/**
+ * A member either handles an arbitrary peer message or stops with an InvariantError. It never fails in any
+ * other way.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -27,7 +30,7 @@ function start(lead: boolean): Member {
   return member;
 }
 
-/** Returns whether the member is still sound. */
+/** Returns false if the member stopped with an InvariantError. */
 function survives(work: () => void): boolean {
   try {
     work();
@@ -40,7 +43,7 @@ function survives(work: () => void): boolean {
 }
 
 for (const lead of [false, true]) {
-  test(`a ${lead ? "leader" : "follower"} takes any sequence of messages`, () => {
+  test(`a ${lead ? "leader" : "follower"} handles any sequence of messages`, () => {
     const messages = fc.array(fc.oneof(small, small, small, peerMessages), { maxLength: 12 });
     fc.assert(
       fc.property(messages, (sequence) => {

@@ -1,20 +1,20 @@
 import type { ConfState, Entry, HardState, Snapshot } from "./messages.ts";
 
 /**
- * The stable log as the core reads it. Every call is synchronous and answers from what has been
- * acknowledged to the core as written; the core never writes here, its owner does.
+ * The core's read-only view of the stable log. Every call is synchronous and reflects the writes that have
+ * been acknowledged to the core. Only the owner writes to it.
  *
- * The log holds entries [firstIndex, lastIndex], and the term alone of entry firstIndex - 1. An empty log has
+ * The log holds entries [firstIndex, lastIndex], plus the term of entry firstIndex - 1. An empty log has
  * lastIndex = firstIndex - 1.
  */
 export interface LogStorage {
-  /** Read once, at start. */
+  /** Called once, at startup. */
   initialState(): { hardState: HardState; confState: ConfState };
 
   /**
-   * Entries [lo, hi), cut off before the one that would exceed `maxBytes` (see `entrySize`), yet
-   * always at least one. The array is the caller's, its entries are shared and immutable.
-   * Throws ErrCompacted when `lo` is below the first index, ErrUnavailable when one is missing.
+   * Returns entries [lo, hi), limited to `maxBytes` (see `entrySize`) but always at least one. The caller
+   * owns the array; the entries are shared and immutable. Throws ErrCompacted if `lo` is below the first
+   * index, and ErrUnavailable if an entry is missing.
    */
   entries(lo: number, hi: number, maxBytes: number): Entry[];
 
@@ -26,8 +26,8 @@ export interface LogStorage {
   lastIndex(): number;
 
   /**
-   * The latest snapshot, for a follower that the log cannot catch up. Must not be older than
-   * firstIndex - 1. Throws ErrSnapshotTemporarilyUnavailable to be asked again later.
+   * Returns the latest snapshot, for a follower that cannot catch up from the log. It must not be older than
+   * firstIndex - 1. Throws ErrSnapshotTemporarilyUnavailable if the core should retry later.
    */
   snapshot(): Snapshot;
 }

@@ -1,4 +1,4 @@
-/** Looks at all directories that are left of a cluster, and decides which member goes on. Writes nothing. */
+/** The recoverable data of a cluster: its surviving data directories, ranked by which member to recover from. */
 import { ValueError } from "../../lib/value-error.ts";
 import { type AskPeer, refuseWhileAnswering } from "./answering.ts";
 import { judge, type Judgement } from "./judge.ts";
@@ -6,13 +6,13 @@ import type { DataPlace, RescueWorld } from "./opened-directory.ts";
 import { type DamagedDirectory, readSurvivor, type Survivor } from "./survivor.ts";
 
 export interface Remains extends Judgement {
-  /** Directories that no member can start from. They stay as they are. */
+  /** Corrupt directories that no member can start from. They are left untouched. */
   readonly damaged: readonly DamagedDirectory[];
 }
 
 /**
- * Rejects if no directory is whole, if they are not of different members of one cluster, if one is in use, or if a
- * member of the cluster still runs.
+ * Inspects the data directories without modifying them. Rejects if none is intact, if they do not belong to
+ * distinct members of one cluster, if one is in use, or if a member of the cluster is still running.
  */
 export async function findSurvivors(
   world: RescueWorld,

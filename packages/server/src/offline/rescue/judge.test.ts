@@ -8,7 +8,7 @@ function memberOf(id: number): Member {
   return { id: BigInt(id), name: `m${id}`, peerURLs: [], clientURLs: [], isLearner: false };
 }
 
-/** Member `id` of `size`, with this last entry. */
+/** Returns member `id` of a cluster of `size`, with the given last entry. */
 function survivor(id: number, size: number, [term, index]: [number, number]): Survivor {
   return {
     dataDir: `/m${id}`,
@@ -26,7 +26,7 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
   };
 }
 
-test("the last term decides, and then the length of the log", () => {
+test("survivors are ranked by last term, then by log length", () => {
   const found = [
     survivor(1, 5, [3, 90]),
     survivor(2, 5, [4, 10]),
@@ -39,14 +39,14 @@ test("the last term decides, and then the length of the log", () => {
   );
 });
 
-test("a member that went on without another one is newer, whatever the other's last term was", () => {
+test("a member that removed another one ranks higher, regardless of the other's last term", () => {
   const left = survivor(2, 3, [7, 60]);
   const rescued = { ...survivor(1, 1, [5, 900]), hasRemoved: (id: bigint) => id === 2n };
   const { survivors, lost } = judge([left, rescued]);
   assert.deepEqual([survivors[0].own.name, lost], ["m1", []]);
 });
 
-test("writes may be missing if the lost members could confirm them alone", () => {
+test("writes may be missing if the lost members form a quorum", () => {
   const cases: [size: number, left: number[], mayLackWrites: boolean, isQuorum: boolean][] = [
     [1, [1], false, true],
     [2, [1], false, false],
@@ -64,13 +64,13 @@ test("writes may be missing if the lost members could confirm them alone", () =>
   }
 });
 
-test("a learner has no vote, so its loss costs nothing", () => {
+test("a learner has no vote, so losing it does not affect the result", () => {
   const one = survivor(1, 2, [1, 5]);
   const members = [memberOf(1), { ...memberOf(2), isLearner: true }];
   assert.deepEqual(judge([{ ...one, members }]).lost, []);
 });
 
-test("directories of different clusters, and two of the same member, are refused", () => {
+test("directories of different clusters, or two of the same member, are rejected", () => {
   const [one, two] = [survivor(1, 3, [1, 5]), survivor(2, 3, [1, 5])];
   const foreign = { message: "/m1 and /m2 are of different clusters: name those of one cluster" };
   assert.throws(() => judge([one, { ...two, clusterId: 8n }]), foreign);

@@ -1,4 +1,4 @@
-/** Decides which of the members that are left goes on, and what it may lack. */
+/** Decides which surviving member to recover from, and whether it may be missing writes. */
 import { quorumOf } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
@@ -6,17 +6,17 @@ import type { Member } from "../../membership/member.ts";
 import type { Survivor } from "./survivor.ts";
 
 export interface Judgement {
-  /** The newest first: the one that goes on. Never empty. */
+  /** Ordered from most to least up to date; the first is the one to recover from. Never empty. */
   readonly survivors: readonly [Survivor, ...Survivor[]];
-  /** Voting members of the cluster whose data is not among the survivors. */
+  /** The voting members whose data is not among the survivors. */
   readonly lost: readonly Member[];
-  /** True if the lost members were enough to confirm a write that no survivor has. */
+  /** True if the lost members form a quorum, and so could have committed a write that no survivor has. */
   readonly mayLackWrites: boolean;
-  /** True if the survivors could go on together, without a rescue. */
+  /** True if the survivors form a quorum and could resume without a rescue. */
   readonly isQuorum: boolean;
 }
 
-/** Throws ValueError for directories that are not of different members of one cluster. */
+/** Throws `ValueError` unless the directories belong to distinct members of one cluster. */
 export function judge(found: readonly [Survivor, ...Survivor[]]): Judgement {
   refuseMixture(found);
   const survivors = [...found].sort(
@@ -36,14 +36,15 @@ export function judge(found: readonly [Survivor, ...Survivor[]]): Judgement {
 }
 
 /**
- * True if a cluster that another survivor belongs to has removed this member, and gone on. An earlier rescue may have done
- * so without knowing of the last elections here, so that the log of the member that was removed ends in a later term.
+ * True if another survivor's cluster has removed this member and continued without it. An earlier rescue may
+ * have done so without seeing this member's last elections, so the removed member's log can end in a later
+ * term.
  */
 function isOutlived({ own, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
   return survivors.some((other) => other.hasRemoved(own.id) && !hasRemoved(other.own.id));
 }
 
-/** Raft's rule for votes: the later term of the last entry wins, then the longer log. */
+/** Raft's up-to-date rule: the higher term of the last entry wins, then the longer log. */
 function newestFirst(a: LogPosition, b: LogPosition): number {
   return b.term - a.term || b.index - a.index;
 }
@@ -53,13 +54,13 @@ function refuseMixture(survivors: readonly Survivor[]): void {
   for (const [position, survivor] of survivors.entries()) {
     if (first !== undefined && !isSameCluster(first, survivor)) {
       throw new ValueError(
-        `${first.dataDir} and ${survivor.dataDir} are of different clusters: name those of one cluster`,
+        `${first.dataDir} and ${survivor.dataDir} belong to different clusters: pass the directories of one cluster only`,
       );
     }
     const twin = survivors.slice(0, position).find(({ own }) => own.id === survivor.own.id);
     if (twin !== undefined) {
       throw new ValueError(
-        `${twin.dataDir} and ${survivor.dataDir} are of the same member: name the one that it used last`,
+        `${twin.dataDir} and ${survivor.dataDir} belong to the same member: pass only the one that it used last`,
       );
     }
   }

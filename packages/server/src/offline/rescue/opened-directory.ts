@@ -1,4 +1,4 @@
-/** Loads the data directory of a member that does not run, as the member's start does, and changes nothing in it. */
+/** Loads the data directory of a stopped member as member startup does, but without modifying it. */
 import type { Env } from "../../env/env.ts";
 import { StateMachine } from "../../member/apply/state-machine.ts";
 import type { Engines } from "../../storage/engine.ts";
@@ -9,7 +9,7 @@ export interface RescueWorld {
   readonly engines: Engines;
 }
 
-/** Where a member keeps its data. */
+/** The directories in which a member stores its data. */
 export interface DataPlace {
   readonly dataDir: string;
   readonly walDir: string;
@@ -21,8 +21,9 @@ export interface OpenedDirectory {
 }
 
 /**
- * Runs `work` while no other process can use the directory. The store is never accepted, so that its files stay as
- * they are. Rejects like `requireStore`, `openStoreDir`, `StateMachine.load` and `work`.
+ * Runs `work` with the directory locked against other processes. `store.accept` is never called, so the
+ * store's files stay unchanged. Rejects with the errors of `requireStore`, `openStoreDir`,
+ * `StateMachine.load` and `work`.
  */
 export async function withDirectory<T>(
   { env, engines }: RescueWorld,
@@ -47,7 +48,7 @@ async function loadState(env: Env, store: StoreDir): Promise<StateMachine> {
     clock: env.clock,
     leaseTtlSecondsMin: 1,
     images: { env, directory: () => store.directory },
-    // Only a resumed compaction can fail later, and it is not wanted here.
+    // Only a resumed compaction can fail later, and its result is not needed here.
     onFatal: () => undefined,
   });
   state.store.close();

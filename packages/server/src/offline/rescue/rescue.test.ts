@@ -19,7 +19,7 @@ const places = ["m0", "m1"].map((name) => ({
 }));
 const nobody: AskPeer = async () => undefined;
 
-/** The stopped members m0 and m1 of three. */
+/** Sets up the stopped members m0 and m1 of a three-member cluster. */
 async function twoOfThree(): Promise<Machine> {
   const machine = await Machine.with(etcdSnapshot());
   const urls = ["http://10.0.0.1:2380", "http://10.0.0.2:2380", "http://10.0.0.3:2380"];
@@ -34,7 +34,7 @@ async function twoOfThree(): Promise<Machine> {
 const find = (world: RescueWorld, ask = nobody): Promise<Remains> =>
   findSurvivors(world, places, ask);
 
-/** Every file with its checksum. */
+/** Lists every file with its checksum. */
 async function filesBelow(fs: FileSystem, path: string): Promise<string[]> {
   if ((await fs.stat(path)).kind !== "directory") {
     return [`${path} ${crc32c(await readFile(fs, path))}`];
@@ -43,7 +43,7 @@ async function filesBelow(fs: FileSystem, path: string): Promise<string[]> {
   return (await Promise.all(names.map((name) => filesBelow(fs, `${path}/${name}`)))).flat();
 }
 
-test("looking changes no file; the newest goes on alone, and the other may not start", async () => {
+test("inspection changes no file; the newest member becomes a single-member cluster, and the other cannot start", async () => {
   const world = await twoOfThree();
   const before = await filesBelow(world.env.fs, "/m0");
   const remains = await find(world);
@@ -66,7 +66,7 @@ test("looking changes no file; the newest goes on alone, and the other may not s
   });
 });
 
-test("an interrupted rescue is finished by the next one, wherever it ended", async () => {
+test("rerunning a rescue completes it, wherever it was interrupted", async () => {
   let isDone = false;
   for (let n = 0; !isDone; n++) {
     const machine = await twoOfThree();
@@ -95,7 +95,7 @@ test("an interrupted rescue is finished by the next one, wherever it ended", asy
   }
 });
 
-test("members that still run are not left behind", async () => {
+test("a rescue is rejected while members are still running", async () => {
   const world = await twoOfThree();
   const { clusterId } = (await find(world)).survivors[0];
   const running =
@@ -117,7 +117,7 @@ test("members that still run are not left behind", async () => {
   await find(world, async () => ({ clusterId: 1n }));
 });
 
-test("a damaged directory is named, and the others are enough", async () => {
+test("a corrupt directory is reported, and the rescue uses the others", async () => {
   const world = await twoOfThree();
   const { fs } = world.env;
   const [name = ""] = await fs.readdir("/m0/member/wal");

@@ -1,7 +1,8 @@
 /**
- * Makes a cluster of one of the newest survivor. First the others are marked, so that they cannot go on as the old cluster
- * beside it, wherever this ends. Then its log gets the entries that remove the others, in one durable write, and nothing
- * else of it changes. Every step may be repeated, so that an interrupted rescue is finished by the next one.
+ * Turns the most up-to-date survivor into a single-member cluster. The other survivors are marked first, so
+ * that they cannot resume as the old cluster even if the rescue is interrupted. Then the entries that remove
+ * the other members are appended to the survivor's log in one durable write; nothing else in it changes.
+ * Every step is idempotent, so rerunning an interrupted rescue completes it.
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
@@ -22,7 +23,7 @@ export async function rescueNewest(
   ask: AskPeer,
 ): Promise<void> {
   const [newest, ...others] = survivors;
-  // Time has passed since the operator was asked.
+  // Check again, because time has passed since the operator confirmed.
   await refuseWhileAnswering(survivors, ask);
   await withDirectory(world, newest, (opened) => goOnAlone(world, newest, others, opened));
   if (newest.leftBehind !== undefined) await takeAlong(world.env.fs, newest.dataDir);
@@ -60,12 +61,12 @@ async function leaveOthers(
   }
 }
 
-/** The operator has agreed to what was there before. */
+/** Rejects if the log has changed since it was shown to the operator for confirmation. */
 async function refuseChanged(
   { dataDir, last }: Survivor,
   { stableLog }: ContinuedLog,
 ): Promise<void> {
   const index = stableLog.lastIndex();
   if (index === last.index && stableLog.term(index) === last.term) return;
-  throw new ValueError(`${dataDir} has changed meanwhile: run the command again`);
+  throw new ValueError(`${dataDir} has changed since it was inspected: run the command again`);
 }

@@ -1,4 +1,4 @@
-/** A survivor is what one member's data directory still has of a cluster. */
+/** The state of a cluster as recorded in one surviving member's data directory. */
 import { InvariantError } from "../../lib/assert.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -23,36 +23,36 @@ import {
 export interface Survivor extends DataPlace {
   readonly own: Member;
   readonly clusterId: bigint;
-  /** Differs between clusters that the same members have founded one after the other. */
+  /** Distinguishes clusters that were bootstrapped one after another from the same members. */
   readonly originId: bigint | undefined;
   /**
-   * The members of its cluster. A change of the membership that may not be committed leaves both the old and the new
-   * members here.
+   * The members of its cluster. If a membership change may be uncommitted, this includes both the old and the
+   * new members.
    */
   readonly members: readonly Member[];
-  /** True if its cluster has removed this member, as far as it knows. */
+  /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
   readonly hasRemoved: (id: bigint) => boolean;
   /** The last entry of its log. */
   readonly last: LogPosition;
-  /** Entries up to here are applied, and make the revision. */
+  /** The index of the last applied entry, which `revision` corresponds to. */
   readonly appliedIndex: number;
   readonly revision: number;
-  /** When that revision was made, in ms since the Unix epoch. Release 0.1.0 did not note it. */
+  /** The time of that revision, in ms since the Unix epoch. Release 0.1.0 did not record it. */
   readonly writtenMs: number | undefined;
-  /** An earlier rescue went on without this member: which one went on, and when. */
+  /** Set if an earlier rescue excluded this member. Describes which member was rescued, and when. */
   readonly leftBehind: string | undefined;
 }
 
-/** A directory that no member could start from. */
+/** A corrupt directory that no member could start from. */
 export interface DamagedDirectory {
   readonly dataDir: string;
-  /** Names the file. */
+  /** The error message, which names the corrupt file. */
   readonly reason: string;
 }
 
 /**
- * Reads everything that a start would need, and writes nothing. A damaged directory is a result. Rejects if the
- * directory is in use, not a member's, or not readable for this user.
+ * Reads everything that startup would need, without writing. A corrupt directory is returned as a result, not
+ * thrown. Rejects if the directory is in use, is not a member's, or is not readable by this user.
  */
 export async function readSurvivor(
   world: RescueWorld,
@@ -74,7 +74,7 @@ async function survivorOf(
 ): Promise<Survivor> {
   if (!(await hasWal(env.fs, place.walDir))) {
     throw new StartError(
-      `there is no write-ahead log in ${place.walDir}; for a single data directory, --wal-dir says where it is`,
+      `there is no write-ahead log in ${place.walDir}; for a single data directory, use --wal-dir to specify its location`,
     );
   }
   const { content } = await readWal(env.fs, place.walDir);

@@ -21,7 +21,7 @@ import type { WalContent } from "../../wal/wal-reader.ts";
 import { type RestoreOptions, restoreInto, type RestoreWorld } from "../restore.ts";
 import { StoreImport } from "../store-import.ts";
 
-/** A machine with one snapshot file on it. */
+/** A simulated host that holds one snapshot file. */
 export class Machine {
   readonly env: Env & { readonly fs: MemoryFileSystem } = {
     ...createNodeEnv({ logLevel: "error" }),

@@ -3,8 +3,8 @@ import { CodecError } from "./codec-error.ts";
 const VARINT_BYTES_MAX = 8;
 
 /**
- * Reads what ByteWriter wrote. Every read is checked against the end of the bytes; anything wrong
- * is a CodecError. Byte strings come back as views of the input, not copies.
+ * Reads the format of ByteWriter. Every read is bounds-checked, and invalid input throws CodecError. Byte
+ * strings are returned as views of the input, not copies.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -25,15 +25,16 @@ export class ByteReader {
     return this.#bytes[this.#at++]!;
   }
 
-  /** Exactly zero or one. */
+  /** Reads a byte that must be exactly zero or one. */
   bool(): boolean {
     return this.choice([false, true]);
   }
 
-  /** One byte that is a position in `options`. */
+  /** Reads a byte as an index into `options`. */
   choice<T>(options: readonly T[]): T {
     const code = this.u8();
-    if (code >= options.length) throw new CodecError(`code ${code} is not below ${options.length}`);
+    if (code >= options.length)
+      throw new CodecError(`code ${code} is out of range [0, ${options.length})`);
     return options[code]!;
   }
 
@@ -50,8 +51,8 @@ export class ByteReader {
   }
 
   /**
-   * A varint that counts items of at least `bytesMin` bytes each; refused if the remaining bytes cannot hold
-   * them.
+   * Reads a varint count of items that take at least `bytesMin` bytes each. Throws if the remaining bytes
+   * cannot hold them.
    */
   count(bytesMin: number): number {
     const count = this.varint();
@@ -68,7 +69,7 @@ export class ByteReader {
     return value;
   }
 
-  /** A view of the bytes whose length stands before them. */
+  /** Reads a length-prefixed byte string, and returns it as a view. */
   lengthPrefixed(): Uint8Array {
     const length = this.count(1);
     const bytes = this.#bytes.subarray(this.#at, this.#at + length);
@@ -76,7 +77,7 @@ export class ByteReader {
     return bytes;
   }
 
-  /** To be called when all has been read: trailing bytes are an error. */
+  /** Call this after the last read. Throws if there are trailing bytes. */
   end(): void {
     if (this.remaining !== 0) throw new CodecError(`${this.remaining} bytes left over`);
   }

@@ -11,7 +11,7 @@ export class ByteWriter {
   #buffer: Buffer;
   #length = 0;
 
-  /** `capacity` in bytes is a guess; a good one avoids copies. */
+  /** `capacity` is an initial size hint in bytes. An accurate one avoids copies. */
   constructor(capacity: number = INITIAL_BYTES) {
     this.#buffer = Buffer.allocUnsafe(capacity);
   }
@@ -20,7 +20,7 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Starts over, keeping the memory: what `bytes` returned before is void. */
+  /** Resets the writer and keeps its memory. Invalidates earlier results of `bytes`. */
   clear(): void {
     this.#length = 0;
   }
@@ -43,7 +43,7 @@ export class ByteWriter {
     const buffer = this.#buffer;
     let at = this.#length;
     let rest = value;
-    // Bit operations work on 32 bits only; what lies above goes by division.
+    // Bit operations are limited to 32 bits, so larger values use division.
     while (rest > 0x7fff_ffff) {
       buffer[at++] = (rest % 0x80) | 0x80;
       rest = Math.floor(rest / 0x80);
@@ -62,14 +62,14 @@ export class ByteWriter {
     this.#length += 8;
   }
 
-  /** The bytes alone, without their length. */
+  /** Writes the bytes without a length prefix. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
   }
 
-  /** The length as a varint, then the bytes. */
+  /** Writes the length as a varint, then the bytes. */
   lengthPrefixed(bytes: Uint8Array): void {
     this.varint(bytes.length);
     this.raw(bytes);

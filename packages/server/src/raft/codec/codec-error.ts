@@ -1,4 +1,4 @@
-/** Bytes are not a valid encoding: they are truncated, out of range, or followed by more. */
+/** The input is not a valid encoding: it is truncated, out of range, or has trailing bytes. */
 export class CodecError extends Error {
   override readonly name = "CodecError";
 }

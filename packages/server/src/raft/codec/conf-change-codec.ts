@@ -9,7 +9,7 @@ import {
 import type { ByteReader } from "./byte-reader.ts";
 import type { ByteWriter } from "./byte-writer.ts";
 
-/** Encoding of one change within a ConfChangeV2: type and id. */
+/** The encoded size of one change within a ConfChangeV2: type and id. */
 const CHANGE_BYTES = 9;
 
 /** `type u8 · nodeId u64 · id u64 · context` */
@@ -27,7 +27,7 @@ export function readConfChange(reader: ByteReader): ConfChange {
   return { type, nodeId, context: reader.lengthPrefixed(), id };
 }
 
-/** `transition u8 · count varint · (type u8 · nodeId u64)… · context`; nothing for the empty one */
+/** `transition u8 · count varint · (type u8 · nodeId u64)… · context`; the empty change encodes to zero bytes. */
 export function writeConfChangeV2(writer: ByteWriter, change: ConfChangeV2): void {
   if (isZero(change)) return;
   writer.u8(CONF_CHANGE_TRANSITIONS.indexOf(change.transition));
@@ -54,8 +54,8 @@ export function readConfChangeV2(reader: ByteReader): ConfChangeV2 {
 }
 
 /**
- * True for the change that leaves a joint configuration. It takes no bytes, so that no size limit can refuse
- * it.
+ * True for the change that leaves a joint configuration. It encodes to zero bytes, so that no size limit can
+ * reject it.
  */
 function isZero(change: ConfChangeV2): boolean {
   return (
