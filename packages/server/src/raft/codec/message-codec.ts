@@ -92,7 +92,7 @@ export function readMessage(reader: ByteReader): Message {
   message.to = reader.u64();
   message.from = reader.u64();
   if (!isEncodable(message)) {
-    throw new CodecError(`${message.type} from ${message.from} is not for the wire`);
+    throw new CodecError(`${message.type} from ${message.from} is not allowed on the wire`);
   }
   message.term = reader.varint();
   message.logTerm = reader.varint();

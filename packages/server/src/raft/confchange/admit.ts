@@ -9,11 +9,11 @@ import { ConfChangeError } from "./conf-change-error.ts";
 import { formatConfChange } from "./conf-change.ts";
 
 /**
- * True if the leader may append this membership change at `index`. Only one change may be under way: the next
- * is refused until the last is applied. A new leader counts everything that it found in its log as such a
- * change, which is reliable only because the entry of its own term comes after it.
+ * Reports whether the leader may append this membership change at `index`. Only one change may be pending:
+ * the next is rejected until the previous one is applied. A new leader treats its entire existing log as a
+ * pending change, which is safe only because the entry of its own term follows it.
  *
- * With validation disabled, only a change that cannot be decoded is refused.
+ * With validation disabled, only a change that cannot be decoded is rejected.
  */
 export function admitConfChange(raft: Raft, entry: Entry, index: number): boolean {
   const change = maybeDecode(entry);
@@ -45,8 +45,8 @@ function objectionTo(raft: Raft, change: ConfChangeV2): string | undefined {
 }
 
 /**
- * Tries the change on the current configuration. All earlier changes are applied, so a change that fails now
- * would fail when it is applied, and end every member of the group.
+ * Dry-runs the change on the current configuration. All earlier changes are applied, so a change that fails
+ * here would also fail when applied, and crash every member of the group.
  */
 function trialOf(raft: Raft, change: ConfChangeV2): string | undefined {
   try {
@@ -58,7 +58,10 @@ function trialOf(raft: Raft, change: ConfChangeV2): string | undefined {
   }
 }
 
-/** A forwarded proposal may hold any bytes; only a valid membership change may enter the log as one. */
+/**
+ * A forwarded proposal may contain arbitrary bytes, but only a valid membership change may enter the log as
+ * one.
+ */
 function maybeDecode(entry: Entry): ConfChangeV2 | undefined {
   try {
     return decodeAsConfChangeV2(entry);

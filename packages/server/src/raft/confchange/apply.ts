@@ -13,9 +13,9 @@ import { autoLeaves, entersJoint, leavesJoint } from "./conf-change.ts";
 import { restoreConfState, sameConfState } from "./restore.ts";
 
 /**
- * Makes a committed membership change take effect, and returns the configuration that now holds. A change that
- * the current configuration does not allow is a broken invariant, because every member applies the same changes
- * to the same configuration.
+ * Applies a committed membership change and returns the resulting configuration. A change that the current
+ * configuration does not allow is an invariant violation, because every member applies the same changes to
+ * the same configuration.
  */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   const tracker = raft.supersededTracker ?? raft.tracker;
@@ -28,7 +28,10 @@ function changed(raft: Raft, tracker: ProgressTracker, change: ConfChangeV2): Co
   return changeConfig(new Changer(tracker, raft.log.lastIndex()), change);
 }
 
-/** Computes the configuration after a change, in the way that the change asks for. Throws ConfChangeError. */
+/**
+ * Computes the configuration after a change, using the transition that the change requests. Throws
+ * ConfChangeError.
+ */
 export function changeConfig(changer: Changer, change: ConfChangeV2): ConfChangeResult {
   if (leavesJoint(change)) return changer.leaveJoint();
   return entersJoint(change)
@@ -36,7 +39,7 @@ export function changeConfig(changer: Changer, change: ConfChangeV2): ConfChange
     : changer.simple(change.changes);
 }
 
-/** Takes over a stored or received configuration; the tracker must be empty. */
+/** Installs a stored or received configuration. The tracker must be empty. */
 export function restoreConfig(raft: Raft, state: ConfState): void {
   orFail(raft, () => restoreConfState(raft.tracker, state, raft.log.lastIndex()));
   const restored = configSwitched(raft);
@@ -54,7 +57,7 @@ function orFail<T>(raft: Raft, work: () => T): T {
   }
 }
 
-/** Acts on a new configuration. */
+/** Updates the member's state after a configuration switch. */
 function configSwitched(raft: Raft): ConfState {
   const { config } = raft.tracker;
   raft.config.logger.info(
@@ -72,12 +75,15 @@ function configSwitched(raft: Raft): ConfState {
   return toConfState(config);
 }
 
-/** For a leader that is no voter of its configuration any more (paper §6). */
+/** Handles a leader that has been removed or demoted (paper §6). */
 function stepDownIfAsked(raft: Raft): void {
   if (raft.config.stepDownOnRemoval) raft.becomeFollower(raft.term, NONE);
 }
 
-/** A smaller quorum may commit more, a new member needs its first probe, and a transferee may be gone. */
+/**
+ * A smaller quorum may commit more entries, a new member needs its first probe, and the transferee may have
+ * been removed.
+ */
 function leadNewConfig(raft: Raft): void {
   if (maybeCommit(raft)) {
     broadcastAppend(raft);

@@ -4,9 +4,9 @@ import { propose } from "../replication/propose.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";
 
 /**
- * Once the change that entered a joint configuration is applied, its leader proposes to leave it. Called after
- * every applied batch: if the proposal is refused, because a leader transfer is under way, this leader or its
- * successor tries again after the next batch. The proposal is empty, so that no quota refuses it.
+ * Proposes to leave a joint configuration once the change that entered it is applied. Called after every
+ * applied batch: if the proposal is dropped because a leader transfer is in progress, this leader or the next
+ * one retries after the next batch. The proposal is empty, so that no quota can reject it.
  */
 export function autoLeaveJoint(raft: Raft): void {
   const { config } = raft.tracker;

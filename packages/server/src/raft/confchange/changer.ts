@@ -12,9 +12,8 @@ export interface ConfChangeResult {
 }
 
 /**
- * Computes the configuration that follows from a change, without touching the present one. Each
- * method throws ConfChangeError when the change is not allowed now. `lastIndex` is where a new
- * member is first probed.
+ * Computes the configuration that results from a change, without modifying the current one. Each method
+ * throws ConfChangeError if the change is not allowed. A new member is first probed at `lastIndex`.
  */
 export class Changer {
   readonly #tracker: ProgressTracker;
@@ -95,7 +94,7 @@ class Draft {
 
   apply(changes: readonly ConfChangeSingle[]): void {
     for (const change of changes) {
-      // Zero: committed, but refused by the application.
+      // A zero id marks a change that was committed but rejected by the application.
       if (change.nodeId !== 0n) this.#applyOne(change);
     }
     if (this.incoming.size === 0) throw new ConfChangeError("removed all voters");
@@ -135,7 +134,7 @@ class Draft {
     if (progress.isLearner) return;
     this.#remove(id);
     this.#progress.set(id, progress);
-    // Still a voter of the outgoing half: it becomes a learner when that is dropped.
+    // The member is still an outgoing voter, and becomes a learner when the joint configuration is left.
     if (this.outgoing.has(id)) {
       this.#learnersNext.add(id);
     } else {
@@ -175,8 +174,8 @@ class Draft {
   }
 
   /**
-   * A new member is probed at the leader's last index. It counts as active, so that the next quorum check does
-   * not unseat the leader before the member could answer.
+   * A new member is probed at the leader's last index. It starts as recently active, so that the next quorum
+   * check does not make the leader step down before the member can respond.
    */
   #addProgress(id: NodeId, isLearner: boolean): Progress {
     const next = Math.max(this.#lastIndex, 1);

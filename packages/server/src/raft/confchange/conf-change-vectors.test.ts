@@ -1,4 +1,4 @@
-/** The membership change vectors of etcd's raft. */
+/** Runs the membership change test vectors of etcd's raft. */
 import { NO_LIMIT } from "../messages.ts";
 import { value } from "../testing/command-args.ts";
 import { parseConfChanges } from "../testing/conf-changes.ts";

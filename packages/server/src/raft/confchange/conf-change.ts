@@ -1,13 +1,13 @@
 import type { ConfChange, ConfChangeV2 } from "../messages.ts";
 
-/** Either form of a membership change; the core works on the second. */
+/** Either form of a membership change. The core works on ConfChangeV2. */
 export type AnyConfChange = ConfChange | ConfChangeV2;
 
 export function isConfChangeV2(change: AnyConfChange): change is ConfChangeV2 {
   return "changes" in change;
 }
 
-/** The same change in the general form. */
+/** Converts a change to a ConfChangeV2. */
 export function asConfChangeV2(change: AnyConfChange): ConfChangeV2 {
   if (isConfChangeV2(change)) return change;
   return {
@@ -32,7 +32,7 @@ export function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === "ConfChangeTransitionAuto" && change.changes.length === 0;
 }
 
-/** For logs: `v1 l2 r3 u4`, one word a change. */
+/** Formats a change for logs as `v1 l2 r3 u4`, one word per single change. */
 export function formatConfChange(change: AnyConfChange): string {
   return asConfChangeV2(change)
     .changes.map(({ type, nodeId }) => `${LETTERS[type]}${nodeId}`)

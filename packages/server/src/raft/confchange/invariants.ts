@@ -5,8 +5,8 @@ import { isJoint, type TrackerConfig } from "../tracker/tracker-config.ts";
 import { ConfChangeError } from "./conf-change-error.ts";
 
 /**
- * Throws ConfChangeError unless configuration and progress fit each other. Checked before and after each
- * change. The empty configuration is legal, because every first configuration is built from it.
+ * Throws ConfChangeError unless the configuration and the progress map are consistent. Called before and
+ * after each change. The empty configuration is valid, because every initial configuration is built from it.
  */
 export function checkInvariants(config: TrackerConfig, progress: ProgressMap): void {
   for (const id of [...jointIds(config.voters), ...config.learners, ...config.learnersNext]) {

@@ -1,4 +1,4 @@
-/** Membership changes through the log. */
+/** Tests membership changes through the log. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -68,7 +68,7 @@ test("a member is added as a learner, catches up without a vote, and is promoted
   assert.deepEqual(leader.applied, ["a", "after", "b"], "a voter is");
 });
 
-test("a second change is refused until the first is applied", () => {
+test("a second change is rejected until the first is applied", () => {
   const cluster = new TestCluster(3);
   const { raw } = cluster.elect(1);
   raw.proposeConfChange(change("l4"));
@@ -127,7 +127,7 @@ test("a removed member does not disturb the others", () => {
   assert.equal(raw.basicStatus().term, 1);
 });
 
-test("a leader that removes itself leads until that is applied, and then steps down if asked", () => {
+test("a leader that removes itself stays leader until the change is applied, then steps down if configured to", () => {
   for (const stepDownOnRemoval of [true, false]) {
     const cluster = new TestCluster(3, { stepDownOnRemoval });
     const { raw } = cluster.elect(1);
@@ -140,7 +140,7 @@ test("a leader that removes itself leads until that is applied, and then steps d
   }
 });
 
-test("several changes at once go through a joint configuration that is left by itself", () => {
+test("multiple changes go through a joint configuration that is left automatically", () => {
   const cluster = new TestCluster(4);
   cluster.elect(1);
   cluster.get(1).raw.proposeConfChange(change("r3 r4"));
@@ -174,7 +174,7 @@ test("a joint configuration needs both majorities", () => {
   assert.deepEqual(cluster.get(1).applied, ["x", "y"]);
 });
 
-test("a transfer under way holds up leaving a joint configuration until it is given up", () => {
+test("a leader transfer delays leaving a joint configuration until the transfer is aborted", () => {
   const cluster = new TestCluster(3);
   const { raw } = cluster.elect(1);
   cluster.drop = ({ type }) => type === "MsgTimeoutNow";
@@ -201,7 +201,7 @@ test("an entry that cannot be decoded as a membership change does not enter the 
   assert.deepEqual([last?.type, last?.data.length], ["EntryNormal", 0]);
 });
 
-test("a change that would fail when applied does not get into the log", () => {
+test("a change that would fail when applied does not enter the log", () => {
   const cluster = new TestCluster(3);
   const { raw } = cluster.elect(1);
   for (const impossible of [change("r1 r2 r3"), change("l1 l2 l3")]) {
@@ -211,13 +211,13 @@ test("a change that would fail when applied does not get into the log", () => {
   }
 });
 
-test("a committed change that does not fit the configuration ends the member", () => {
+test("a committed change that is invalid for the configuration stops the member", () => {
   const { raw } = startMember(1n, { ...createConfState(), voters: [1n] });
   assert.throws(() => raw.applyConfChange(change("r1")), InvariantError);
   assert.throws(() => raw.applyConfChange(change("")), InvariantError);
 });
 
-test("a change applied while a snapshot is being installed belongs to what that replaces", () => {
+test("a change applied during a snapshot install affects only the superseded configuration", () => {
   const old = { ...createConfState(), voters: [1n, 2n] };
   const { raw } = startMember(1n, old, { asyncStorageWrites: true });
   const confState = { ...createConfState(), voters: [1n, 2n, 5n] };
@@ -242,7 +242,7 @@ const singles: fc.Arbitrary<ConfChangeSingle> = fc.record({
   nodeId: fc.bigInt({ min: 1n, max: 6n }),
 });
 
-/** Applies random changes, those that are refused left out. */
+/** Applies random changes, skipping the rejected ones. */
 function changedTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
   const tracker = new ProgressTracker(8, NO_LIMIT);
   restoreConfState(tracker, { ...createConfState(), voters: [1n] }, 1);
@@ -261,7 +261,7 @@ function changedTracker(steps: readonly ConfChangeSingle[][]): ProgressTracker {
   return tracker;
 }
 
-test("every configuration that changes lead to can be stored and restored", () => {
+test("every reachable configuration can be stored and restored", () => {
   fc.assert(
     fc.property(fc.array(fc.array(singles, { maxLength: 5 }), { maxLength: 6 }), (steps) => {
       const tracker = changedTracker(steps);

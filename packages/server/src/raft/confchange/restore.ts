@@ -4,8 +4,8 @@ import type { ProgressTracker } from "../tracker/progress-tracker.ts";
 import { Changer } from "./changer.ts";
 
 /**
- * Brings an empty tracker to the configuration that `state` describes, by applying changes that lead to it, so
- * that the result has passed every check. For
+ * Restores the configuration described by `state` into an empty tracker. It applies a sequence of changes, so
+ * that the result passes every check. For
  *
  *     voters=(1 2 3) learners=(5) outgoing=(1 2 4 6) learners_next=(4)
  *
@@ -47,7 +47,7 @@ function changesOf(type: ConfChangeType, ids: readonly NodeId[]): ConfChangeSing
   return ids.map((nodeId) => ({ type, nodeId }));
 }
 
-/** Whether both describe the same configuration; the order of ids does not matter. */
+/** Reports whether both describe the same configuration, ignoring the order of ids. */
 export function sameConfState(a: ConfState, b: ConfState): boolean {
   return (
     a.autoLeave === b.autoLeave &&

@@ -3,15 +3,15 @@ import { jointIds } from "../quorum/joint.ts";
 import type { Raft } from "../raft.ts";
 
 /**
- * `PreElection` asks whether an election could be won, `Election` holds it, `Transfer` holds it at the leader's
- * request, which overrides the lease that voters grant to a live leader.
+ * `PreElection` checks whether an election could be won. `Election` is a normal election. `Transfer` is an
+ * election requested by the leader, which overrides the lease that voters grant to a live leader.
  */
 export type CampaignType = "PreElection" | "Election" | "Transfer";
 
-/** Marks the vote requests of a campaign that the leader asked for. */
+/** Marks the vote requests of a campaign caused by a leader transfer. */
 const CAMPAIGN_TRANSFER: Uint8Array = new TextEncoder().encode("CampaignTransfer");
 
-/** Campaigns, unless this member leads already or may not campaign. */
+/** Starts a campaign, unless this member is already the leader or may not campaign. */
 export function hup(raft: Raft, type: CampaignType): void {
   const { logger } = raft.config;
   if (raft.state === "StateLeader") {
@@ -30,8 +30,8 @@ export function hup(raft: Raft, type: CampaignType): void {
 }
 
 /**
- * A change takes effect when it is applied, so with one committed but unapplied this member would
- * count the votes of a configuration that may be over.
+ * A change takes effect when it is applied. With a committed but unapplied change, this member would count
+ * votes under a possibly obsolete configuration.
  */
 function hasUnappliedConfChanges(raft: Raft): boolean {
   const { log } = raft;
@@ -44,7 +44,10 @@ function hasUnappliedConfChanges(raft: Raft): boolean {
   return false;
 }
 
-/** Asks every voter, itself included: its own vote counts once it is durable, like any other. */
+/**
+ * Requests a vote from every voter, including this member. Like any other, its own vote counts only once it
+ * is durable.
+ */
 export function campaign(raft: Raft, type: CampaignType): void {
   const preElection = type === "PreElection";
   if (preElection) {
@@ -77,7 +80,10 @@ function requestVote(raft: Raft, id: NodeId, term: number, type: CampaignType): 
   raft.send(request);
 }
 
-/** True while this member must not vote, because it heard from its leader within the election timeout. */
+/**
+ * True while this member must not vote, because it received a message from its leader within the election
+ * timeout.
+ */
 export function inLease(raft: Raft): boolean {
   return (
     raft.config.checkQuorum && raft.lead !== NONE && raft.electionElapsed < raft.config.electionTick

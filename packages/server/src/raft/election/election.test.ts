@@ -7,7 +7,7 @@ import { leadOf, TestCluster } from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
 
-test("without pre-vote a member that returns from isolation unseats the leader", () => {
+test("without pre-vote, a member that returns from isolation disrupts the leader", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.isolate(3);
@@ -35,7 +35,7 @@ test("with pre-vote a member that returns from isolation has not raised its term
   assert.equal(leadOf(cluster.get(3)), 1);
 });
 
-test("a pre-vote never changes the term or the vote of the one who is asked", () => {
+test("a pre-vote never changes the recipient's term or vote", () => {
   const cluster = new TestCluster(3, { preVote: true });
   const [answer] = exchange(
     cluster.get(1),
@@ -46,7 +46,7 @@ test("a pre-vote never changes the term or the vote of the one who is asked", ()
   assert.deepEqual([term, vote], [0, 0n]);
 });
 
-test("a pre-vote of an earlier term is answered with a refusal that carries the term", () => {
+test("a pre-vote from an earlier term gets a rejection that carries the current term", () => {
   const cluster = new TestCluster(3, { preVote: true });
   exchange(cluster.get(1), messageFrom(2, "MsgHeartbeat", 5));
   const [answer] = exchange(
@@ -56,7 +56,7 @@ test("a pre-vote of an earlier term is answered with a refusal that carries the 
   assert.deepEqual([answer?.reject, answer?.term], [true, 5]);
 });
 
-test("a leader that hears no quorum for an election timeout steps down", () => {
+test("a leader without an active quorum for an election timeout steps down", () => {
   const cluster = new TestCluster(3, { checkQuorum: true });
   cluster.elect(1);
   cluster.isolate(1);
@@ -68,7 +68,7 @@ test("a leader that hears no quorum for an election timeout steps down", () => {
   assert.throws(() => cluster.propose(1, "x"), isDropped);
 });
 
-test("a leader that hears a quorum goes on leading, whoever else is silent", () => {
+test("a leader with an active quorum stays leader even if other members are unresponsive", () => {
   const cluster = new TestCluster(3, { checkQuorum: true }, 1);
   cluster.elect(1);
   cluster.isolate(3, 4);
@@ -79,7 +79,7 @@ test("a leader that hears a quorum goes on leading, whoever else is silent", () 
   assert.deepEqual(cluster.leaders(), [1]);
 });
 
-test("voters who hear their leader ignore everybody else's vote requests", () => {
+test("voters with an active leader ignore vote requests from other members", () => {
   const cluster = new TestCluster(3, { checkQuorum: true });
   cluster.elect(1);
   const answers = exchange(
@@ -96,7 +96,7 @@ test("voters who hear their leader ignore everybody else's vote requests", () =>
   assert.equal(later[0]?.reject, false, "the lease has run out");
 });
 
-test("a vote request on the leader's own wish overrides the lease", () => {
+test("a vote request caused by a leader transfer overrides the lease", () => {
   const cluster = new TestCluster(3, { checkQuorum: true, preVote: true });
   cluster.elect(1);
   cluster.get(1).raw.transferLeader(2n);
@@ -104,7 +104,7 @@ test("a vote request on the leader's own wish overrides the lease", () => {
   assert.deepEqual(cluster.leaders(), [2]);
 });
 
-test("a member stuck at a higher term makes the leader step down and is freed", () => {
+test("a member stuck at a higher term makes the leader step down and then rejoins", () => {
   for (const overrides of [{ checkQuorum: true }, { preVote: true }]) {
     const cluster = new TestCluster(3, overrides);
     cluster.elect(1);
@@ -119,7 +119,7 @@ test("a member stuck at a higher term makes the leader step down and is freed", 
   }
 });
 
-test("leadership is handed to a follower that must first catch up", () => {
+test("leadership is transferred to a lagging follower after it catches up", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.isolate(3);
@@ -132,7 +132,7 @@ test("leadership is handed to a follower that must first catch up", () => {
   assert.deepEqual(cluster.get(3).applied, ["a"]);
 });
 
-test("a follower passes the wish for a transfer on to the leader", () => {
+test("a follower forwards a transfer request to the leader", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.get(3).raw.transferLeader(2n);
@@ -140,7 +140,7 @@ test("a follower passes the wish for a transfer on to the leader", () => {
   assert.deepEqual(cluster.leaders(), [2]);
 });
 
-test("during a transfer proposals are refused; after an election timeout it is given up", () => {
+test("proposals are dropped during a transfer, which is aborted after an election timeout", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.isolate(3);
@@ -153,7 +153,7 @@ test("during a transfer proposals are refused; after an election timeout it is g
   cluster.propose(1, "x");
 });
 
-test("learners, strangers and the leader itself are no transferees", () => {
+test("leadership is not transferred to a learner, an unknown member or the leader itself", () => {
   const cluster = new TestCluster(3, {}, 1);
   cluster.elect(1);
   for (const transferee of [4n, 9n, 1n]) {
@@ -162,7 +162,7 @@ test("learners, strangers and the leader itself are no transferees", () => {
   }
 });
 
-test("a transfer to another member replaces the one under way", () => {
+test("a transfer to another member replaces the one in progress", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.isolate(3);
@@ -174,7 +174,7 @@ test("a transfer to another member replaces the one under way", () => {
   assert.deepEqual(cluster.leaders(), [2]);
 });
 
-test("a learner does not campaign, not even when told to", () => {
+test("a learner does not campaign, even on request", () => {
   const cluster = new TestCluster(2, {}, 1);
   cluster.get(3).raw.campaign();
   cluster.tick(3, 50);
@@ -183,7 +183,7 @@ test("a learner does not campaign, not even when told to", () => {
   assert.equal(cluster.get(3).raw.basicStatus().raftState, "StateFollower");
 });
 
-test("a learner answers when it is asked for its vote", () => {
+test("a learner responds to vote requests", () => {
   const cluster = new TestCluster(2, {}, 1);
   const [answer] = exchange(
     cluster.get(3),

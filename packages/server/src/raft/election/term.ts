@@ -4,16 +4,16 @@ import { handleStaleStorageAppendResponse } from "../replication/storage-respons
 import { inLease, isTransferCampaign } from "./campaign.ts";
 
 /**
- * A message from a later term. Usually this member enters that term as a follower; returns whether
- * the message is to be handled any further.
+ * Handles a message from a higher term. This member usually becomes a follower in that term. Returns true if
+ * the message needs further processing.
  */
 export function admitHigherTerm(raft: Raft, message: Message): boolean {
   const { type, term, from } = message;
   const { logger } = raft.config;
   const isRequest = type === "MsgVote" || type === "MsgPreVote";
   if (isRequest && inLease(raft) && !isTransferCampaign(message.context)) {
-    // A member that no longer hears the leader, perhaps because it was removed, must not disturb the members
-    // that do (paper §6).
+    // A member that has lost contact with the leader, perhaps because it was removed, must not disrupt the
+    // members that have not (paper §6).
     logger.info(
       `${hex(raft.id)} ignored ${type} from ${hex(from)} at term ${raft.term}: lease is not ` +
         `expired (remaining ticks: ${raft.config.electionTick - raft.electionElapsed})`,
@@ -21,7 +21,7 @@ export function admitHigherTerm(raft: Raft, message: Message): boolean {
     return false;
   }
   if (type === "MsgPreVote" || (type === "MsgPreVoteResp" && !message.reject)) {
-    // A pre-vote is about a term that no member has entered yet.
+    // A pre-vote is for a term that no member has entered yet.
     return true;
   }
   logger.info(
@@ -37,14 +37,14 @@ function isFromLeader(type: MessageType): boolean {
 }
 
 /**
- * A message from an earlier term is ignored, except for three kinds:
+ * Ignores a message from a lower term, with three exceptions:
  *
- * - A leader of an earlier term, when votes are subject to leases or pre-votes: this member may be
- *   stuck at a higher term that no election will spread. The empty answer carries the term to that
- *   leader and makes it step down.
- * - A pre-vote is rejected: without an answer, members with a higher term and members with a longer log could
- *   wait for each other for ever.
- * - A response of the disk: its entries may have been overwritten since, but a snapshot is valid in any term.
+ * - A message from a stale leader, if leases or pre-votes are enabled. This member may be stuck at a higher
+ *   term that no election will propagate. An empty response carries the term to that leader and makes it step
+ *   down.
+ * - A pre-vote, which is rejected. Without a response, members with a higher term and members with a longer
+ *   log could wait for each other forever.
+ * - A storage response. Its entries may have been overwritten since, but a snapshot is valid in any term.
  */
 export function handleLowerTerm(raft: Raft, message: Message): void {
   const { type, from } = message;

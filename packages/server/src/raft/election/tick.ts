@@ -1,7 +1,7 @@
 import { createMessage, NONE } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
-/** Followers and candidates campaign when they have not heard of a leader for too long. */
+/** Advances the election timer of a follower or candidate, which campaigns when the timer expires. */
 export function tickElection(raft: Raft): void {
   raft.electionElapsed++;
   if (raft.promotable() && raft.electionElapsed >= raft.randomizedElectionTimeout) {
@@ -18,7 +18,7 @@ export function tickHeartbeat(raft: Raft): void {
   if (raft.electionElapsed >= electionTick) {
     raft.electionElapsed = 0;
     if (checkQuorum) raft.step(createMessage("MsgCheckQuorum"));
-    // A transfer that takes longer has failed; proposals are accepted again.
+    // Abort a transfer that takes longer than an election timeout, and accept proposals again.
     raft.leadTransferee = NONE;
   }
   if (raft.state === "StateLeader" && raft.heartbeatElapsed >= heartbeatTick) {

@@ -5,9 +5,9 @@ import { maybeSendAppend } from "../replication/send.ts";
 import type { Progress } from "../tracker/progress.ts";
 
 /**
- * The leader hands over to `progress` (thesis §3.10): it takes no more proposals, brings the transferee's log
- * up to its own, and then tells it to campaign. If that takes longer than an election timeout, the leader gives
- * up and goes on leading.
+ * Transfers leadership to the member of `progress` (thesis §3.10). The leader stops accepting proposals,
+ * brings the transferee's log up to date, and then tells it to campaign. If that takes longer than an
+ * election timeout, the leader aborts the transfer.
  */
 export function handleTransferLeader(raft: Raft, progress: Progress, message: Message): void {
   const { logger } = raft.config;

@@ -2,11 +2,11 @@ import { createMessage, hex, type Message, NONE } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
 /**
- * A request for a vote or pre-vote in this term or, for a pre-vote, a later one. Granted at most
- * once per term, and only to a log at least as complete as the own one (paper §5.2, §5.4.1).
+ * Handles a vote request for this term, or a pre-vote request for this or a later term. A vote is granted at
+ * most once per term, and only to a log that is at least as up to date as the local one (paper §5.2, §5.4.1).
  *
- * A learner votes too. It may already be a voter without knowing, and its vote may be needed to elect the
- * leader that can tell it.
+ * A learner votes too. It may have been promoted without knowing it, and its vote may be needed to elect the
+ * leader that will inform it.
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const granted = mayVoteFor(raft, message) && raft.log.isUpToDate(message.index, message.logTerm);
@@ -20,7 +20,8 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     message.type === "MsgVote" ? "MsgVoteResp" : "MsgPreVoteResp",
     message.from,
   );
-  // A granted pre-vote is in the asker's future term; answered in the own one it would be ignored.
+  // A granted pre-vote carries the candidate's future term. With the local term, the response would be
+  // ignored.
   response.term = granted ? message.term : raft.term;
   response.reject = !granted;
   raft.send(response);

@@ -1,6 +1,6 @@
 import type { Entry } from "../messages.ts";
 
-/** Bytes that limits on whole entries add to the payload of each. */
+/** The per-entry overhead that size limits add to the payload. */
 const ENTRY_OVERHEAD_BYTES = 16;
 
 /** Approximate encoded size in bytes; never zero. */
@@ -16,7 +16,7 @@ export function entriesSize(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** Payload bytes alone: an empty entry weighs nothing, so that no quota can refuse it. */
+/** Returns the total payload size. An empty entry has size zero, so that no quota can reject it. */
 export function payloadsSize(entries: readonly Entry[]): number {
   let bytes = 0;
   for (let i = 0; i < entries.length; i++) {
@@ -26,8 +26,8 @@ export function payloadsSize(entries: readonly Entry[]): number {
 }
 
 /**
- * End (exclusive) of the longest run starting at `from`, not beyond `to`, that weighs at most
- * `maxBytes`. A non-empty range always yields at least one entry, however large.
+ * Returns the exclusive end of the longest prefix of [from, to) whose size is at most `maxBytes`. A non-empty
+ * range always yields at least one entry, regardless of its size.
  */
 export function limitRange(
   entries: readonly Entry[],

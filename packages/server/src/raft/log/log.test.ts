@@ -10,7 +10,7 @@ import { RaftLog } from "./log.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Entries 11 to 20 in storage, behind a snapshot at 10, and 21 to 30 unstable. */
+/** Creates a log with a snapshot at 10, entries 11 to 20 in storage, and unstable entries 21 to 30. */
 function createLog(): RaftLog {
   const storage = new MemoryStorage();
   const metadata = { index: 10, term: 1, confState: createConfState() };
@@ -50,14 +50,14 @@ test("a slice holds the longest run of entries within its limit, but at least on
   );
 });
 
-test("what is compacted away is refused", () => {
+test("reading compacted entries is rejected", () => {
   assert.throws(
     () => createLog().slice(10, 12, NO_LIMIT),
     (error) => isRaftError(error, "ErrCompacted"),
   );
 });
 
-test("the search for agreement skips every entry of a later term", () => {
+test("findConflictByTerm skips every entry of a later term", () => {
   const log = createLog();
   const cases = [
     { index: 30, term: 2, found: { index: 30, term: 2 } },
@@ -72,7 +72,7 @@ test("the search for agreement skips every entry of a later term", () => {
   }
 });
 
-test("applied, applying and committed never pass one another", () => {
+test("applied <= applying <= committed always holds", () => {
   const log = createLog();
   log.commitTo(25);
   assert.throws(() => log.appliedTo(26, 0), /applied\(26\) is out of range/);

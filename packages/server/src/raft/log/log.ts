@@ -7,15 +7,15 @@ import { entriesSize, entrySize } from "./entry-size.ts";
 import { UnstableLog } from "./unstable-log.ts";
 
 /**
- * The replicated log of one member: storage and the unstable tail, read as one.
+ * The replicated log of one member: a combined view of stable storage and the unstable tail.
  *
  *     firstIndex        applied   applying   committed        lastIndex
  *         |                |         |           |                |
  *
- * Invariants: applied <= applying <= committed <= lastIndex. `committed` is durable on a quorum
- * (here possibly not yet); up to `applying` entries have been handed out for applying; up to
- * `applied` the application has confirmed them. None of the three ever decreases, and no entry at
- * or below `committed` is ever replaced.
+ * Invariants: applied <= applying <= committed <= lastIndex. Entries up to `committed` are durable on a
+ * quorum, though possibly not yet locally. Entries up to `applying` have been returned in a Ready, and
+ * entries up to `applied` have been acknowledged by the application. None of the three ever decreases, and no
+ * entry at or below `committed` is ever replaced.
  */
 export class RaftLog {
   committed: number;
@@ -28,7 +28,7 @@ export class RaftLog {
   #applyingBytes = 0;
   #applyingPaused = false;
 
-  /** `applyingBytesMax` bounds what is handed out for applying and not yet confirmed. */
+  /** `applyingBytesMax` limits the size of the entries that are being applied but not yet acknowledged. */
   constructor(storage: LogStorage, logger: RaftLogger, applyingBytesMax: number) {
     this.#storage = storage;
     this.#logger = logger;
@@ -52,16 +52,16 @@ export class RaftLog {
     return term ?? fail(`no term for the last index(${this.lastIndex()})`);
   }
 
-  /** Undefined when the entry is compacted away or not yet there. */
+  /** Returns undefined if the entry is compacted or beyond the end of the log. */
   maybeTerm(index: number): number | undefined {
     const term = this.unstable.maybeTerm(index);
     if (term !== undefined) return term;
-    // The entry before the first is gone, but its term is kept to match appends against.
+    // The entry before the first is compacted, but its term is retained for matching appends.
     if (index + 1 < this.firstIndex() || index > this.lastIndex()) return undefined;
     return this.#storage.term(index);
   }
 
-  /** Like `maybeTerm`, but zero, which is no entry's term, where the term is unknown. */
+  /** Like `maybeTerm`, but returns zero (never a valid term) if the term is unknown. */
   termOrZero(index: number): number {
     return this.maybeTerm(index) ?? 0;
   }
@@ -70,16 +70,16 @@ export class RaftLog {
     return this.maybeTerm(index) === term;
   }
 
-  /** Whether a log ending in (index, term) is at least as complete as this one (paper §5.4.1). */
+  /** Reports whether a log ending in (index, term) is at least as up to date as this one (paper §5.4.1). */
   isUpToDate(index: number, term: number): boolean {
     const ours = this.lastTerm();
     return term > ours || (term === ours && index >= this.lastIndex());
   }
 
   /**
-   * A leader's append: `entries` follow (prevIndex, prevTerm). Returns the last index that now
-   * agrees with the leader, or undefined when the log does not contain the previous entry.
-   * Entries already present are left alone, so that a late, shorter append truncates nothing.
+   * Appends a leader's `entries`, which follow (prevIndex, prevTerm). Returns the last index that matches the
+   * leader's log, or undefined if this log does not contain the previous entry. Matching entries are left in
+   * place, so that a delayed, shorter append does not truncate the log.
    */
   maybeAppend(
     prevIndex: number,
@@ -100,7 +100,7 @@ export class RaftLog {
     return last;
   }
 
-  /** Appends `entries[from..]`, discarding all at or beyond the first one's index. */
+  /** Appends `entries[from..]`, discarding existing entries at or after the first one's index. */
   append(entries: readonly Entry[], from: number = 0): void {
     const first = entries[from];
     if (first === undefined) return;
@@ -110,7 +110,10 @@ export class RaftLog {
     this.unstable.truncateAndAppend(entries, from);
   }
 
-  /** Index of the first entry that is missing here or differs in term; zero if none is. */
+  /**
+   * Returns the index of the first entry that is missing locally or has a different term, or zero if there is
+   * none.
+   */
   #findConflict(entries: readonly Entry[]): number {
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i]!;
@@ -128,9 +131,9 @@ export class RaftLog {
   }
 
   /**
-   * The highest index at or below `index` whose entry could agree with a log that has `term` at
-   * `index`: terms only rise along a log, so one with a higher term cannot. An entry of unknown
-   * term ends the search, with term zero.
+   * Returns the highest index at or below `index` whose entry could match a log that has `term` at `index`.
+   * Terms never decrease along a log, so an entry with a higher term cannot match. An entry of unknown term
+   * ends the search and is returned with term zero.
    */
   findConflictByTerm(index: number, term: number): { index: number; term: number } {
     for (let at = index; at > 0; at--) {
@@ -152,23 +155,23 @@ export class RaftLog {
     this.committed = index;
   }
 
-  /** Commits up to `index` if its entry is of `term` (paper §5.4.2); tells whether it did. */
+  /** Commits up to `index` if that entry has `term` (paper §5.4.2). Returns true if the commit index advanced. */
   maybeCommit(index: number, term: number): boolean {
     if (term === 0 || index <= this.committed || !this.matchTerm(index, term)) return false;
     this.commitTo(index);
     return true;
   }
 
-  /** Whether a Ready has anything to apply. Cheap. */
+  /** A cheap check for whether a Ready would have entries to apply. */
   hasNextCommittedEntries(allowUnstable: boolean): boolean {
-    // A snapshot in hand is applied first, and alone.
+    // A pending snapshot must be applied before any entries.
     if (this.#applyingPaused || this.unstable.snapshot !== undefined) return false;
     return this.applying < this.#appliableIndex(allowUnstable);
   }
 
   /**
-   * The entries to apply next, within the outstanding byte limit. Without `allowUnstable`, only entries that
-   * storage holds.
+   * Returns the next entries to apply, within the outstanding byte limit. Without `allowUnstable`, returns
+   * only entries in stable storage.
    */
   nextCommittedEntries(allowUnstable: boolean): Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return [];
@@ -180,7 +183,7 @@ export class RaftLog {
     return allowUnstable ? this.committed : Math.min(this.committed, this.unstable.offset - 1);
   }
 
-  /** Entries up to `index`, of `bytes` together, have been handed out for applying. */
+  /** Records that entries up to `index`, totaling `bytes`, have been returned for applying. */
   acceptApplying(index: number, bytes: number, allowUnstable: boolean): void {
     if (index > this.committed) {
       fail(
@@ -190,13 +193,13 @@ export class RaftLog {
     }
     this.applying = index;
     this.#applyingBytes += bytes;
-    // Also paused when the byte limit, not the lack of entries, cut the hand-out short: the room
-    // that is left was too small for the next entry.
+    // Also pause if the byte limit cut the batch short, because the remaining budget is too small for the
+    // next entry.
     this.#applyingPaused =
       this.#applyingBytes >= this.#applyingBytesMax || index < this.#appliableIndex(allowUnstable);
   }
 
-  /** The application has applied up to `index`; `bytes` of the outstanding ones are done. */
+  /** Records that the application has applied up to `index`, which releases `bytes` of the outstanding bytes. */
   appliedTo(index: number, bytes: number): void {
     if (index > this.committed || index < this.applied) {
       fail(
@@ -210,24 +213,30 @@ export class RaftLog {
     this.#applyingPaused = this.#applyingBytes >= this.#applyingBytesMax;
   }
 
-  /** The unstable snapshot if there is one, else the latest of storage, which may throw. */
+  /**
+   * Returns the unstable snapshot if there is one, otherwise the storage's latest snapshot. The storage may
+   * throw.
+   */
   snapshot(): Snapshot {
     return this.unstable.snapshot ?? this.#storage.snapshot();
   }
 
-  /** Replaces the whole log by a received snapshot. */
+  /** Replaces the whole log with a received snapshot. */
   restore(snapshot: Snapshot): void {
     this.committed = snapshot.metadata.index;
     this.unstable.restore(snapshot);
   }
 
-  /** All entries from `index` on, within `maxBytes`; none beyond the last. */
+  /** Returns the entries from `index` on, limited to `maxBytes`. Empty if `index` is past the end. */
   entries(index: number, maxBytes: number): Entry[] {
     const last = this.lastIndex();
     return index > last ? [] : this.slice(index, last + 1, maxBytes);
   }
 
-  /** Entries [lo, hi) within `maxBytes`, at least one. Throws ErrCompacted below the first. */
+  /**
+   * Returns entries [lo, hi), limited to `maxBytes` but at least one. Throws ErrCompacted if `lo` is below
+   * the first index.
+   */
   slice(lo: number, hi: number, maxBytes: number): Entry[] {
     this.#checkBounds(lo, hi);
     if (lo === hi) return [];
@@ -236,7 +245,7 @@ export class RaftLog {
     const cut = Math.min(hi, offset);
     const stable = this.#storage.entries(lo, cut, maxBytes);
     assert(stable.length > 0, `entries[${lo}:${cut}) is unavailable from storage`);
-    // Fewer than asked for: the limit was reached.
+    // Fewer entries than requested means that the size limit was reached.
     if (hi <= offset || stable.length < cut - lo) return stable;
     return this.#extend(stable, hi, maxBytes);
   }

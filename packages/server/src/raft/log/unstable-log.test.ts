@@ -23,7 +23,7 @@ function termsOf(log: UnstableLog): number[] {
   return log.slice(log.offset, log.offset + log.length, NO_LIMIT).map(({ term }) => term);
 }
 
-test("an append continues, cuts off or replaces the tail, and voids writes of what it cuts", () => {
+test("an append extends, truncates or replaces the tail, and invalidates in-progress writes of truncated entries", () => {
   const cases = [
     { at: 8, terms: [2], expected: [1, 1, 1, 2], offset: 5, next: [2] },
     { at: 7, terms: [2, 2], expected: [1, 1, 2, 2], offset: 5, next: [2, 2] },
@@ -45,7 +45,7 @@ test("an append must not leave a gap", () => {
   assert.throws(() => unstable(5, [1]).truncateAndAppend(entriesOf(7, [1])), InvariantError);
 });
 
-test("an acknowledged write is forgotten only if it is of what stands here", () => {
+test("an acknowledgment drops entries only if their term matches", () => {
   const cases = [
     { index: 5, term: 1, left: [1, 2] },
     { index: 7, term: 2, left: [] },
@@ -61,7 +61,7 @@ test("an acknowledged write is forgotten only if it is of what stands here", () 
   }
 });
 
-test("an acknowledgement at a snapshot's index leaves the entries alone", () => {
+test("an acknowledgment at the snapshot index does not affect the entries", () => {
   const log = unstable(5, []);
   log.restore(snapshotAt(9, 2));
   log.truncateAndAppend(entriesOf(10, [2]));
@@ -69,7 +69,7 @@ test("an acknowledgement at a snapshot's index leaves the entries alone", () => 
   assert.deepEqual(termsOf(log), [2]);
 });
 
-test("a snapshot is handed out once, and goes when it, not another, is acknowledged", () => {
+test("a snapshot is returned once, and dropped only by its own acknowledgment", () => {
   const log = unstable(5, [1]);
   log.restore(snapshotAt(9, 2));
   assert.deepEqual([log.maybeFirstIndex(), log.maybeLastIndex(), log.maybeTerm(9)], [10, 9, 2]);
@@ -83,7 +83,7 @@ test("a snapshot is handed out once, and goes when it, not another, is acknowled
   assert.deepEqual([log.snapshot, log.maybeLastIndex(), log.offset], [undefined, undefined, 13]);
 });
 
-test("a slice outside of the tail is a broken invariant", () => {
+test("a slice outside the tail is an invariant violation", () => {
   const log = unstable(5, [1, 1]);
   for (const [lo, hi] of [
     [4, 6],
@@ -94,7 +94,7 @@ test("a slice outside of the tail is a broken invariant", () => {
   }
 });
 
-test("any series of appends and acknowledgements agrees with a plain array", () => {
+test("any sequence of appends and acknowledgments matches an array model", () => {
   const step = fc.record({ back: fc.nat({ max: 4 }), count: fc.integer({ min: 1, max: 4 }) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {

@@ -4,15 +4,15 @@ import type { Entry, Snapshot } from "../messages.ts";
 import { limitRange } from "./entry-size.ts";
 
 /**
- * The tail of the log, and perhaps a snapshot before it, that storage has not confirmed yet. It holds the
- * entries that the next Ready must hand out for writing, and also those that are being written, so that the log
- * can be read completely until the write is acknowledged.
+ * The tail of the log, and perhaps a snapshot before it, that storage has not acknowledged yet. It holds both
+ * the entries for the next Ready and the entries being written, so that the whole log stays readable until
+ * the write is acknowledged.
  *
  *      offset              offsetInProgress           offset + entries.length
- *        |  being written    |  not yet handed out       |
+ *        |  being written    |  not yet in a Ready       |
  *
- * `offset` may lie below the end of storage: the next write then truncates what is there.
- * Invariant: offset <= offsetInProgress <= offset + entries.length, whenever entries remain.
+ * `offset` may lie below the end of storage: the next write then truncates the stored log. Invariant: offset
+ * <= offsetInProgress <= offset + entries.length, whenever entries remain.
  */
 export class UnstableLog {
   snapshot: Snapshot | undefined;
@@ -33,7 +33,7 @@ export class UnstableLog {
     return this.#entries.length;
   }
 
-  /** Known only when there is a snapshot, which replaces whatever storage holds. */
+  /** Defined only if there is a snapshot, which replaces the contents of storage. */
   maybeFirstIndex(): number | undefined {
     return this.snapshot === undefined ? undefined : this.snapshot.metadata.index + 1;
   }
@@ -53,7 +53,7 @@ export class UnstableLog {
     return this.offset + this.#entries.length > this.offsetInProgress && this.#entries.length > 0;
   }
 
-  /** Entries that are not being written yet, in an array that the caller owns. */
+  /** Returns the entries that are not being written yet. The caller owns the array. */
   nextEntries(): Entry[] {
     return this.hasNextEntries() ? this.#entries.slice(this.offsetInProgress - this.offset) : [];
   }
@@ -62,16 +62,16 @@ export class UnstableLog {
     return this.#snapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** Everything here has been handed out for writing. */
+  /** Marks all entries and the snapshot as being written. */
   acceptInProgress(): void {
     if (this.#entries.length > 0) this.offsetInProgress = this.offset + this.#entries.length;
     if (this.snapshot !== undefined) this.#snapshotInProgress = true;
   }
 
   /**
-   * Forgets entries up to `index`, which storage now holds. The caller must know that no write in progress can
-   * still overwrite them. If the entries have been replaced in the meantime, which a different term shows, the
-   * acknowledgement is ignored.
+   * Drops the entries up to `index`, which are in stable storage. The caller must ensure that no in-flight
+   * write can still overwrite them. The acknowledgment is ignored if the term differs, which means that the
+   * entries have since been replaced.
    */
   stableTo(index: number, term: number): void {
     const ours = this.maybeTerm(index);
@@ -91,7 +91,7 @@ export class UnstableLog {
     this.offsetInProgress = Math.max(this.offsetInProgress, this.offset);
   }
 
-  /** The snapshot at `index` is in storage; one that replaced it meanwhile stays. */
+  /** Drops the snapshot at `index`, which is in stable storage. A snapshot that has since replaced it is kept. */
   stableSnapshotTo(index: number): void {
     if (this.snapshot?.metadata.index === index) {
       this.snapshot = undefined;
@@ -99,7 +99,7 @@ export class UnstableLog {
     }
   }
 
-  /** Starts over from a received snapshot; all entries are void. */
+  /** Resets to a received snapshot and discards all entries. */
   restore(snapshot: Snapshot): void {
     this.offset = snapshot.metadata.index + 1;
     this.offsetInProgress = this.offset;
@@ -130,7 +130,7 @@ export class UnstableLog {
     }
   }
 
-  /** Entries [lo, hi) within `maxBytes`, at least one, as an array of the caller's own. */
+  /** Returns entries [lo, hi), limited to `maxBytes` but at least one. The caller owns the array. */
   slice(lo: number, hi: number, maxBytes: number): Entry[] {
     const upper = this.offset + this.#entries.length;
     if (lo > hi || lo < this.offset || hi > upper) {

@@ -16,7 +16,7 @@ export interface JointConfig {
   readonly outgoing: MajorityConfig;
 }
 
-/** All voters of either half, in ascending order. */
+/** Returns the voters of both halves, in ascending order. */
 export function jointIds(config: JointConfig): NodeId[] {
   return sortedIds(new Set([...config.incoming, ...config.outgoing]));
 }
@@ -33,7 +33,7 @@ export function jointCommittedIndex(config: JointConfig, acked: AckedIndexer): n
     : Math.min(incoming, majorityCommittedIndex(config.outgoing, acked));
 }
 
-/** Won only if both halves are won, lost as soon as one is. */
+/** A vote is won only if both halves are won, and lost as soon as either is lost. */
 export function jointVoteResult(
   config: JointConfig,
   votes: ReadonlyMap<NodeId, boolean>,

@@ -1,9 +1,9 @@
 import type { NodeId } from "../messages.ts";
 
-/** A set of voters, any majority of which decides. The empty set agrees to everything. */
+/** A set of voters that decides by majority. The empty set trivially agrees to everything. */
 export type MajorityConfig = ReadonlySet<NodeId>;
 
-/** The index that each voter has acknowledged; undefined for a voter that has not answered. */
+/** Looks up the index that a voter has acknowledged, or undefined if it has not responded. */
 export interface AckedIndexer {
   ackedIndex(id: NodeId): number | undefined;
 }
@@ -20,7 +20,7 @@ export function majorityCommittedIndex(voters: MajorityConfig, acked: AckedIndex
   for (const id of voters) {
     insertDescending(indexes, acked.ackedIndex(id) ?? 0);
   }
-  // A majority has at least the index at this position, counted from the highest.
+  // In descending order, a majority has reached at least the index at this position.
   return indexes[Math.floor(voters.size / 2)]!;
 }
 
@@ -34,7 +34,7 @@ function insertDescending(sorted: number[], value: number): void {
   sorted[at] = value;
 }
 
-/** The state of an election. An empty configuration counts as won. */
+/** Returns the state of an election. An empty configuration wins by convention. */
 export function majorityVoteResult(
   voters: MajorityConfig,
   votes: ReadonlyMap<NodeId, boolean>,

@@ -1,4 +1,4 @@
-/** The quorum vectors of etcd's raft, with the cross-checks that go with them. */
+/** Runs the quorum test vectors of etcd's raft, with their cross-checks. */
 import assert from "node:assert/strict";
 import type { NodeId } from "../messages.ts";
 import { value, values } from "../testing/command-args.ts";
@@ -34,7 +34,7 @@ function isJoint(command: ScriptCommand): boolean {
   return value(command, "cfgj") !== undefined;
 }
 
-/** Values stand in the order in which voters are first named; an underscore is none. */
+/** Values are listed in the order in which the voters first appear. An underscore means no value. */
 function byVoter<T>(
   command: ScriptCommand,
   key: string,

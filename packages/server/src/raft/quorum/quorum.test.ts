@@ -17,7 +17,7 @@ const voteMap = fc
   .array(fc.tuple(ids, fc.boolean()), { maxLength: 9 })
   .map((list) => new Map<NodeId, boolean>(list));
 
-/** The values of voters alone, because the naive version looks at every value it is given. */
+/** Keeps only the values of voters, because the naive implementation considers every value that it is given. */
 function ofVoters<T>(map: ReadonlyMap<NodeId, T>, voters: ReadonlySet<NodeId>): Map<NodeId, T> {
   return new Map([...map].filter(([id]) => voters.has(id)));
 }
@@ -32,7 +32,7 @@ test("a majority's committed index is the highest that more than half have reach
   );
 });
 
-test("a joint configuration commits what both majorities have", () => {
+test("a joint configuration commits the index that both majorities have reached", () => {
   fc.assert(
     fc.property(voterSet, voterSet, ackedMap, (incoming, outgoing, acked) => {
       const index = jointCommittedIndex(
@@ -57,7 +57,7 @@ test("an election is decided when the missing votes cannot change it", () => {
   );
 });
 
-test("a joint election needs both majorities and fails with either", () => {
+test("a joint election needs both majorities to win, and is lost if either is lost", () => {
   fc.assert(
     fc.property(voterSet, voterSet, voteMap, (incoming, outgoing, votes) => {
       const halves = [dumbVoteResult(incoming, votes), dumbVoteResult(outgoing, votes)];

@@ -3,11 +3,11 @@ import { createMessage, type Entry, hex } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
 /**
- * Appends entries to the leader's log, which owns them from then on. Returns false, and changes nothing, when
- * the uncommitted tail would grow beyond its limit.
+ * Appends entries to the leader's log, which takes ownership of them. Returns false without changing anything
+ * if the uncommitted tail would exceed its limit.
  *
- * The leader acknowledges its own append like a follower, when it is durable: its response to itself waits for
- * the disk, like all others (thesis §10.2.1).
+ * The leader acknowledges its own append like a follower does: its self-addressed response is held until the
+ * entries are durable (thesis §10.2.1).
  */
 export function appendEntries(raft: Raft, entries: readonly Entry[]): boolean {
   if (!reserveUncommitted(raft, entries)) {
@@ -30,9 +30,9 @@ export function appendEntries(raft: Raft, entries: readonly Entry[]): boolean {
 }
 
 /**
- * Counts the payload towards the limit. One proposal of any size passes while nothing else is
- * uncommitted, and an empty one always does: a new leader's first entry and the way out of a joint
- * configuration must not be refused.
+ * Charges the payload against the uncommitted size limit. A proposal of any size is accepted if nothing else
+ * is uncommitted. An empty one is always accepted, because a new leader's first entry and the change that
+ * leaves a joint configuration must not be dropped.
  */
 function reserveUncommitted(raft: Raft, entries: readonly Entry[]): boolean {
   const bytes = payloadsSize(entries);

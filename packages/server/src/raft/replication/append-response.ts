@@ -5,7 +5,7 @@ import { formatProgress, type Progress } from "../tracker/progress.ts";
 import { maybeCommit } from "./commit.ts";
 import { broadcastAppend, maybeSendAppend } from "./send.ts";
 
-/** Handles the answer to an append or a snapshot, of a follower or of the leader's own disk. */
+/** Handles the response to an append or a snapshot, from a follower or from the leader's own storage. */
 export function handleAppendResponse(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;
   if (message.reject) {
@@ -17,14 +17,14 @@ export function handleAppendResponse(raft: Raft, progress: Progress, message: Me
 
 /**
  * The logs differ at `message.index`. The follower reports an entry of term `logTerm` at `rejectHint`. Terms
- * only rise along a log, so at or below the hint the logs differ wherever the leader's term is higher than
- * `logTerm`, and the search goes on below:
+ * never decrease along a log, so at or below the hint the logs differ wherever the leader's term is higher
+ * than `logTerm`, and the search continues below those entries:
  *
  *     index       1 2 3 4 5 6 7 8 9
  *     leader      1 3 3 3 5 5 5 5 5       probe at 9 is rejected with hint 6, term 2,
  *     follower    1 1 1 1 2 2             the next probe is at 1, and succeeds
  *
- * Together with the follower's choice of the hint that takes one probe per term, not per entry.
+ * Together with the follower's choice of the hint, this takes one probe per term rather than per entry.
  */
 function handleRejection(raft: Raft, progress: Progress, message: Message): void {
   raft.config.logger.debug(
@@ -42,7 +42,7 @@ function handleRejection(raft: Raft, progress: Progress, message: Message): void
 }
 
 function handleAcknowledgement(raft: Raft, progress: Progress, message: Message): void {
-  // An old acknowledgement may still show that a follower under probe is alive and agrees.
+  // A stale acknowledgment can still show that a probed follower is alive and its log matches.
   const confirmsProbe = progress.match === message.index && progress.state === "StateProbe";
   if (message.index > raft.log.lastIndex()) {
     raft.config.logger.error(
@@ -60,7 +60,7 @@ function handleAcknowledgement(raft: Raft, progress: Progress, message: Message)
     maybeSendAppend(raft, progress, true);
   }
   if (progress.id !== raft.id) {
-    // Room for more than one message may have come free at once.
+    // The acknowledgment may have freed several in-flight slots at once.
     while (maybeSendAppend(raft, progress, false)) {}
   }
   if (progress.id === raft.leadTransferee && progress.match === raft.log.lastIndex()) {
@@ -74,7 +74,7 @@ function resumeFlow(raft: Raft, progress: Progress, message: Message): void {
   } else if (progress.state === "StateReplicate") {
     progress.inflights.freeTo(message.index);
   } else if (progress.match + 1 >= raft.log.firstIndex()) {
-    // The follower may have got a snapshot from here or elsewhere; the log can bring it up to date from there.
+    // The follower may have received a snapshot from this leader or elsewhere, and can catch up from the log.
     raft.config.logger.debug(
       `${hex(raft.id)} recovered from needing snapshot, resumed sending replication messages ` +
         `to ${hex(message.from)} [${formatProgress(progress)}]`,
@@ -84,7 +84,7 @@ function resumeFlow(raft: Raft, progress: Progress, message: Message): void {
   }
 }
 
-/** Tells a follower with a complete log to campaign at once (thesis §3.10). */
+/** Tells an up-to-date follower to campaign immediately (thesis §3.10). */
 export function sendTimeoutNow(raft: Raft, progress: Progress): void {
   raft.config.logger.info(`${hex(raft.id)} sent MsgTimeoutNow to ${hex(progress.id)}`);
   raft.send(createMessage("MsgTimeoutNow", progress.id));

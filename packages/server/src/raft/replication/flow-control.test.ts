@@ -1,4 +1,4 @@
-/** Flow control towards followers, limits on the leader's own log, and snapshots. */
+/** Tests flow control toward followers, limits on the leader's own log, and snapshots. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRaftError } from "../errors.ts";
@@ -9,7 +9,7 @@ import { type Member, type Overrides, startMember, TestCluster } from "../testin
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
 
-/** Member 1 leads 2 and 3, of which only 2 answers, and only when the test says so. */
+/** Starts member 1 as the leader of 2 and 3. Only member 2 responds, under the test's control. */
 function startLeader(overrides: Overrides = {}): Member {
   const member = startMember(1n, { ...createConfState(), voters: [1n, 2n, 3n] }, overrides);
   member.raw.campaign();
@@ -35,7 +35,7 @@ function snapshotAt(index: number, term: number, voters: bigint[]): Snapshot {
   };
 }
 
-test("appends stream ahead of acknowledgements until the window is full", () => {
+test("appends are pipelined until the in-flight window is full", () => {
   const leader = startLeader({ maxInflightMsgs: 3 });
   const sizes = Array.from({ length: 5 }, (_, at) => propose(leader, String(at)).length);
   assert.deepEqual(sizes, [1, 1, 1, 0, 0]);
@@ -46,13 +46,13 @@ test("appends stream ahead of acknowledgements until the window is full", () => 
   );
 });
 
-test("the window also counts bytes, and lets the message through that crosses its limit", () => {
+test("the window also counts bytes, and admits the message that crosses the limit", () => {
   const leader = startLeader({ maxInflightBytes: 100, maxSizePerMsg: 50 });
   const sizes = Array.from({ length: 4 }, () => propose(leader, Buffer.alloc(60)).length);
   assert.deepEqual(sizes, [1, 1, 0, 0]);
 });
 
-test("a full window is moved on by an empty append after a heartbeat's response", () => {
+test("a heartbeat response triggers an empty append when the window is full", () => {
   const leader = startLeader({ maxInflightMsgs: 1 });
   propose(leader, "a");
   assert.deepEqual(propose(leader, "b"), []);
@@ -73,7 +73,7 @@ test("an append carries no more bytes than its limit, but at least one entry", (
   );
 });
 
-test("a follower under probe gets one append per sign of life", () => {
+test("a probed follower gets one append per response", () => {
   const leader = startLeader();
   leader.raw.reportUnreachable(2n);
   assert.equal(propose(leader, "a").length, 1);
@@ -84,7 +84,7 @@ test("a follower under probe gets one append per sign of life", () => {
   assert.equal(appendsTo2(resumed).length, 1, "the news of the commit");
 });
 
-test("proposals beyond the uncommitted limit are refused until some are applied", () => {
+test("proposals beyond the uncommitted limit are dropped until some are applied", () => {
   const leader = startLeader({ maxUncommittedEntriesSize: 100 });
   propose(leader, Buffer.alloc(60));
   propose(leader, Buffer.alloc(40));
@@ -94,13 +94,13 @@ test("proposals beyond the uncommitted limit are refused until some are applied"
   propose(leader, Buffer.alloc(60));
 });
 
-test("one proposal of any size passes while nothing else is uncommitted", () => {
+test("a proposal of any size is accepted while nothing else is uncommitted", () => {
   const leader = startLeader({ maxUncommittedEntriesSize: 10 });
   propose(leader, Buffer.alloc(1000));
   assert.throws(() => propose(leader, "x"), isDropped);
 });
 
-test("an acknowledgement beyond the leader's log is ignored", () => {
+test("an acknowledgment beyond the leader's log is ignored", () => {
   const leader = startLeader();
   exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 99 }));
   exchange(leader, messageFrom(3, "MsgAppResp", 1, { index: 99 }));
@@ -118,7 +118,7 @@ test("a stale rejection changes nothing", () => {
   assert.deepEqual(leader.raw.status().progress.get(2n), before);
 });
 
-/** A leader whose log no longer reaches back to what member 3 needs. */
+/** Creates a cluster whose leader has compacted the entries that member 3 needs. */
 function compactedCluster(): TestCluster {
   const cluster = new TestCluster(3);
   const { storage } = cluster.elect(1);
@@ -130,7 +130,7 @@ function compactedCluster(): TestCluster {
   return cluster;
 }
 
-test("a follower that the log cannot catch up gets a snapshot, and then the rest of the log", () => {
+test("a follower that cannot catch up from the log gets a snapshot, then the rest of the log", () => {
   const cluster = compactedCluster();
   cluster.propose(1, "d");
   cluster.settle();
@@ -143,7 +143,7 @@ test("a follower that the log cannot catch up gets a snapshot, and then the rest
   assert.equal(cluster.get(1).raw.status().progress.get(3n)?.state, "StateReplicate");
 });
 
-test("while a snapshot is on its way nothing else is sent; its loss must be reported", () => {
+test("nothing else is sent while a snapshot is in flight, so its loss must be reported", () => {
   const cluster = compactedCluster();
   const { raw } = cluster.get(1);
   cluster.drop = ({ type }) => type === "MsgSnap";
@@ -163,7 +163,7 @@ test("while a snapshot is on its way nothing else is sent; its loss must be repo
   assert.equal(raw.status().progress.get(3n)?.match, 5);
 });
 
-test("after a delivered snapshot the probe goes on behind it", () => {
+test("after a snapshot is delivered, probing resumes after its index", () => {
   const cluster = compactedCluster();
   const { raw } = cluster.get(1);
   cluster.drop = ({ type }) => type === "MsgSnap";
@@ -174,7 +174,7 @@ test("after a delivered snapshot the probe goes on behind it", () => {
   assert.deepEqual([state, next, paused], ["StateProbe", 6, true]);
 });
 
-test("a snapshot that is not ready yet is asked for again", () => {
+test("a temporarily unavailable snapshot is requested again", () => {
   const cluster = compactedCluster();
   const { raw, storage } = cluster.get(1);
   const ready = storage.snapshot.bind(storage);
@@ -193,7 +193,7 @@ test("a snapshot that is not ready yet is asked for again", () => {
   assert.equal(raw.status().progress.get(3n)?.match, 5);
 });
 
-test("a follower ignores snapshots that are old, or of a group it is not in", () => {
+test("a follower ignores snapshots that are stale or whose configuration excludes it", () => {
   const cases = [snapshotAt(1, 1, [1n, 2n]), snapshotAt(9, 1, [2n, 3n])];
   for (const snapshot of cases) {
     const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
@@ -203,7 +203,7 @@ test("a follower ignores snapshots that are old, or of a group it is not in", ()
   }
 });
 
-test("a snapshot of what the log holds already only moves the commit index", () => {
+test("a snapshot of entries already in the log only advances the commit index", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
   const entries = entriesOf(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
@@ -214,7 +214,7 @@ test("a snapshot of what the log holds already only moves the commit index", () 
   assert.deepEqual(logTerms(follower), [1, 1]);
 });
 
-test("a snapshot replaces a log that ends elsewhere, and its configuration", () => {
+test("a snapshot replaces a non-matching log and its configuration", () => {
   const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
   const entries = entriesOf(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));

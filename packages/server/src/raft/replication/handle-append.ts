@@ -1,7 +1,7 @@
 import { createMessage, hex, type Message } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
-/** An append from the leader of this term. */
+/** Handles an append from the leader of this term. */
 export function handleAppend(raft: Raft, message: Message): void {
   if (!isWellFormed(message)) {
     raft.config.logger.error(
@@ -26,8 +26,8 @@ export function handleAppend(raft: Raft, message: Message): void {
 }
 
 /**
- * The rejection suggests the next probe: the highest entry here, not above the one asked for, of a term that
- * the leader's log can have at that index. So one probe skips a whole tail of later terms.
+ * The rejection hints at the next probe: the highest local entry at or below the requested index whose term
+ * the leader's log could have at that index. One probe thus skips a whole tail of later terms.
  */
 function reject(raft: Raft, message: Message, response: Message): void {
   const { log } = raft;
@@ -43,7 +43,10 @@ function reject(raft: Raft, message: Message, response: Message): void {
   response.logTerm = hint.term;
 }
 
-/** Entries must follow their predecessor without a gap, in terms that never fall or exceed the leader's. */
+/**
+ * Entries must be contiguous with their predecessor, and their terms must neither decrease nor exceed the
+ * leader's term.
+ */
 function isWellFormed(message: Message): boolean {
   const { entries } = message;
   let term = message.logTerm;

@@ -3,7 +3,7 @@ import { createMessage, hex, type Message, NONE, type Snapshot } from "../messag
 import type { Raft } from "../raft.ts";
 import { ProgressTracker } from "../tracker/progress-tracker.ts";
 
-/** A snapshot from the leader of this term; the answer tells how far the log now reaches. */
+/** Handles a snapshot from the leader of this term. The response reports the resulting log index. */
 export function handleSnapshot(raft: Raft, message: Message): void {
   const { snapshot } = message;
   const restored = snapshot !== undefined && restore(raft, snapshot);
@@ -16,12 +16,12 @@ export function handleSnapshot(raft: Raft, message: Message): void {
   raft.send(response);
 }
 
-/** Replaces log and configuration by the snapshot's, unless it has nothing new. */
+/** Replaces the log and configuration with the snapshot's, unless it contains nothing new. */
 function restore(raft: Raft, snapshot: Snapshot): boolean {
   const { index, term } = snapshot.metadata;
   if (index <= raft.log.committed) return false;
   if (raft.state !== "StateFollower") {
-    // Should never happen, but to replace the log of a leader would do real damage.
+    // This should never happen, but replacing a leader's log would be catastrophic.
     raft.config.logger.warn(`${hex(raft.id)} attempted to restore snapshot as leader`);
     raft.becomeFollower(raft.term + 1, NONE);
     return false;
@@ -33,7 +33,7 @@ function restore(raft: Raft, snapshot: Snapshot): boolean {
     return false;
   }
   if (raft.log.matchTerm(index, term)) {
-    // The log has everything already: only the commit index is new.
+    // The log already contains the snapshot's entries, so only the commit index advances.
     raft.log.commitTo(index);
     return false;
   }

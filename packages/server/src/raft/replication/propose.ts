@@ -6,14 +6,14 @@ import { appendEntries } from "./append-entries.ts";
 import { broadcastAppend } from "./send.ts";
 
 /**
- * The leader takes a proposal of one or more entries into its log, all or none, and sends them
- * out. Returns false when it must refuse. A membership change that is not admissible now is
- * replaced by an empty entry, so that its proposer sees that it was not applied.
+ * Atomically appends the proposed entries to the leader's log and broadcasts them. Returns false if the
+ * proposal is dropped. An inadmissible membership change is replaced with an empty entry, so that its
+ * proposer sees that it was not applied.
  */
 export function propose(raft: Raft, proposed: readonly Entry[]): boolean {
   assert(proposed.length > 0, "empty proposal");
   if (raft.tracker.get(raft.id) === undefined) {
-    // This member was removed from the configuration, and leads only until another one does.
+    // This member was removed from the configuration, and is the leader only until another is elected.
     return false;
   }
   if (raft.leadTransferee !== NONE) {
@@ -37,6 +37,6 @@ function admit(raft: Raft, entry: Entry, index: number): Entry {
   if (entry.type !== "EntryNormal" && !admitConfChange(raft, entry, index)) {
     return { term: 0, index: 0, type: "EntryNormal", data: EMPTY_BYTES };
   }
-  // An entry with an index is in a log already, because a forwarded proposal was delivered twice: copy it.
+  // An entry with an index is already in a log, because a forwarded proposal was delivered twice, so copy it.
   return entry.index === 0 ? entry : { ...entry };
 }

@@ -15,7 +15,7 @@ export function broadcastAppend(raft: Raft): void {
   }
 }
 
-/** Sends every member a heartbeat, which also asks it to confirm the reads that wait. */
+/** Sends every member a heartbeat, which also asks it to confirm the pending reads. */
 export function broadcastHeartbeat(raft: Raft): void {
   const context = raft.readIndexQueue.heartbeatContext() ?? EMPTY_BYTES;
   for (const progress of raft.tracker.ordered) {
@@ -23,7 +23,10 @@ export function broadcastHeartbeat(raft: Raft): void {
   }
 }
 
-/** The commit index stays within the known match, because a heartbeat has no entry to check the log against. */
+/**
+ * The commit index is capped at the follower's match index, because a heartbeat has no entry to check the log
+ * against.
+ */
 function sendHeartbeat(raft: Raft, progress: Progress, context: Uint8Array): void {
   const message = createMessage("MsgHeartbeat", progress.id);
   message.commit = Math.min(progress.match, raft.log.committed);
@@ -33,9 +36,8 @@ function sendHeartbeat(raft: Raft, progress: Progress, context: Uint8Array): voi
 }
 
 /**
- * Sends one MsgApp with as many entries as the limits allow, or a snapshot when the log no longer
- * reaches back far enough. Without entries to send, only if `sendIfEmpty`. Returns whether
- * anything was sent.
+ * Sends one MsgApp with as many entries as the limits allow, or a snapshot if the required entries are
+ * compacted. Sends an empty MsgApp only if `sendIfEmpty` is set. Returns true if a message was sent.
  */
 export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boolean): boolean {
   if (progress.isPaused()) return false;
@@ -43,8 +45,8 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   const prevIndex = progress.next - 1;
   const prevTerm = log.maybeTerm(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(raft, progress);
-  // With a full window the append is empty. If everything in flight was lost, the answer to this append gets
-  // the stream moving again.
+  // If the window is full, the append is empty. If all in-flight messages were lost, the response to this
+  // append restarts replication.
   const throttled = progress.state === "StateReplicate" && progress.inflights.isFull();
   const entries = throttled ? NO_ENTRIES : log.entries(progress.next, raft.config.maxSizePerMsg);
   if (entries.length === 0 && !sendIfEmpty) return false;

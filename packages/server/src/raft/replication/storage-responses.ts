@@ -3,17 +3,20 @@ import { entriesSize, payloadsSize } from "../log/entry-size.ts";
 import { hex, type Message, type Snapshot } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 
-/** Entries, and perhaps a snapshot, are durable, and nothing being written can replace them. */
+/**
+ * Handles the report that entries, and possibly a snapshot, are durable and that no in-flight write can
+ * replace them.
+ */
 export function handleStorageAppendResponse(raft: Raft, message: Message): void {
   if (message.index !== 0) raft.log.unstable.stableTo(message.index, message.logTerm);
   if (message.snapshot !== undefined) appliedSnapshot(raft, message.snapshot);
 }
 
 /**
- * Like `handleStorageAppendResponse`, for a response from an earlier term. Such a response proves nothing about
- * entries: a later term may have replaced them, and then replaced those by the same entries again, while the
- * disk is still busy with the replacement. Only a response that was requested in this term shows what the disk
- * will hold.
+ * Like `handleStorageAppendResponse`, for a response from an earlier term. Such a response proves nothing
+ * about entries: a later term may have overwritten them and then restored the same entries, while the disk is
+ * still writing the intermediate state (the ABA problem). Only a response requested in the current term shows
+ * what the disk will hold.
  */
 export function handleStaleStorageAppendResponse(raft: Raft, message: Message): void {
   if (message.index !== 0) {
@@ -32,7 +35,7 @@ function appliedSnapshot(raft: Raft, snapshot: Snapshot): void {
   appliedTo(raft, index, 0);
 }
 
-/** Committed entries have been applied. */
+/** Handles the report that committed entries have been applied. */
 export function handleStorageApplyResponse(raft: Raft, message: Message): void {
   const { entries } = message;
   const last = entries.at(-1);

@@ -1,4 +1,4 @@
-/** Random values of Raft's types, for property tests. */
+/** Generators of the Raft types, for property tests. */
 import fc from "fast-check";
 import type { AnyConfChange } from "../confchange/conf-change.ts";
 import {
@@ -74,7 +74,7 @@ export const confChanges: fc.Arbitrary<AnyConfChange> = fc.oneof(
   }),
 );
 
-/** Anything that a peer can say. */
+/** Any message that a peer can send. */
 export const peerMessages: fc.Arbitrary<Message> = messagesOf(
   MESSAGE_TYPES.filter((type) => !isLocalMessage(type)),
   numbers,

@@ -1,13 +1,13 @@
 /**
- * Reader of data-driven test scripts, a series of
+ * Parses data-driven test scripts, which are a series of
  *
  *     command arg key=value key=(value, value)
  *     optional lines of input
  *     ----
  *     expected output, up to a blank line
  *
- * Output that itself contains blank lines stands between two pairs of `----` lines. Lines that
- * start with # are comments.
+ * Output that itself contains blank lines is enclosed in two pairs of `----` lines. Lines that start with #
+ * are comments.
  */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -28,12 +28,12 @@ export interface ScriptCommand {
   expected: string;
 }
 
-/** Vectors of etcd's raft. They are beside the checkout, where they are available at all. */
+/** The test vectors of etcd's raft. If available, they are in a directory next to the checkout. */
 const VECTORS = join(import.meta.dirname, "../../../../../../shared/raft-testdata");
 
 /**
- * One test per script of a folder of vectors. `start` begins a script and returns the handler of
- * its commands; `normalize` is applied to actual and expected output before they are compared.
+ * Registers one test per script in a directory of vectors. `start` is called for each script and returns its
+ * command handler. `normalize` is applied to the actual and expected output before they are compared.
  */
 export function testScripts(
   title: string,
@@ -61,7 +61,7 @@ function runScript(
   normalize: (output: string) => string,
 ): void {
   const commands = parseScript(readFileSync(path, "utf8"), path);
-  assert.ok(commands.length > 0, `${path} holds no command`);
+  assert.ok(commands.length > 0, `${path} contains no commands`);
   for (const command of commands) {
     const actual = withNewline(handle(command));
     assert.equal(normalize(actual), normalize(command.expected), command.position);

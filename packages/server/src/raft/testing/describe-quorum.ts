@@ -1,4 +1,4 @@
-/** Draws what voters have acknowledged the way the quorum vectors expect it. */
+/** Renders the voters' acknowledged indexes in the format that the quorum vectors expect. */
 import type { NodeId } from "../messages.ts";
 import { compareIds } from "../quorum/joint.ts";
 
@@ -9,7 +9,7 @@ interface Row {
   bar: number;
 }
 
-/** One line a voter, with a bar as long as the number of voters that are behind it. */
+/** Renders one line per voter, with a bar whose length is the number of voters behind it. */
 export function describeAcked(
   voters: ReadonlySet<NodeId>,
   acked: ReadonlyMap<NodeId, number>,

@@ -1,4 +1,4 @@
-/** Renders the core's values the way the scripts expect them. */
+/** Renders the core's values in the format that the scripts expect. */
 import { decodeAsConfChangeV2 } from "../codec.ts";
 import { formatConfChange } from "../confchange/conf-change.ts";
 import {

@@ -1,4 +1,4 @@
-/** For tests that talk to one member directly, in the place of all others. */
+/** Helpers for tests that drive one member directly and play the role of all other members. */
 import { createMessage, type Entry, type Message, type MessageType } from "../messages.ts";
 import { handleReady, type Member } from "./test-cluster.ts";
 
@@ -15,7 +15,7 @@ export function messageFrom(
   return Object.assign(message, fields);
 }
 
-/** Steps a message, does the work that follows, and returns what is sent. */
+/** Steps a message, processes the resulting Readies, and returns the messages sent. */
 export function exchange(member: Member, message: Message): Message[] {
   member.raw.step(message);
   return drain(member);
@@ -29,7 +29,7 @@ export function drain(member: Member): Message[] {
   return sent;
 }
 
-/** Consecutive entries of the given terms, the first one at `first`. */
+/** Returns consecutive entries with the given terms, starting at index `first`. */
 export function entriesOf(first: number, terms: readonly number[]): Entry[] {
   return terms.map((term, at) => ({
     term,
@@ -39,7 +39,7 @@ export function entriesOf(first: number, terms: readonly number[]): Entry[] {
   }));
 }
 
-/** Terms of a member's whole log, unstable tail included, from its first entry on. */
+/** Returns the terms of a member's whole log, including the unstable tail. */
 export function logTerms({ raw }: Member): number[] {
   const { log } = raw.raft;
   return log.entries(log.firstIndex(), Number.POSITIVE_INFINITY).map(({ term }) => term);

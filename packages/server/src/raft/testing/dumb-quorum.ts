@@ -1,7 +1,10 @@
 import type { NodeId } from "../messages.ts";
 import type { VoteResult } from "../quorum/majority.ts";
 
-/** The committed index by its definition: the highest that more than half of the voters reach. */
+/**
+ * Computes the committed index from its definition: the highest index that more than half of the voters have
+ * reached.
+ */
 export function dumbCommittedIndex(
   voters: ReadonlySet<NodeId>,
   acked: ReadonlyMap<NodeId, number>,
@@ -12,7 +15,7 @@ export function dumbCommittedIndex(
   return Math.max(0, ...[...acked.values()].filter(reaches));
 }
 
-/** The vote's result by its definition: try every way in which the missing votes could go. */
+/** Computes the vote result from its definition, by considering every outcome of the missing votes. */
 export function dumbVoteResult(
   voters: ReadonlySet<NodeId>,
   votes: ReadonlyMap<NodeId, boolean>,
