@@ -1,6 +1,7 @@
 /**
- * Fetches older history from the other members in the background, and serves their requests for it. A member that has
- * joined or received a snapshot starts without any, so replacing all members in turn would otherwise lose it.
+ * Fetches older history from peers in the background, and serves their backfill requests. A member that joins
+ * or receives a snapshot starts with no history, so without backfill a rolling replacement of all members
+ * would lose it.
  */
 import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -17,10 +18,10 @@ export interface HistoryBackfillOptions {
   readonly log: Log;
 }
 
-/** The pause after a round doubles while the others have nothing to offer, which is the usual state. */
+/** The backoff between rounds doubles while peers have nothing to offer, which is the usual case. */
 const PAUSE_MS_MIN = 500;
 const PAUSE_MS_MAX = 60_000;
-/** Under load a follower is usually a few entries behind the member that asks, for about this long. */
+/** Under load, a follower typically lags the requesting member by a few entries for about this long. */
 const LAG_MS = 200;
 
 export class HistoryBackfill {
@@ -29,14 +30,14 @@ export class HistoryBackfill {
   #isStopped = false;
   #pauseMs = PAUSE_MS_MIN;
   #nextMs = 0;
-  /** The store at the last round. A snapshot replaces it, and ends the pause. */
+  /** The backend at the last round. A snapshot replaces it, which resets the backoff. */
   #backend: Backend | undefined;
 
   constructor(options: HistoryBackfillOptions) {
     this.#options = options;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     const { state, transport } = this.#options;
     if (this.#isRunning) return;
@@ -66,13 +67,13 @@ export class HistoryBackfill {
     return archive.chunk(segment, offset);
   }
 
-  /** Undefined if this member may have missed a purge that the other one knows. */
+  /** Returns undefined if this member may have missed a purge that the requester has applied. */
   #archiveAt(index: number): Archive | undefined {
     const { state } = this.#options;
     return state.applied.index >= index ? state.archive : undefined;
   }
 
-  /** Undefined unless a transfer can begin now. */
+  /** The archive, if a transfer can start now. */
   get #idleArchive(): Archive | undefined {
     const { archive, store } = this.#options.state;
     const isIdle = !this.#isStopped && store.compactionsQueued === 0;
@@ -105,7 +106,7 @@ export class HistoryBackfill {
     const { applied, foreground } = this.#options.state;
     const { index } = applied;
     const source: SegmentSource = {
-      // A member that is going down, or is of an earlier release, has nothing to offer.
+      // Treat a peer that is shutting down or runs an older release as having no segments.
       list: () => peer.historySegments(index).catch(() => []),
       read: (segment, offset) => peer.historyChunk({ index, segment, offset }),
     };

@@ -9,7 +9,7 @@ import { InvitedLearners, type InvitedLearnersOptions } from "./invited-learners
 const log = { info() {}, warn() {} } as unknown as Log;
 const HOUR_MS = 3_600_000;
 
-/** Learners 1 and 2; only 1 came by an invitation. */
+/** Learners 1 and 2, of which only 1 was invited. */
 function fixture(name: string) {
   const clock = new ManualClock();
   const learner = (id: bigint): Member => {
@@ -45,7 +45,7 @@ function fixture(name: string) {
   return { clock, done, known, learners };
 }
 
-test("an invited learner is promoted once it has caught up, and no other learner", async () => {
+test("an invited learner is promoted once it has caught up, and other learners are not", async () => {
   const { done, known, learners } = fixture("m2");
   await learners.check();
   assert.deepEqual(done, []);
@@ -58,7 +58,7 @@ test("an invited learner is promoted once it has caught up, and no other learner
   assert.deepEqual(done, ["promote 1"]);
 });
 
-test("an invited learner that never starts is removed in time", async () => {
+test("an invited learner that never starts is removed after the timeout", async () => {
   const { clock, done, known, learners } = fixture("");
   known.lag = 0;
   await learners.check();
@@ -70,7 +70,7 @@ test("an invited learner that never starts is removed in time", async () => {
   assert.deepEqual(done, ["remove 1"]);
 });
 
-test("neither a jump of the time of day nor a change of the leader removes a learner", async () => {
+test("neither a wall clock jump nor a leader change removes a learner", async () => {
   const { clock, done, known, learners } = fixture("m2");
   await learners.check();
   clock.wallMs = () => clock.monotonicMs() + 2 * HOUR_MS;

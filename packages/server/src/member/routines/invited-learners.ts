@@ -1,6 +1,6 @@
 /**
- * Promotes the members that came by an invitation, once they have caught up, and takes out those that never
- * do: they would keep others from joining. Learners that were added in etcd's way wait for their operator.
+ * Promotes invited learners once they have caught up, and removes those that never do, since they would block
+ * others from joining. Learners added with etcd's MemberAdd are left for the operator to promote.
  */
 import { EtcdError } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
@@ -10,8 +10,8 @@ import type { RaftDriver } from "../log/raft-driver.ts";
 import type { MembershipService } from "../services/membership-service.ts";
 
 /**
- * The new voter may be needed for the quorum at once, so that writes wait until it has the rest. It takes
- * this many entries within milliseconds.
+ * The maximum lag for promotion. The new voter may be needed for quorum immediately, which would block writes
+ * until it catches up. It can replicate this many entries within milliseconds.
  */
 const LAG_MAX = 500;
 
@@ -19,7 +19,7 @@ export interface InvitedLearnersOptions {
   readonly state: Pick<StateMachine, "cluster" | "invitations">;
   readonly driver: Pick<RaftDriver, "lagOf" | "leaderKnownMs">;
   readonly membership: Pick<MembershipService, "promoteAsLeader" | "memberRemove">;
-  /** A learner that has not caught up after this time is removed; 0 for never. */
+  /** A learner that has not caught up within this time is removed. 0 disables removal. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -27,14 +27,14 @@ export interface InvitedLearnersOptions {
 
 export class InvitedLearners {
   readonly #options: InvitedLearnersOptions;
-  /** When this member first saw each learner wait, by the monotonic clock: the time of day may jump. */
+  /** When this member first saw each learner. Uses the monotonic clock, because wall time can jump. */
   readonly #seenMs = new Map<bigint, number>();
 
   constructor(options: InvitedLearnersOptions) {
     this.#options = options;
   }
 
-  /** Call it at intervals on the leader. */
+  /** Call periodically on the leader. */
   async check(): Promise<void> {
     const { state, driver, clock } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -43,13 +43,13 @@ export class InvitedLearners {
       if (member?.isLearner !== true) continue;
       const seenMs = this.#seenMs.get(member.id) ?? nowMs;
       this.#seenMs.set(member.id, seenMs);
-      // A member publishes its name once it serves.
+      // A member publishes its name once it has started.
       if (member.name !== "" && driver.lagOf(member.id) <= LAG_MAX) await this.#promote(member);
       else if (this.#isLate(seenMs, nowMs)) await this.#remove({ ...member, name });
     }
   }
 
-  /** A new leader does not know at once how far the learners are, and gives them the full time. */
+  /** A new leader does not know the learners' progress yet, so the timeout restarts on a leader change. */
   #isLate(seenMs: number, nowMs: number): boolean {
     const { driver, timeoutMs } = this.#options;
     const sinceMs = Math.max(seenMs, driver.leaderKnownMs ?? nowMs);
@@ -60,9 +60,9 @@ export class InvitedLearners {
     const { membership, log } = this.#options;
     try {
       await membership.promoteAsLeader(id);
-      log.info("promoted a member that came by an invitation", { "member-id": formatId(id), name });
+      log.info("promoted an invited member", { "member-id": formatId(id), name });
     } catch (error) {
-      // The cluster refuses a promotion that could cost the quorum. The next round tries again.
+      // The cluster rejects a promotion that would risk quorum. The next round retries.
       if (!(error instanceof EtcdError)) throw error;
     }
   }
@@ -70,11 +70,11 @@ export class InvitedLearners {
   async #remove({ id, name, peerURLs }: Member): Promise<void> {
     const { membership, log } = this.#options;
     await membership.memberRemove(id);
-    log.warn("removed an invited member that has not caught up in time", {
+    log.warn("removed an invited member that did not catch up in time", {
       "member-id": formatId(id),
       name,
       "peer-urls": peerURLs,
-      remedy: "invite it again when its machine is ready; --join-timeout sets the time",
+      remedy: "invite it again when its host is ready; --join-timeout sets the limit",
     });
   }
 }

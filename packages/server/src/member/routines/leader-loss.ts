@@ -17,18 +17,18 @@ export class LeaderLoss {
     this.#options = options;
   }
 
-  /** True if there has been no leader for that long. */
+  /** True if there has been no leader for three election timeouts. */
   get isLost(): boolean {
     return this.#told;
   }
 
-  /** Calls `listener` at each loss; the returned function removes it. */
+  /** Calls `listener` on each leader loss. The returned function removes it. */
   onLost(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     const { electionTimeoutMs, hasLeader } = this.#options;
     this.#leaderSeenMs ??= nowMs;

@@ -1,10 +1,10 @@
-/** Work that only the leader does, at intervals. */
+/** A periodic task that runs only on the leader. */
 import type { Clock, Log } from "../../env/env.ts";
 
 export interface LeaderRoutineOptions {
-  /** Describes the work in the log if it fails: "failed to …". */
+  /** Names the task in the "failed to …" log message. */
   readonly name: string;
-  /** From the end of one run to the beginning of the next; 0 disables the routine. */
+  /** The delay between the end of one run and the start of the next. 0 disables the routine. */
   readonly intervalMs: number;
   readonly isLeader: () => boolean;
   readonly run: () => Promise<void>;
@@ -22,7 +22,7 @@ export class LeaderRoutine {
     this.#nextMs = options.clock.monotonicMs() + options.intervalMs;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     const { name, intervalMs, isLeader, run, clock, log } = this.#options;
     if (intervalMs === 0 || nowMs < this.#nextMs || this.#isRunning || !isLeader()) return;

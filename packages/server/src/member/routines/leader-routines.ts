@@ -1,4 +1,4 @@
-/** Creates the work that only the leader does, at intervals and independently of requests. */
+/** Creates the leader's periodic background tasks. */
 import type { MemberParts } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
@@ -58,13 +58,13 @@ export function createLeaderRoutines(
       ...common,
     }),
     new LeaderRoutine({
-      name: "check the hashes of compactions",
+      name: "check compaction hashes",
       intervalMs: settings.compactionHashCheckMs ?? 0,
       run: () => corruptionCheck.checkCompactions(),
       ...common,
     }),
     new LeaderRoutine({
-      name: "save the remaining time of leases",
+      name: "checkpoint leases",
       intervalMs: settings.leaseCheckpoints === true ? LEASE_CHECKPOINTS_MS : 0,
       run: () => saveLeaseCheckpoints((limit) => lessor.dueCheckpoints(limit), core.proposals),
       ...common,
@@ -76,7 +76,7 @@ export function createLeaderRoutines(
       ...common,
     }),
     new LeaderRoutine({
-      name: "end the alarms of removed members",
+      name: "clear the alarms of removed members",
       intervalMs: ALARMS_MS,
       run: () => endOrphanedAlarms(state, core.proposals),
       ...common,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { LeaseCheckpointRequest } from "@kvorum/proto";
 import { saveLeaseCheckpoints } from "./lease-checkpoints.ts";
 
-test("all leases that are due are saved, many in one entry", async () => {
+test("all due leases are checkpointed, batched into entries", async () => {
   const due = Array.from({ length: 2500 }, (_none, i) => ({
     id: BigInt(i + 1),
     remainingTtlSeconds: 60 + i,

@@ -1,15 +1,15 @@
 /**
- * Saves through the log how much time long leases have left, so that a new leader goes on counting from there
- * instead of giving each its full time again (etcd's feature gate LeaseCheckpoint).
+ * Checkpoints the remaining TTL of long leases through the log, so that a new leader resumes from it instead
+ * of resetting each lease to its full TTL (etcd's LeaseCheckpoint feature gate).
  */
 import { MEMBER } from "../../auth/caller.ts";
 import type { LeaseCheckpointDue } from "../../lease/lessor.ts";
 import type { Proposals } from "../log/proposals.ts";
 
-/** Leases that are saved in one log entry. */
+/** Maximum lease checkpoints per log entry. */
 const LEASES_PER_ENTRY = 1000;
 
-/** Resolves when all leases that were due are saved. */
+/** Resolves when all due leases have been checkpointed. */
 export async function saveLeaseCheckpoints(
   due: (limit: number) => readonly LeaseCheckpointDue[],
   proposals: Pick<Proposals, "submit">,

@@ -45,7 +45,7 @@ function setUp(due: bigint[]) {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("only the leader revokes expired leases, each once at a time", async () => {
+test("only the leader revokes expired leases, with one revocation in flight per lease", async () => {
   const { expiry, revocations, state } = setUp([1n, 2n]);
   state.isLeader = false;
   expiry.tick(0);
@@ -69,7 +69,7 @@ test("only the leader revokes expired leases, each once at a time", async () => 
   assert.equal(revocations.length, 3);
 });
 
-test("a failed revocation is repeated; a lease that is gone already is not a failure", async () => {
+test("a failed revocation is retried, and an already revoked lease is not a failure", async () => {
   const { expiry, revocations, warnings } = setUp([1n, 2n]);
   expiry.tick(0);
   revocations[0]!.settle(EtcdError.from(EtcdErrors.leaseNotFound));
@@ -80,7 +80,7 @@ test("a failed revocation is repeated; a lease that is gone already is not a fai
   assert.equal(revocations.length, 4);
 });
 
-test("a leader without confirmation revokes nothing, and asks again", async () => {
+test("an unconfirmed leader revokes nothing and retries the confirmation", async () => {
   const { expiry, revocations, state } = setUp([1n]);
   state.isConfirmed = false;
   expiry.tick(0);
@@ -93,7 +93,7 @@ test("a leader without confirmation revokes nothing, and asks again", async () =
   assert.equal(revocations.length, 1);
 });
 
-test("the number of revocations under way is bounded", async () => {
+test("the number of revocations in flight is bounded", async () => {
   const { expiry, revocations } = setUp(Array.from({ length: 2_000 }, (_, i) => BigInt(i + 1)));
   for (let nowMs = 0; nowMs < 5_000; nowMs += 500) {
     expiry.tick(nowMs);

@@ -1,7 +1,7 @@
 /**
- * Revokes expired leases through the log. Only the leader does so, by its own clock. A new leader gives
- * every lease its full time again, so no lease ends early. A leader that was paused may have been replaced
- * without knowing it, so it first has a majority confirm that it leads.
+ * Revokes expired leases through the log. Only the leader does this, using its own clock. A new leader resets
+ * every lease's TTL, so no lease expires early. A paused leader may have been deposed without knowing it, so
+ * it first confirms its leadership with a quorum.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
@@ -9,19 +9,19 @@ import type { Log } from "../../env/env.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface LeaseExpiryOptions {
-  /** True if some lease may have run out. */
+  /** True if any lease may have expired. */
   readonly isAnyDue: () => boolean;
-  /** Ids of leases that have run out, at most `limit`. */
+  /** Returns the IDs of up to `limit` expired leases. */
   readonly expired: (limit: number) => readonly bigint[];
   readonly isLeader: () => boolean;
-  /** Calls `action` once a majority has confirmed who leads; rejects when that takes too long. */
+  /** Calls `action` once a quorum has confirmed the leader. Rejects on timeout. */
   readonly whenConfirmed: (action: () => void) => PromiseLike<void>;
   readonly proposals: Pick<Proposals, "submit">;
   readonly log: Log;
 }
 
 const CHECK_INTERVAL_MS = 500;
-/** Revocations per check: a thousand a second. */
+/** Maximum revocations per check, which amounts to 1000 per second. */
 const REVOKES_PER_CHECK = 500;
 
 export class LeaseExpiry {
@@ -40,7 +40,7 @@ export class LeaseExpiry {
     return this.#expiredTotal;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextCheckMs || !this.#options.isLeader()) return;
     this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
@@ -49,7 +49,7 @@ export class LeaseExpiry {
     const confirmed = (): void => {
       this.#isConfirming = false;
     };
-    // Without a confirmation, the next check asks again if this member still leads.
+    // If confirmation fails, the next check retries, provided this member is still the leader.
     this.#options.whenConfirmed(() => this.#revokeExpired()).then(confirmed, confirmed);
   }
 
@@ -65,15 +65,13 @@ export class LeaseExpiry {
   #revoke(id: bigint): void {
     this.#revoking.add(id);
     this.#options.proposals
-      // The request is dropped if this member stops leading, because the next leader gives the lease its
-      // full time again.
+      // The proposal is dropped on loss of leadership, because the next leader resets the lease's TTL.
       .submit("leaseRevoke", { ID: id }, MEMBER, { asLeader: true })
       .then(() => {
         this.#expiredTotal += 1;
       })
       .catch((error: unknown) => {
-        // A lease that is gone was revoked by somebody else, which is as good. After other errors the next
-        // check retries.
+        // A missing lease has already been revoked, which is fine. The next check retries after other errors.
         const gone = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
         if (!gone) {
           this.#options.log.warn("failed to revoke an expired lease", { lease: id, error });

@@ -26,7 +26,7 @@ function proposedAt(version: string | undefined): unknown[] {
   return proposed;
 }
 
-test("the leader decides the cluster version if there is none, and raises an older one", () => {
+test("the leader sets the cluster version if it is unset or older", () => {
   for (const version of [undefined, "3.6.0", "2.9.0"]) {
     assert.deepEqual(proposedAt(version), [{ ver: "3.7.0" }], version);
   }

@@ -1,6 +1,6 @@
 /**
- * Publishes facts about a member through the log: its name, client URLs and release after every start, and, if it
- * leads, the cluster version when none or an older one is decided. Repeats this until it succeeds.
+ * Publishes a member's name, client URLs and release through the log on every start. On the leader, also sets
+ * the cluster version if it is unset or older. Retries until it succeeds.
  */
 import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
@@ -25,7 +25,7 @@ const RETRY_MS = 500;
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #published = createDeferred<void>();
-  /** Number of the newest attempt. Only this attempt retries; earlier ones give up. */
+  /** The number of the latest attempt. Only that attempt is retried. */
   #attempt = 0;
   #isPublished = false;
   #settingVersion = false;
@@ -49,7 +49,7 @@ export class Publisher {
     proposals.submit("clusterMemberAttrSet", own, MEMBER).then(
       () => {
         this.#isPublished = true;
-        // The version request gives the cluster its origin id, which should precede the writes of clients.
+        // The version request assigns the cluster's origin ID, which should precede any client write.
         this.tick();
         this.#published.resolve();
       },
@@ -64,14 +64,14 @@ export class Publisher {
   }
 
   /**
-   * Call it after a snapshot was applied. The snapshot may have replaced the awaited entry, so this
-   * proposes again rather than wait for the deadline. The first success counts.
+   * Call after applying a snapshot. The snapshot may cover the awaited entry, so propose again instead of
+   * waiting for the timeout. Whichever attempt succeeds first completes the publication.
    */
   snapshotApplied(): void {
     if (!this.#isPublished) this.start();
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(): void {
     const { state, proposals, isLeader, log } = this.#options;
     const { version } = state.cluster;

@@ -12,7 +12,7 @@ function memberOf(id: bigint, clientURLs: string[], release?: string): Member {
   return release === undefined ? fields : { ...fields, release };
 }
 
-/** The releases as member 1 knows them. `told`: what the peers that are connected say of themselves. */
+/** The releases as seen by member 1. `reported` holds the releases that connected peers report. */
 function releasesOf(
   members: readonly Member[],
   told: ReadonlyMap<bigint, string>,
@@ -35,7 +35,7 @@ function releasesOf(
   return { releases, published };
 }
 
-test("a member that is down counts with the release that it has published, or as one of the first", () => {
+test("a member that is down has its published release, or the first release by default", () => {
   const members = [
     memberOf(1n, ["http://m1"]),
     memberOf(2n, ["http://m2"], KVORUM_VERSION),
@@ -55,7 +55,7 @@ test("a member that is down counts with the release that it has published, or as
   assert.equal(releases.lowest, "0.1.0");
 });
 
-test("what a peer tells is published if the log says something else, and once at a time", () => {
+test("a peer's reported release is published if it differs from the log, one proposal at a time", () => {
   const members = [
     memberOf(1n, ["http://m1"]),
     memberOf(2n, ["http://m2"], KVORUM_VERSION),
@@ -72,7 +72,7 @@ test("what a peer tells is published if the log says something else, and once at
   ]);
 });
 
-test("a release that could not be published is published a second later", async () => {
+test("a failed publication is retried after one second", async () => {
   const members = [memberOf(1n, ["http://m1"]), memberOf(2n, ["http://m2"])];
   const told = new Map([[2n, KVORUM_VERSION]]);
   const refuse = () => Reply.rejected<undefined>(new Error("too many requests"));

@@ -1,10 +1,10 @@
 /**
- * Knows which release of Kvorum every other member runs, or ran last, so that nothing enters the log that one of them
- * would ignore.
+ * Tracks the Kvorum release that every other member runs or last ran, so that no entry enters the log that
+ * one of them would ignore.
  *
- * A member publishes its release through the log when it starts. Members of the first release publish none, and ignore
- * what others publish, which they still lack after their own upgrade. So each member also publishes what a peer has told
- * it on connecting, if that is not what the log says.
+ * Each member publishes its release through the log at startup. Members on the first release publish nothing
+ * and ignore what others publish, so they lack that information even after upgrading. Each member therefore
+ * also publishes the release that a peer reported on connecting, if it differs from the log.
  */
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
@@ -23,12 +23,12 @@ export interface ReleasesOptions {
   readonly log: Log;
 }
 
-/** An overloaded member refuses a proposal at once, and each tick would make a new one. */
+/** An overloaded member rejects proposals immediately, so without a backoff every tick would retry. */
 const RETRY_MS = 1000;
 
 export class Releases {
   readonly #options: ReleasesOptions;
-  /** Members whose release is being published from here. */
+  /** Members whose release this member is currently publishing. */
   readonly #publishing = new Set<bigint>();
   /** Nothing is published before this time. */
   #restUntilMs = 0;
@@ -38,8 +38,8 @@ export class Releases {
   }
 
   /**
-   * The other members that hold data. One that has never started does not count, because invitations would wait for each
-   * other. If it is too old for what the log already has, the others refuse it.
+   * Returns the other members that hold data. Members that never started are excluded, or pending invitations
+   * would block each other. If such a member is too old for the existing log, its peers reject it.
    */
   list(): MemberRelease[] {
     const { memberId, state, transport } = this.#options;
@@ -56,13 +56,13 @@ export class Releases {
     return lowestVersion([KVORUM_VERSION, ...this.list().map(({ release }) => release)]);
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     const { state, transport, hasLeader } = this.#options;
     if (nowMs < this.#restUntilMs || !hasLeader()) return;
     for (const { id, clientURLs, release = FIRST_VERSION } of state.cluster.members()) {
       const told = transport.release(id);
-      // A member that has just started for the first time is about to publish its release itself.
+      // A member that has just started for the first time is about to publish its own release.
       const isNews = told !== undefined && told !== release && clientURLs.length > 0;
       if (isNews && !this.#publishing.has(id)) this.#publish(id, told, nowMs);
     }

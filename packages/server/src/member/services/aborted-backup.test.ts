@@ -5,7 +5,7 @@ import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { nextTurn } from "../../mvcc/turn.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
-test("an aborted backup ends without its reader, who then gets the reason instead of a short file", async (t) => {
+test("an aborted backup closes without waiting for its reader, which gets the error instead of a truncated file", async (t) => {
   const state = await TestStore.open();
   async function* endless() {
     for (;;) yield Buffer.alloc(1);

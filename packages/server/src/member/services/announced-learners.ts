@@ -1,4 +1,4 @@
-/** Learners that `member add` has announced, as `kvorumctl member replace` does, and that nobody has started yet. */
+/** Learners that were added by `member add`, as `kvorumctl member replace` does, but have not started yet. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Member } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -13,14 +13,14 @@ function announcedLearners({ cluster, invitations }: Members): Member[] {
     .filter(({ id, name, isLearner }) => isLearner && name === "" && !isInvited(id));
 }
 
-/** The one at this address. */
+/** Returns the unstarted learner with these peer URLs, if any. */
 export function announcedAt(state: Members, peerURLs: readonly string[]): Member | undefined {
   return announcedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
 }
 
 /**
- * Calls `check` for a new member. If another learner is in its way, the error says which one: it may be the same
- * machine, started without the address at which it was announced.
+ * Runs `check` for a joining member. If it hits the learner limit, the error names the unstarted learner,
+ * which may be the same host started without the peer URL it was added with.
  */
 export function explainingRoom(state: Members, check: () => void): void {
   try {
@@ -31,7 +31,7 @@ export function explainingRoom(state: Members, check: () => void): void {
     if (!isFull || waiting === undefined) throw error;
     const urls = waiting.peerURLs.join(",");
     const reason =
-      `${error.message}: the cluster waits for the one at ${urls}; ` +
+      `${error.message}: the cluster is waiting for the learner at ${urls}; ` +
       `if that is this machine, start it with --initial-advertise-peer-urls=${urls}`;
     throw new EtcdError(error.code, reason, { cause: error });
   }

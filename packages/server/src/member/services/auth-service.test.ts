@@ -13,7 +13,7 @@ import { AuthService, type AuthServiceOptions } from "./auth-service.ts";
 import { KvService, type KvServiceOptions } from "./kv-service.ts";
 import { SimpleTokenProvider, type SimpleTokenProviderOptions } from "./simple-token-provider.ts";
 
-/** A member with authentication on, which counts its proposals and its read rounds. */
+/** A member with authentication enabled that counts its proposals and read rounds. */
 async function setUp() {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("store", 0o700);
@@ -36,7 +36,7 @@ async function setUp() {
     refusal = undefined;
     refuseOnce?.();
   };
-  /** Makes the next proposal fail; `meanwhile` is what this member applies before that. */
+  /** Makes the next proposal fail, after running `meanwhile` to simulate entries applied before it. */
   const refuse = (status: EtcdStatus, meanwhile: () => void): void => {
     refusal = () => {
       meanwhile();
@@ -61,7 +61,7 @@ async function setUp() {
 const is = (status: EtcdStatus) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
 
-test("requests of unknown clients do not reach the log", async () => {
+test("requests from unknown clients do not reach the log", async () => {
   const { state, auth, put, counts } = await setUp();
   const nobody = { token: undefined, certificateName: undefined };
   const guess = { token: "guess", certificateName: undefined };
@@ -83,14 +83,14 @@ test("requests of unknown clients do not reach the log", async () => {
   assert.equal(counts.proposed, 2);
 });
 
-test("a change that follows another member's change is repeated with the newest revision", async () => {
+test("a change that races with another member's change is retried with the latest auth revision", async () => {
   const { state, auth, refuse, counts } = await setUp();
   state.tokens.assign(hashToken("token"), ROOT);
   const who = () => auth.callerOf({ token: "token", certificateName: undefined });
   refuse(EtcdErrors.authOldRevision, () => state.auth.addRole("others"));
   await auth.change("authRoleAdd", { name: "r" }, who);
   assert.equal(counts.proposed, 2);
-  // The request is not repeated if the revision is the same again, because that would fill the log.
+  // The request is not retried at the same revision, because that would flood the log.
   refuse(EtcdErrors.authOldRevision, () => undefined);
   const change = auth.change("authRoleAdd", { name: "r" }, who);
   await assert.rejects(change, is(EtcdErrors.authOldRevision));

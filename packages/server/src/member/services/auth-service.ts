@@ -1,7 +1,4 @@
-/**
- * Serves requests about users and roles. Changes go through the log, which contains only hashes of
- * passwords.
- */
+/** Serves user and role requests. Changes go through the log, which contains only password hashes. */
 import {
   type AuthenticateRequest,
   AuthenticateResponse,
@@ -32,7 +29,7 @@ export interface AuthServiceOptions {
   readonly reads: LinearizableReads;
   readonly passwords: Passwords;
   readonly tokens: TokenProvider;
-  /** True if a client certificate authenticates the user that it names. */
+  /** True if a client certificate authenticates the user named in it. */
   readonly usesCertificates: boolean;
 }
 
@@ -48,8 +45,8 @@ export class AuthService {
   }
 
   /**
-   * Identifies the caller. Throws an `EtcdError` if there are no credentials, or if the token is unknown or
-   * expired. Such requests would only fill the log and be refused when they are applied.
+   * Identifies the caller. Throws an `EtcdError` if there are no credentials, or the token is unknown or
+   * expired. Such requests would otherwise fill the log only to be rejected at apply time.
    */
   callerOf(credentials: Credentials): Caller {
     if (!this.isEnabled) return ANONYMOUS;
@@ -60,8 +57,8 @@ export class AuthService {
   }
 
   /**
-   * Resolves when this member has applied everything that was committed before, such as a sign-in at
-   * another member. Undefined if the client is known already.
+   * Resolves once this member has applied everything committed so far, such as an authentication on another
+   * member. Returns undefined if the client is already known.
    */
   recognize(credentials: Credentials): Later<void> | undefined {
     if (!this.isEnabled || this.#knownCaller(credentials) !== undefined) return undefined;
@@ -77,12 +74,12 @@ export class AuthService {
     if (this.isEnabled) this.#options.state.auth.checkRoot(who());
   }
 
-  /** Throws if the caller may not read every key of the range. */
+  /** Throws unless the caller can read every key in the range. */
   checkRange(range: KeyRangeRequest, who: Who): void {
     if (this.isEnabled) this.#options.state.rights.range(who(), range);
   }
 
-  /** If users or roles change while the password is compared, it is compared again. */
+  /** Retries if users or roles change while the password is being checked. */
   async authenticate({ name, password }: AuthenticateRequest): Promise<AuthenticateResponse> {
     const { reads, state, tokens } = this.#options;
     await reads.wait();
@@ -101,8 +98,8 @@ export class AuthService {
   }
 
   /**
-   * Replaces a password in the request by its hash. The request is refused as outdated if users or roles
-   * have changed through another member. It is then repeated, with the caller's rights checked again.
+   * Proposes an auth change, replacing any password with its hash. If it is rejected because users or roles
+   * changed through another member, it is retried with the caller's permissions checked again.
    */
   async change<K extends AuthChangeKind>(
     kind: K,
@@ -129,7 +126,7 @@ export class AuthService {
     return AuthStatusResponse.create({ header: this.#header(), enabled, authRevision });
   }
 
-  /** Users may read their own record; other records require `root`. */
+  /** Users can read their own record. Other records require the root role. */
   async userGet(name: string, who: Who): Promise<AuthUserGetResponse> {
     const auth = await this.#current();
     const caller = who();
@@ -144,7 +141,7 @@ export class AuthService {
     return AuthUserListResponse.create({ header: this.#header(), users: auth.userNames });
   }
 
-  /** Users may read the roles that they have; other roles require `root`. */
+  /** Users can read their own roles. Other roles require the root role. */
   async roleGet(role: string, who: Who): Promise<AuthRoleGetResponse> {
     const auth = await this.#current();
     const caller = who();
@@ -173,7 +170,7 @@ export class AuthService {
   }
 
   /**
-   * Refusing an unknown user takes as long as refusing a wrong password, so the time does not reveal which
+   * Rejecting an unknown user takes as long as rejecting a wrong password, so timing does not reveal which
    * users exist.
    */
   async #checkPassword(auth: AuthStore, name: string, password: string): Promise<void> {

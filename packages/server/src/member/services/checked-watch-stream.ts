@@ -1,7 +1,7 @@
 import type { WatchCreateRequest } from "@kvorum/proto";
 import type { WatchStreamPort } from "../ports.ts";
 
-/** A watcher that names no key begins here. */
+/** The start key for a watcher that specifies none. */
 const SMALLEST_KEY = Buffer.of(0);
 
 /** Checks permissions when a watcher is created: `check` throws if the client may not watch the range. */

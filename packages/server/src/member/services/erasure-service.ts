@@ -1,10 +1,11 @@
 /**
- * Erases purged values from the files of all members. The member that a client has called leads the others over the
- * peer port, and nothing but an ordinary compaction enters the log, so members of earlier releases are not affected.
+ * Erases purged values from all members' files. The member that received the request coordinates the others
+ * over the peer port. Only an ordinary compaction enters the log, so members on older releases are
+ * unaffected.
  *
- * It takes two phases. First all members apply the log and finish the compaction. Only then does any of them release
- * its log, which would force a snapshot on a follower that is a moment behind; and no snapshot that is made from then on
- * has the values.
+ * Erasure has two phases. First, all members apply the log and finish the compaction. Only then does any
+ * member release its log, since doing so earlier would force a snapshot on a slightly lagging follower. No
+ * snapshot taken from that point on contains the values.
  */
 import {
   CompactionRequest,
@@ -35,28 +36,28 @@ export interface ErasureServiceOptions {
   readonly log: Log;
 }
 
-/** A poll is answered after this time, well within the timeout of requests between members. */
+/** A poll returns within this time, well below the peer request timeout. */
 const POLL_MS = 1_000;
-/** The result of a step is kept this long for the next poll. */
+/** How long a step's result is retained for the next poll. */
 const RESULT_MS = 10_000;
 const STEPS_MAX = 64;
 
 export class ErasureService {
   readonly #options: ErasureServiceOptions;
-  /** Steps that run here, or have just ended. */
+  /** Local steps that are running or recently finished. */
   readonly #steps = new Map<string, Promise<void>>();
 
   constructor(options: ErasureServiceOptions) {
     this.#options = options;
   }
 
-  /** Yields the result of each member. The caller has checked the client's permission. */
+  /** Yields each member's result. The caller must have checked the client's permission. */
   async *eraseAll(request: EraseRequest, who: Who): AsyncGenerator<EraseResponse> {
     const { state, reads } = this.#options;
     await reads.wait();
     await this.#compact(request.compactRevision, who);
     const asked = new Set<bigint>();
-    // A member that is added meanwhile may get the old entries before the leader has released them.
+    // A member added in the meantime may receive the old entries before the leader releases them.
     for (;;) {
       const members = state.cluster.members().filter(({ id }) => !asked.has(id));
       if (members.length === 0) return;
@@ -79,7 +80,7 @@ export class ErasureService {
       });
       void ended.then(resolve, reject).finally(() => {
         timer.cancel();
-        // Once a failure has been reported, the same request starts the step again.
+        // Once a failure has been reported, repeating the request restarts the step.
         if (!isAnswered) this.#forget(key, running);
       });
     });
@@ -109,7 +110,7 @@ export class ErasureService {
     try {
       await proposals.submit("compaction", CompactionRequest.create({ revision }), who());
     } catch (error) {
-      // Somebody else has compacted meanwhile.
+      // Another request has already compacted this revision.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.compacted))) throw error;
     }
   }
@@ -146,12 +147,12 @@ export class ErasureService {
       for (;;) if (await poll()) return undefined;
     } catch (error) {
       if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
-        return "it runs a release before 0.3.0, which cannot erase; upgrade it";
+        return "it runs a release older than 0.3.0, which does not support erasure; upgrade it";
       }
       const { message } = toError(error);
       if (error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition) return message;
-      if (isLocal || error instanceof EtcdError) return `it has failed (${message}); see its log`;
-      return `it cannot be reached (${message}); start it, or remove it and destroy its data directory`;
+      if (isLocal || error instanceof EtcdError) return `it failed (${message}); see its log`;
+      return `it is unreachable (${message}); start it, or remove it and destroy its data directory`;
     }
   }
 }

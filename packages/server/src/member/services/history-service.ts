@@ -1,4 +1,4 @@
-/** Answers questions about the past of the keys, and purges it. */
+/** Serves history queries and purges. */
 import {
   ChangesResponse,
   type ChangesRequest,
@@ -121,7 +121,10 @@ export class HistoryService {
     return this.#options.state.origins.find(revision)?.leaseExpired ?? false;
   }
 
-  /** Throws an `EtcdError` if the request has no key. The result throws one if the caller may not read the range. */
+  /**
+   * Throws an `EtcdError` if the request has no key. Returns a function that throws one unless the caller can
+   * read the range.
+   */
   #checkerOf(range: KeyRange, who: Who): () => void {
     if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     return () => {
@@ -155,7 +158,7 @@ export class HistoryService {
   }
 }
 
-/** The first and the last revision of a request. */
+/** Returns the first and last revision that a request covers. */
 async function revisionsOf(
   past: Past,
   { fromRevision, toRevision, fromTime, toTime }: ChangesRequest,

@@ -1,7 +1,4 @@
-/**
- * Invites new members, and lets them in. A new member becomes a learner here; `invited-learners.ts` promotes
- * it.
- */
+/** Creates invitations and admits joining members as learners. `invited-learners.ts` promotes them. */
 import {
   EtcdError,
   EtcdErrors,
@@ -37,11 +34,11 @@ import type { MembershipService } from "./membership-service.ts";
 const TTL_SECONDS = 60 * 60;
 const TTL_SECONDS_MAX = 30 * 24 * 60 * 60;
 const ID_BYTES = 6;
-/** The name becomes part of `--initial-cluster` and of a path. */
+/** The name is used in `--initial-cluster` and in a path. */
 const NAME = /^[\w][\w.-]*$/;
-/** Begins the record of a member that came without an invitation. */
+/** The ID prefix for the record of a member that joined without an invitation. */
 const OPEN = "open-";
-/** Certificates and leases do not work well between clocks that differ by more. */
+/** The maximum clock skew. Certificates and leases are unreliable beyond it. */
 const CLOCK_MS_MAX = 10 * 60 * 1000;
 
 export interface InvitationServiceOptions {
@@ -60,7 +57,7 @@ export class InvitationService {
     this.#options = options;
   }
 
-  /** Needs the role `root`, which is checked when the entry is applied. */
+  /** Requires the root role, which is checked when the entry is applied. */
   async create(
     { name: wanted, ttl }: InvitationCreateRequest,
     issue: IssuePass,
@@ -68,7 +65,7 @@ export class InvitationService {
   ): Promise<InvitationCreateResponse> {
     const { env, identity, proposals, reads } = this.#options;
     if (ttl < 0 || ttl > TTL_SECONDS_MAX) {
-      throw invalid(`an invitation lasts from a second to 30 days, not ${ttl} seconds`);
+      throw invalid(`invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`);
     }
     await reads.wait();
     const name = wanted === "" ? this.#freeName() : wanted;
@@ -97,8 +94,8 @@ export class InvitationService {
   }
 
   /**
-   * Adds a learner, or finds the one that an earlier attempt of the same machine has added. `isOpen`: clients
-   * need no certificate, so that without users anybody may join.
+   * Adds a learner, or returns the one added by an earlier attempt from the same host. `isOpen` means that
+   * clients need no certificate, so anyone can join if authentication is also disabled.
    */
   async join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse> {
     const { reads, env, membership } = this.#options;
@@ -126,7 +123,7 @@ export class InvitationService {
   ): Promise<bigint> {
     const { env, membership, proposals, state } = this.#options;
     const announced = announcedAt(state, peerURLs);
-    // An earlier attempt may have used the invitation, and failed to add the member.
+    // An earlier attempt may have used the invitation but failed to add the member.
     const memberId = announced?.id ?? invitation?.memberId ?? membership.newId(peerURLs);
     if (announced === undefined) {
       explainingRoom(state, () => membership.checkLearner(memberId, peerURLs));
@@ -139,25 +136,25 @@ export class InvitationService {
     return memberId;
   }
 
-  /** Undefined for a member that comes without an invitation, and may. */
+  /** Validates the request's invitation. Returns undefined if it has none and none is required. */
   #invitationOf(request: JoinRequest, isOpen: boolean): Invitation | undefined {
     const { identity, state } = this.#options;
     if (request.invitation === "") {
       if (isOpen && !state.auth.isEnabled) return undefined;
       throw refused(
-        "this cluster asks clients for a user or a certificate, and new members for an invitation: " +
-          "make one with kvorumctl member invite",
+        "this cluster requires client authentication, so new members need an invitation: " +
+          "create one with kvorumctl member invite",
       );
     }
     if (request.clusterId !== identity.clusterId) {
-      throw refused("the invitation is for another cluster than the one that answers here");
+      throw refused("the invitation is for a different cluster");
     }
     const invitation = state.invitations.get(request.invitation);
     if (invitation !== undefined && isSecretOf(invitation, request.secret)) return invitation;
-    throw refused("the cluster does not know this invitation, or not any more: make another one");
+    throw refused("the invitation is unknown or has been discarded: create a new one");
   }
 
-  /** The record of a member that came without an invitation, and asks again before its first start. */
+  /** Finds the record of a member that joined without an invitation and is retrying before its first start. */
   #earlier(peerURLs: readonly string[]): Invitation | undefined {
     const { cluster, invitations } = this.#options.state;
     return invitations.all.find(({ id, memberId = 0n }) => {
@@ -168,7 +165,7 @@ export class InvitationService {
     });
   }
 
-  /** The member that came by this invitation; undefined if it is yet to be added. */
+  /** Returns the member that used this invitation, or undefined if it has not been added yet. */
   #memberOf(invitation: Invitation | undefined): Member | undefined {
     const { cluster } = this.#options.state;
     if (invitation?.memberId === undefined) return undefined;
@@ -181,7 +178,7 @@ export class InvitationService {
       const shared = theirs.find((url) => peerURLs.includes(url));
       if (shared === undefined) continue;
       throw refused(
-        `member ${quote(name)} has the peer URL ${shared} already: if it is lost, ` +
+        `member ${quote(name)} already has the peer URL ${shared}: if that member is lost, ` +
           `run kvorumctl member remove ${formatId(id)} first`,
       );
     }
@@ -189,11 +186,13 @@ export class InvitationService {
 
   #checkName(name: string): void {
     if (!NAME.test(name)) {
-      throw invalid(`a member's name has letters, digits, ".", "_" and "-", unlike ${quote(name)}`);
+      throw invalid(
+        `invalid member name ${quote(name)}: use only letters, digits, ".", "_" and "-"`,
+      );
     }
     if (!this.#names().has(name)) return;
     throw refused(
-      `the cluster has a member with the name ${quote(name)}: choose another with --name`,
+      `the cluster already has a member named ${quote(name)}: choose another with --name`,
     );
   }
 
@@ -201,7 +200,7 @@ export class InvitationService {
     return new Set(this.#options.state.cluster.members().map((member) => member.name));
   }
 
-  /** The first of m1, m2, … that neither a member has nor an open invitation. */
+  /** Returns the next name of the form m1, m2, … that no member or pending invitation uses. */
   #freeName(): string {
     const { cluster, invitations } = this.#options.state;
     const nowMs = this.#options.env.clock.wallMs();
@@ -214,7 +213,7 @@ export class InvitationService {
     return `m${number}`;
   }
 
-  /** The client URLs of all voters, those of this member first. */
+  /** Returns the client URLs of all voters, starting with this member's. */
   #endpoints(): string[] {
     const { identity, state } = this.#options;
     const voters = state.cluster.voters().filter(({ clientURLs }) => clientURLs.length > 0);
@@ -222,7 +221,7 @@ export class InvitationService {
     return voters.sort((a, b) => isOwn(a) - isOwn(b)).flatMap(({ clientURLs }) => clientURLs);
   }
 
-  /** Completes URLs without a scheme by that of this member's own. */
+  /** Parses peer URLs, defaulting to the scheme of this member's peer URL. */
   #peerUrls(given: readonly string[]): string[] {
     const { identity, state } = this.#options;
     const own = state.cluster.member(identity.memberId)?.peerURLs[0] ?? "";
@@ -244,12 +243,12 @@ function checkClock(theirsMs: number, oursMs: number): void {
   const by = hours < 48 ? `${hours.toFixed(1)} hours` : `${Math.round(hours / 24)} days`;
   const direction = aheadMs > 0 ? "ahead of" : "behind";
   throw refused(
-    `the clock of the new machine is ${by} ${direction} the cluster's: set it, then run the same line again`,
+    `the new host's clock is ${by} ${direction} the cluster's: correct it, then rerun the command`,
   );
 }
 
 function expired({ expiresMs }: Invitation): EtcdError {
-  return refused(`the invitation has expired at ${formatTimestamp(expiresMs)}: make another one`);
+  return refused(`the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`);
 }
 
 function refused(reason: string): EtcdError {

@@ -1,4 +1,4 @@
-/** Reads and writes of keys: writes go through the log, reads wait until they are linearizable. */
+/** Serves KV requests. Writes go through the log, and linearizable reads wait for a ReadIndex round. */
 import {
   type CompactionRequest,
   CompactionResponse,
@@ -36,7 +36,7 @@ import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
-/** Chunks of a streamed range aim at this size: what was read is then still in the CPU's cache when it is sent. */
+/** Target chunk size for a streamed range, chosen so that the data is still in the CPU cache when it is sent. */
 const STREAM_CHUNK_BYTES = 512 * 1024;
 
 export interface KvServiceOptions {
@@ -44,13 +44,13 @@ export interface KvServiceOptions {
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly space: SpaceGuard;
-  /** The member's own flag, which counts unless the cluster has set another limit. */
+  /** The member's own flag value, which applies unless a cluster setting overrides it. */
   readonly txnOpsMax: number;
-  /** Chunks of a streamed range aim at this size at most. */
+  /** An upper bound on the target chunk size of a streamed range. */
   readonly requestBytesMax: number;
 }
 
-/** Permissions are checked when a request takes effect: for writes, when they are applied. */
+/** Permissions are checked when a request takes effect, which for writes is at apply time. */
 export class KvService {
   readonly #options: KvServiceOptions;
 
@@ -152,7 +152,7 @@ export class KvService {
     });
   }
 
-  /** A caller without permission reserves nothing; its request is refused when it takes effect. */
+  /** Reserves no memory for an unauthorized caller, whose request is rejected when it takes effect. */
   #reserve(request: TxnRequest, who: Who, memory: ReadMemory | undefined): void {
     const { state } = this.#options;
     try {
@@ -164,21 +164,21 @@ export class KvService {
     if (memory === undefined) return;
     const estimate = estimateTxn(state.store, request);
     if (estimate <= memory.readBytesMax) return memory.reserve(estimate);
-    // One large value in the sample inflates the estimate, so only a measurement may refuse the request.
+    // One large value in the sample inflates the estimate, so measure before rejecting the request.
     const bytes = measureTxn(state.store, request, memory.readBytesMax);
     memory.reserve(bytes, bytes);
   }
 
   /**
-   * Refuses a request that this member could not apply because of a damaged record. This happens before the
-   * request reaches the log, because a member that cannot apply an entry must stop.
+   * Rejects a request that this member could not apply because of a corrupt record. This must happen before
+   * the request is proposed, because a member that cannot apply an entry has to stop.
    */
   #checkReadable(request: TxnRequest, who: Who): void {
     const { state } = this.#options;
     try {
       checkTxnReadable(state.store, request);
     } catch (error) {
-      // The error names keys, so only callers who may read them get it. Other errors are left to apply.
+      // The error names keys, so only authorized callers get it. Other errors surface at apply time.
       if (!(error instanceof DamagedRecordError)) return;
       if (state.auth.isEnabled) state.rights.txn(who(), request);
       throw error;

@@ -44,7 +44,7 @@ async function setUp(
   return { state, leases: new LeaseService(all) };
 }
 
-test("the keys of a lease are read before or after a long deletion, not during it", async () => {
+test("a lease's keys are read before or after a long deletion, never during it", async () => {
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
@@ -61,7 +61,7 @@ test("the keys of a lease are read before or after a long deletion, not during i
   assert.deepEqual([after.keys, after.header?.revision], [[], header?.revision]);
 });
 
-test("the saved remaining time of a lease is cleared before it is renewed", async () => {
+test("a lease's checkpoint is cleared before it is renewed", async () => {
   const { state } = await setUp();
   state.lessor.checkpoint(LEASE, 5);
   const saved: number[] = [];
@@ -79,7 +79,7 @@ test("the saved remaining time of a lease is cleared before it is renewed", asyn
   assert.deepEqual(saved, [0]);
 });
 
-test("a renewal wins over a checkpoint of the lease that is saved at the same time", async () => {
+test("a renewal takes precedence over a concurrent checkpoint of the lease", async () => {
   const clock = new ManualClock();
   const { state } = await setUp({ clock, leaseCheckpoints: true });
   const { lessor } = state;
@@ -92,7 +92,7 @@ test("a renewal wins over a checkpoint of the lease that is saved at the same ti
   const id = 8n;
   const ttlSeconds = 1000;
   lessor.grant(id, ttlSeconds);
-  /** Entries that are proposed and not applied yet. */
+  /** Entries that have been proposed but not applied. */
   const log: (() => void)[] = [];
   const submit = (_kind: string, { checkpoints: [lease] }: LeaseCheckpointRequest) =>
     new Promise<void>((resolve) => {
@@ -125,13 +125,13 @@ test("a renewal wins over a checkpoint of the lease that is saved at the same ti
   assert.equal(log.length, 1);
   await renew();
 
-  // The next checkpoint is due when the renewal has just begun to clear the last one.
+  // The next checkpoint comes due just after the renewal starts clearing the previous one.
   lessor.checkpoint(id, 900);
   pass(400);
   await renew();
 });
 
-test("a keep-alive that its leader never answers is sent to the next leader", async () => {
+test("a keep-alive is resent to the next leader if the current one never responds", async () => {
   const { state } = await setUp();
   const changed = new Set<() => void>();
   const driver = {

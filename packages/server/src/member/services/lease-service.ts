@@ -1,6 +1,6 @@
 /**
- * Serves requests about leases. Granting and revoking go through the log. Only the leader can renew a lease
- * and knows its remaining time, so other members forward these requests to it.
+ * Serves lease requests. Grants and revocations go through the log. Only the leader can renew a lease or
+ * knows its remaining TTL, so other members forward those requests to it.
  */
 import {
   EtcdError,
@@ -38,11 +38,11 @@ export interface LeaseServiceOptions {
   readonly transport: Transport;
   readonly random: Random;
   readonly clock: Clock;
-  /** A request is repeated for this long until a leader answers it. */
+  /** How long to keep retrying a request until a leader responds. */
   readonly timeoutMs: number;
 }
 
-/** TimeToLive answers this for a lease that does not exist. */
+/** The TTL that TimeToLive returns for a lease that does not exist. */
 const NO_LEASE_TTL = -1;
 const RETRY_MS = 50;
 
@@ -64,7 +64,7 @@ export class LeaseService {
     return this.#options.proposals.submit("leaseRevoke", request, who());
   }
 
-  /** Creates no promise if this member leads, because keep-alives are frequent. */
+  /** Avoids allocating a promise on the leader, because keep-alives are frequent. */
   leaseRenew(id: bigint, who: Who): Later<number> {
     const { driver, reads, state } = this.#options;
     // A lease keeps its keys alive, so renewing it requires permission to write them.
@@ -105,9 +105,9 @@ export class LeaseService {
   }
 
   /**
-   * Waits until this member is confirmed as the leader and has applied everything committed before, so that
-   * it finds every lease granted before this call. A leader that has been replaced without knowing it would
-   * promise time that its successor does not give.
+   * Waits until this member's leadership is confirmed and it has applied all earlier commits, so that it sees
+   * every lease granted before this call. A deposed leader would otherwise promise a TTL that the new leader
+   * does not honor.
    */
   renewAsLeader(id: bigint): Reply<number> {
     const { driver, reads } = this.#options;
@@ -121,8 +121,8 @@ export class LeaseService {
   }
 
   /**
-   * Clears the saved remaining time before it renews the lease. Otherwise the next leader would use the
-   * saved time, and end the lease earlier than promised here.
+   * Clears the lease's checkpoint before renewing it. Otherwise the next leader would resume from the
+   * checkpoint and expire the lease earlier than promised.
    */
   async #renewSaved(id: bigint): Promise<number> {
     const { proposals, state } = this.#options;
@@ -136,7 +136,8 @@ export class LeaseService {
   async timeToLiveAsLeader(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
     await this.#confirmLeadership();
     const { state } = this.#options;
-    // A long deletion removes the lease's keys one by one. The response shows all of them or none.
+    // A long deletion removes the lease's keys one by one. Wait, so that the response has all of them or
+    // none.
     while (request.keys && state.store.longWrite !== undefined) {
       await state.store.longWrite;
       this.#checkLeads();
@@ -166,7 +167,7 @@ export class LeaseService {
     );
   }
 
-  /** Repeats the request while leaders change. The answer of a leader is final. */
+  /** Retries the request across leader changes. A leader's response is final. */
   async #atLeader<T>(own: () => Promise<T>, ask: (leader: PeerRequests) => Promise<T>): Promise<T> {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -186,7 +187,7 @@ export class LeaseService {
     throw EtcdError.from(EtcdErrors.stopped);
   }
 
-  /** Rejects as soon as the leader changes, because a leader whose process stands still never answers. */
+  /** Rejects as soon as the leader changes, because a stalled leader may never respond. */
   #whileItLeads<T>(answer: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const forget = this.#options.driver.onLeaderChange(() => {
@@ -212,7 +213,7 @@ export class LeaseService {
     if (!this.#options.driver.isLeader) throw EtcdError.from(EtcdErrors.notLeader);
   }
 
-  /** A positive 63-bit id. If it happens to be taken, the grant is refused when it is applied. */
+  /** Returns a random positive 63-bit ID. On a collision, the grant is rejected at apply time. */
   #freshId(): bigint {
     let id = 0n;
     while (id === 0n) id = BigInt.asUintN(63, this.#options.random.nextUint64());
@@ -224,7 +225,7 @@ export class LeaseService {
   }
 }
 
-/** A renewal by this member as the leader. If it stops leading meanwhile, the next leader is asked. */
+/** A renewal on this member as the leader. It is forwarded to the next leader if leadership is lost. */
 class Renewal extends Reply<number> implements ReplyListener<number> {
   readonly #elsewhere: () => Later<number>;
 
@@ -246,10 +247,7 @@ class Renewal extends Reply<number> implements ReplyListener<number> {
   }
 }
 
-/**
- * True if the request failed because it did not reach the leader: nobody answered, or a member that does
- * not lead.
- */
+/** Reports whether the request failed to reach the leader: there was no response, or a non-leader responded. */
 function isAboutLeader(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return true;
   const reasons = [EtcdErrors.notLeader, EtcdErrors.leaderChanged, EtcdErrors.notPrimaryLessor];

@@ -1,7 +1,4 @@
-/**
- * Serves operators' requests to a single member: its status, hashes, a backup, a new leader,
- * defragmentation.
- */
+/** Serves per-member maintenance requests: status, hashes, backups, leader transfer and defragmentation. */
 import {
   AlarmRequest_AlarmAction,
   type AlarmMember,
@@ -50,7 +47,7 @@ export interface MaintenanceServiceOptions {
   readonly disk: Pick<ShortDisk, "isShort" | "freeBytes">;
   readonly clock: Clock;
   readonly transferTimeoutMs: number;
-  /** Makes a backup of the live store, as described in `MemberWorld`. */
+  /** Creates a backup of the live store, as described in `MemberDeps`. */
   readonly openSnapshotFile: (
     checkpoint: () => Promise<unknown>,
     isPartial: boolean,
@@ -119,8 +116,8 @@ export class MaintenanceService {
   }
 
   /**
-   * `toCompare`: the hash is compared with other members', some of which may have compacted to this
-   * revision already.
+   * `toCompare` means that the hash will be compared with other members', some of which may already have
+   * compacted to this revision.
    */
   async hashKV(request: HashKVRequest, toCompare = false): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
@@ -156,8 +153,8 @@ export class MaintenanceService {
   }
 
   /**
-   * Waits for all compactions that any member has already answered, because scripts request a compaction
-   * and then the space at once. Without a leader it waits only for those known here.
+   * Waits for every compaction that any member has acknowledged, because scripts often defragment immediately
+   * after compacting. Without a leader, waits only for those known locally.
    */
   async #compacted(): Promise<void> {
     const { driver, reads, state } = this.#options;
@@ -175,13 +172,13 @@ export class MaintenanceService {
     await this.transferLeadership(targetId);
   }
 
-  /** Resolves when the target leads; rejects when that takes too long, or when `possible` returns false. */
+  /** Resolves when the target is the leader. Rejects on timeout, or when `isPossible` returns false. */
   async transferLeadership(targetId: bigint, possible = (): boolean => true): Promise<void> {
     const { driver, clock, transferTimeoutMs } = this.#options;
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs;
     driver.run((node) => node.transferLeader(targetId));
     while (driver.leader !== targetId) {
-      if (!possible()) throw new Error("too few members are left");
+      if (!possible()) throw new Error("too few members remain");
       if (clock.monotonicMs() > deadlineMs) throw EtcdError.from(EtcdErrors.timeoutLeaderTransfer);
       await sleep(clock, TRANSFER_POLL_MS);
     }
@@ -191,7 +188,7 @@ export class MaintenanceService {
     return this.#backups.size > 0;
   }
 
-  /** Releases the views of all running backups. Their clients get the error. */
+  /** Releases the views of all running backups, and fails their streams with `reason`. */
   abortBackups(reason: Error): void {
     for (const backup of this.#backups) backup.abort(reason);
   }
@@ -235,7 +232,7 @@ export class MaintenanceService {
     return openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openOwnFile(isPartial);
   }
 
-  /** Makes the backup in slices on the event loop. */
+  /** Creates the backup in time slices on the event loop. */
   async #openOwnFile(isPartial: boolean): Promise<SnapshotFile> {
     const view = await this.#options.state.freeze();
     const leftOut: VersionName[] = [];
@@ -256,8 +253,8 @@ export class MaintenanceService {
       ...(driver.leader === NONE ? [EtcdErrors.noLeader.message] : []),
       ...state.alarms.list(AlarmType.NONE).map(alarmText),
       ...(disk.isShort ? [`disk nearly full: ${mebibytes(disk.freeBytes)} MiB left`] : []),
-      // The status only counts damaged records, because its readers may not be allowed to know the keys.
-      // The log names them.
+      // Report only the number of corrupt records, because the caller may not be authorized to see the keys.
+      // The log lists them.
       ...(damaged === 0 ? [] : [`damaged records: ${damaged}`]),
     ];
   }
@@ -267,14 +264,14 @@ function mebibytes(bytes = 0): number {
   return Math.floor(bytes / (1024 * 1024));
 }
 
-/** Formats the alarm as Go prints the message: zeros are left out. */
+/** Formats the alarm as Go prints the message, omitting zero values. */
 function alarmText({ memberID, alarm }: AlarmMember): string {
   const member = memberID === 0n ? [] : [`memberID:${memberID}`];
   const name = Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? alarm;
   return [...member, ...(alarm === AlarmType.NONE ? [] : [`alarm:${name}`])].join(" ");
 }
 
-/** Passes the chunks on. Damaged records that reading them reveals are noted in `damaged`. */
+/** Forwards the chunks, and records any corruption found while reading them in `corrupt`. */
 async function* notingDamage(
   chunks: AsyncGenerator<Buffer>,
   damaged: DamagedRecords,
@@ -290,8 +287,8 @@ async function* notingDamage(
 }
 
 /**
- * Passes the chunks on. Calls `close` when they end, when reading them fails, when the signal aborts, or when the
- * reader stops, even before the first chunk.
+ * Forwards the chunks. Calls `close` when they end, a read fails, the signal aborts, or the reader stops,
+ * even before the first chunk.
  */
 function closing(
   chunks: AsyncGenerator<Buffer>,
@@ -303,7 +300,7 @@ function closing(
     await chunks.return(undefined);
     await close();
   };
-  // The reader gets a failure to close with its next call.
+  // A close error surfaces on the reader's next call.
   signal.addEventListener("abort", () => void (closed ??= end()).catch(() => undefined));
   const iterator: AsyncIterator<Buffer> = {
     async next() {

@@ -1,7 +1,4 @@
-/**
- * Serves clients' membership changes: checks them, proposes them through the log, and waits until they are
- * applied.
- */
+/** Serves membership changes: validates them, proposes them, and waits until they are applied. */
 import { EtcdError, EtcdErrors, Member as MemberMessage } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import type { Cluster } from "../../membership/cluster.ts";
@@ -15,7 +12,7 @@ import type { RequestIds } from "../log/request-ids.ts";
 import type { ClusterPort, Transport } from "../ports.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
-/** A learner may be promoted once it has this share of the leader's log (etcd's rule). */
+/** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
 const READY_SHARE = 0.9;
 
 export interface MembershipServiceOptions {
@@ -43,12 +40,12 @@ export class MembershipService implements ClusterPort {
     return this.#promotedTotal;
   }
 
-  /** The id of a member that is added now. */
+  /** Generates the ID for a member being added now. */
   newId(peerURLs: readonly string[]): bigint {
     return computeMemberId(peerURLs, "", Math.trunc(this.#options.clock.wallMs() / 1000));
   }
 
-  /** Throws an `EtcdError` if the cluster cannot take this learner now. */
+  /** Throws an `EtcdError` if this learner cannot be added now. */
   checkLearner(id: bigint, peerURLs: readonly string[]): void {
     const { cluster, guard, learnersMax } = this.#options;
     guard.checkAdd(true);
@@ -82,7 +79,7 @@ export class MembershipService implements ClusterPort {
     return this.#change("ConfChangeUpdateNode", { ...known, peerURLs }, false);
   }
 
-  /** Only the leader knows how far a learner has caught up, so other members forward the request to it. */
+  /** Only the leader knows a learner's progress, so other members forward the request to it. */
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, transport, reads } = this.#options;
     if (driver.isLeader) return this.promoteAsLeader(id);

@@ -1,4 +1,4 @@
-/** Serves the requests and Raft messages of a member's peers. */
+/** Serves requests and Raft messages from peers. */
 import type {
   HashKVRequest,
   HashKVResponse,
@@ -29,7 +29,7 @@ import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
 
-/** The parts of the member that its peers reach. */
+/** The parts of the member that peer requests use. */
 interface ReachedMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
@@ -47,7 +47,7 @@ export interface PeerServiceOptions {
   readonly identity: Identity;
   readonly stableLog: StableLog;
   readonly fetchMembership: FoundingOptions["fetchMembership"];
-  /** A function, because this service is created before the member is complete. */
+  /** A function, because this service is created before the member is fully constructed. */
   readonly member: () => ReachedMember;
   readonly state: StateMachine;
   readonly clock: Clock;
@@ -57,8 +57,8 @@ export interface PeerServiceOptions {
 }
 
 /**
- * `isNamesake`: the other cluster has the same id as ours, because the same members founded it with the
- * same token.
+ * `hasSameId` means that the other cluster has the same ID as this one, because the same members bootstrapped
+ * it with the same token.
  */
 function describeForeign(
   peer: ClusterMember,
@@ -66,14 +66,14 @@ function describeForeign(
 ): { readonly msg: string; readonly remedy: string } {
   if (isNamesake) {
     return {
-      msg: "a member's cluster was founded anew without our data; this member keeps its data and stays apart",
-      remedy: `to go on with the data of this member, stop the other one and ${howToReplace(peer)}`,
+      msg: "a peer's cluster was bootstrapped again without the existing data; this member keeps its data and will not join it",
+      remedy: `to continue with this member's data, stop the peer and ${howToReplace(peer)}`,
     };
   }
   if (peer.clientURLs.length > 0) {
     return {
-      msg: "a member belongs to another cluster now; this one keeps its data and goes on",
-      remedy: `if that is a mistake, ${howToReplace(peer)}`,
+      msg: "a peer now belongs to another cluster; this member keeps its data and continues",
+      remedy: `if this is unintended, ${howToReplace(peer)}`,
     };
   }
   // A member that was added at run time has no name until it starts.
@@ -84,7 +84,7 @@ function describeForeign(
     };
   }
   return {
-    msg: "the URL of a new member leads to another cluster",
+    msg: "a new member's URL points to another cluster",
     remedy:
       "start the new member with an empty data directory and --initial-cluster-state=existing; " +
       `if the URL is wrong, run "kvorumctl member update ${formatId(peer.id)} --peer-urls=URL"`,
@@ -93,7 +93,7 @@ function describeForeign(
 
 export class PeerService implements PeerHost {
   readonly #options: PeerServiceOptions;
-  /** Peers that have said, wrongly, that this member was removed. */
+  /** Peers that have wrongly reported this member as removed. */
   readonly #disputed = new Set<bigint>();
   readonly #earlierRestores: EarlierRestoreFilter;
 
@@ -126,21 +126,24 @@ export class PeerService implements PeerHost {
   }
 
   /**
-   * A member that still hears its leader was not removed. The peer was cut off from the cluster and was
-   * forced to continue alone. A member that was removed hears no leader any more; its peers repeat the news
-   * a second later.
+   * Ignores the report while this member is in contact with its leader. In that case the peer was partitioned
+   * and forced into a single-member cluster. A member that really was removed loses contact with the leader,
+   * and its peers repeat the report a second later.
    */
   removedFromCluster(by: bigint): void {
     const { log, onRemoved } = this.#options;
     if (!this.#hearsLeader()) return onRemoved();
     if (this.#disputed.has(by)) return;
     this.#disputed.add(by);
-    log.error("a peer says that this member was removed, but its cluster works; it goes on", {
-      "remote-peer-id": formatId(by),
-      remedy:
-        "the peer was probably started with --force-new-cluster while it was cut off: if its data are not needed, " +
-        "stop it, and add it anew with an empty data directory",
-    });
+    log.error(
+      "a peer reports that this member was removed, but its cluster is healthy; ignoring the report",
+      {
+        "remote-peer-id": formatId(by),
+        remedy:
+          "the peer was probably started with --force-new-cluster while partitioned: if its data is not needed, " +
+          "stop it and add it again with an empty data directory",
+      },
+    );
   }
 
   #hearsLeader(): boolean {
@@ -149,8 +152,8 @@ export class PeerService implements PeerHost {
   }
 
   /**
-   * This member does not stop, because the fault may be elsewhere: the other member was started wrongly, or
-   * its URL is wrong. This member has its data, and serves what it can.
+   * Logs the mismatch but does not stop, because the peer may be misconfigured or its URL may be wrong. This
+   * member still has its data and serves what it can.
    */
   foreignPeer(id: bigint, clusterId: bigint): void {
     const { log, state } = this.#options;
@@ -161,7 +164,7 @@ export class PeerService implements PeerHost {
     // A restored member that has never had a leader is probably the mismatched one, and would split the cluster.
     const lastResort = isUnusedRestore(this.#options.stableLog)
       ? ""
-      : "; if no majority is left, start this member once with --force-new-cluster";
+      : "; if quorum is lost, start this member once with --force-new-cluster";
     log.error(msg, {
       "remote-peer-id": formatId(id),
       "remote-peer-urls": peer.peerURLs,
@@ -172,7 +175,7 @@ export class PeerService implements PeerHost {
     });
   }
 
-  /** Ignores snapshot messages without content; `receiveSnapshot` takes those with content. */
+  /** Ignores snapshot messages, which carry no data here. Snapshots arrive through `receiveSnapshot`. */
   receive(messages: Message[], originId?: bigint): void {
     const { core, isLeader } = this.#options.member();
     const { state, stableLog: log } = this.#options;
@@ -186,7 +189,7 @@ export class PeerService implements PeerHost {
     core.driver.receive(messages.filter(({ type }) => type !== "MsgSnap"));
   }
 
-  /** Refuses a snapshot that Raft would refuse anyway, and any snapshot while another is being installed. */
+  /** Rejects a snapshot that Raft would reject anyway, and any snapshot while another is being installed. */
   async receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { core } = this.#options.member();
     const index = message.snapshot?.metadata.index ?? 0;
@@ -235,5 +238,5 @@ export class PeerService implements PeerHost {
 }
 
 function refusal(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, `snapshot refused: ${reason}`);
+  return new EtcdError(GrpcCode.FailedPrecondition, `snapshot rejected: ${reason}`);
 }

@@ -9,13 +9,13 @@ import { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 const NOW_MS = 100_000;
 
 interface Voter {
-  /** True if it has ever published itself. Default true. */
+  /** True if the member has ever published its attributes. Default true. */
   readonly started?: boolean;
-  /** Connected for this long; undefined if disconnected. Default long enough. */
+  /** How long it has been connected, or undefined if disconnected. Defaults to long enough to count. */
   readonly connectedMs?: number | undefined;
 }
 
-/** Member 1 is the local one; member 9 a learner. */
+/** Member 1 is the local member, and member 9 is a learner. */
 async function guardOf(others: readonly Voter[], strict = true): Promise<ReconfigurationGuard> {
   const voters = [{}, ...others].map((voter: Voter, i): Member & Voter => {
     const name = voter.started === false ? "" : `m${i + 1}`;
@@ -61,7 +61,7 @@ test("a voter is added only if there is a quorum without it", async () => {
   (await guardOf([{}, GONE], false)).checkAdd(false);
 });
 
-test("a voter is removed only if the others are a quorum; a disconnected voter or a learner always", async () => {
+test("a voter is removed only if the rest form a quorum, and a disconnected voter or a learner can always be removed", async () => {
   (await guardOf([{}, {}])).checkRemove(2n);
   const oneDown = await guardOf([{}, GONE]);
   oneDown.checkRemove(3n);
@@ -73,7 +73,7 @@ test("a voter is removed only if the others are a quorum; a disconnected voter o
   (await guardOf([{}, GONE], false)).checkRemove(2n);
 });
 
-test("a learner is promoted only if, counting it, a quorum of voters has started", async () => {
+test("a learner is promoted only if a quorum of voters, including it, has started", async () => {
   (await guardOf([])).checkPromote();
   (await guardOf([{ started: false }])).checkPromote();
   const unstarted = await guardOf([{ started: false }, { started: false }, { started: false }]);

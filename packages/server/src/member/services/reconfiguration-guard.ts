@@ -1,7 +1,7 @@
 /**
- * Refuses membership changes that would leave the cluster without a working quorum (etcd's strict
- * reconfiguration check). It counts the members that have ever started, and those that have been connected
- * lately.
+ * Rejects membership changes that would leave the cluster without a working quorum (etcd's strict
+ * reconfiguration check). It counts the members that have ever started and those that are currently
+ * connected.
  */
 import { EtcdError, EtcdErrors, quorumOf } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
@@ -9,7 +9,7 @@ import type { Cluster } from "../../membership/cluster.ts";
 import type { Member } from "../../membership/member.ts";
 import type { Transport } from "../ports.ts";
 
-/** A member counts as connected once it has been so for this long. */
+/** A member counts as connected once it has been active for this long. */
 const HEALTH_INTERVAL_MS = 5_000;
 
 export interface ReconfigurationGuardOptions {
@@ -17,7 +17,7 @@ export interface ReconfigurationGuardOptions {
   readonly clock: Clock;
   readonly transport: Pick<Transport, "activeSince">;
   readonly cluster: () => Cluster;
-  /** `--strict-reconfig-check`: false lets everything pass. */
+  /** `--strict-reconfig-check`. If false, all checks pass. */
   readonly strict: boolean;
 }
 
@@ -32,7 +32,7 @@ export class ReconfigurationGuard {
     this.#options = options;
   }
 
-  /** Throws if adding a member could cost the quorum. The new member counts as down at first. */
+  /** Throws if adding a member would risk quorum. The new member is assumed to be down initially. */
   checkAdd(isLearner: boolean): void {
     if (!this.#options.strict) return;
     const voters = this.#options.cluster().voters();
@@ -48,8 +48,8 @@ export class ReconfigurationGuard {
   }
 
   /**
-   * Throws if removing this member could cost the quorum. For a disconnected member, only the number of
-   * started voters that remain matters.
+   * Throws if removing this member would risk quorum. For a disconnected member, only the number of remaining
+   * started voters matters.
    */
   checkRemove(id: bigint): void {
     if (!this.#options.strict) return;
