@@ -1,12 +1,13 @@
 /**
- * One HTTP/2 connection, server side (RFC 9113). It owns the socket: reads from it, dispatches the
- * frames, and writes the output of an event-loop turn at once at its end.
+ * The server side of one HTTP/2 connection (RFC 9113). It owns the socket: it reads and dispatches frames,
+ * and writes its output in one batch at the end of each event-loop iteration.
  *
  *   open -> draining -> closing -> closed
  *
- * open: streams are accepted. draining: the final GOAWAY has been sent, and open streams may finish.
- * closing: the last bytes are being sent, and nothing more is read. closed: the socket has closed, and
- * every stream was canceled.
+ * - open: new streams are accepted.
+ * - draining: the final GOAWAY has been sent, and open streams may finish.
+ * - closing: the last bytes are being sent, and input is ignored.
+ * - closed: the socket has closed, and every stream has been canceled.
  */
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "../../env/env.ts";
@@ -55,11 +56,11 @@ export interface ConnectionServer {
   readonly reads: ReadAdmission | undefined;
   readonly onRejection: OnRejection | undefined;
   readonly options: ConnectionOptions;
-  /** Returns the owner of a new stream, which may have been answered and closed by then. */
+  /** Returns the owner of a new stream. The stream may already have been responded to and closed. */
   openStream(stream: Http2Stream, head: RequestHead, connection: Http2Connection): StreamOwner;
-  /** Asks for a call of `flush` at the end of the turn. */
+  /** Schedules `flush` for the end of the event-loop iteration. */
   requestFlush(connection: Http2Connection): void;
-  /** Asks for a call of `flushLate` some milliseconds later. */
+  /** Schedules `flushLate` to run a few milliseconds later. */
   requestFlushSoon(connection: Http2Connection): void;
   /** Called when the client's first SETTINGS frame has arrived. */
   onReady(connection: Http2Connection): void;
@@ -67,16 +68,16 @@ export interface ConnectionServer {
 }
 
 export interface ConnectionOptions {
-  /** Streams open at a time on one connection. */
+  /** Maximum number of concurrent streams per connection. */
   readonly concurrentStreamsMax: number;
-  /** The longest request message; the limit for buffered request data depends on it. */
+  /** Maximum request message size. The limit on buffered request data is derived from it. */
   readonly messageBytesMax: number;
   readonly keepaliveMinIntervalMs: number;
   readonly keepaliveIntervalMs: number;
   readonly keepaliveTimeoutMs: number;
 }
 
-/** A request that is complete and is handled after the current chunk. */
+/** A complete request whose handling is deferred until the current chunk has been parsed. */
 export interface EndedRequest {
   afterChunk(): void;
 }
@@ -91,7 +92,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   readonly #dispatcher: FrameDispatcher;
   readonly #reader: FrameReader;
   #state: "open" | "draining" | "closing" | "closed" = "open";
-  /** Time limit of the preface, the drain or the close: only one runs at a time. */
+  /** The preface, drain or close timeout. Only one of them runs at a time. */
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
@@ -135,7 +136,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#reader = new FrameReader(this.#dispatcher, FRAME_BYTES_MAX);
     const account = server.memory.open({
       shed: (bytes) => this.#shed(bytes),
-      close: () => this.onError(calm("the server has no more memory")),
+      close: () => this.onError(calm("the server is out of memory")),
     });
     this.load = new ConnectionLoad(
       this.#parts,
@@ -145,7 +146,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     );
   }
 
-  /** Sends our SETTINGS and starts to serve; `bytes` followed the preface. */
+  /** Sends our SETTINGS and starts serving. `bytes` is the data that followed the preface. */
   start(bytes: Buffer): void {
     const socket = this.#socket;
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
@@ -171,7 +172,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     return streams.flatMap(({ owner }) => (owner === undefined ? [] : [owner]));
   }
 
-  /** Counts buffered request bytes; negative when they are freed. */
+  /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
   hold(bytes: number): void {
     this.#parts.flow.hold(bytes);
   }
@@ -181,8 +182,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   /**
-   * Calls the request's `afterChunk` when the current chunk has been read. Go clients may reset a stream
-   * right after they have ended it, in the same chunk: an answer would be sent in vain.
+   * Calls the request's `afterChunk` once the current chunk has been parsed. Go clients may reset a stream
+   * right after ending it, in the same chunk, which would make a response wasted work.
    */
   afterChunk(request: EndedRequest): void {
     this.#ended.push(request);
@@ -194,12 +195,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#flushed();
   }
 
-  /** Writes pending output in the middle of a turn; `flush` follows at its end. */
+  /** Writes pending output in the middle of an event-loop iteration. `flush` still runs at its end. */
   flushEarly(): void {
     this.#parts.writer.flushEarly();
   }
 
-  /** Like `flush`, for output that could wait some milliseconds. */
+  /** Like `flush`, for non-urgent output that was delayed by a few milliseconds. */
   flushLate(): void {
     this.#parts.writer.flushLate();
     this.#flushed();
@@ -214,8 +215,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   /**
-   * Closes the connection when its streams have ended. The first GOAWAY still allows every stream,
-   * because the client may just be opening one. The final GOAWAY follows a round trip later.
+   * Starts a graceful shutdown: the connection closes once its streams have ended. The first GOAWAY allows
+   * any stream id, because the client may be opening a stream concurrently. The final GOAWAY follows one
+   * round trip later.
    */
   drain(): void {
     if (this.#state !== "open" || this.#timer !== undefined) {
@@ -228,7 +230,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#timer = this.#server.clock.setTimer(CLOSE_TIMEOUT_MS, () => this.#finishDrain());
   }
 
-  /** Cuts the connection. */
+  /** Closes the connection immediately. */
   destroy(): void {
     this.#socket.destroy();
   }
@@ -315,7 +317,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (this.#state === "open" && DRAIN_PING.equals(payload)) this.#finishDrain();
   }
 
-  /** Ends the connection with a GOAWAY. */
+  /** Closes the connection with a GOAWAY. */
   onError(error: ConnectionError): void {
     if (this.#state === "closing" || this.#state === "closed") return;
     const { table, writer } = this.#parts;
@@ -338,7 +340,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       this.onError(error);
       return;
     }
-    // The client does not read its answers to control frames, which no window limits.
+    // The client is not reading our replies to its control frames, which are not flow-controlled.
     if (this.load.isBlocked) this.#socket.pause();
     this.load.recount();
   }
@@ -353,7 +355,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #onDrain(): void {
     const { sender, writer } = this.#parts;
     writer.drained();
-    // Finished reads are released before further ones lend their memory to the socket.
+    // Release finished reads before further reads hand their buffers to the socket.
     this.load.recount();
     sender.flushed();
     sender.pump();
@@ -373,7 +375,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#server.onClose(this);
   }
 
-  /** Resets streams whose window is closed before those that wait for the connection, and large before small. */
+  /**
+   * Resets streams to free `bytes`. Streams with an exhausted window go first, and larger ones before smaller
+   * ones.
+   */
   #shed(bytes: number): void {
     const streams = this.#parts.table.open
       .all()
@@ -397,17 +402,17 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#stallTimer = this.#server.clock.setTimer(STALLED_WRITE_TIMEOUT_MS, () => {
       this.#stallTimer = undefined;
       if (!this.#isStuck) return;
-      if (this.#progress === before) this.onError(calm("responses are not read"));
+      if (this.#progress === before) this.onError(calm("responses are not being read"));
       else this.#watchStall();
     });
   }
 
-  /** True when something waits for the client to read. */
+  /** True if output is blocked until the client reads. */
   get #isStuck(): boolean {
     return this.#parts.writer.isBlocked || this.#socket.isPaused();
   }
 
-  /** Grows whenever the client reads something. */
+  /** A counter that increases whenever the client reads. */
   get #progress(): number {
     const { sender } = this.#parts;
     return sender.dataFrames + this.#socket.bytesWritten - this.#socket.writableLength;
@@ -452,7 +457,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (table.open.size === 0) this.#end();
   }
 
-  /** Sends pending output and closes; cuts the connection if the client does not close it in time. */
+  /** Sends pending output and half-closes the socket. Destroys it if the client does not close in time. */
   #end(): void {
     this.#state = "closing";
     this.#reader.stop();

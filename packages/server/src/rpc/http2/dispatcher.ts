@@ -1,6 +1,6 @@
 /**
- * Handles the frames of a connection by type (RFC 9113, sections 5.1 and 6). Connection errors are
- * thrown; stream errors reset the stream.
+ * Dispatches the frames of a connection by type (RFC 9113, sections 5.1 and 6). Connection errors are thrown;
+ * stream errors reset the stream.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { AbuseGuard } from "./abuse-guard.ts";
@@ -18,7 +18,7 @@ import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
 import type { StreamTable } from "./stream-table.ts";
 
-/** The parts of a connection. */
+/** The components of a connection. */
 export interface ConnectionParts {
   readonly clock: Clock;
   readonly writer: SocketWriter;
@@ -30,18 +30,18 @@ export interface ConnectionParts {
   readonly peer: PeerSettings;
 }
 
-/** The effects that frames have on the connection. */
+/** Callbacks through which frames affect the connection. */
 export interface FrameEvents {
-  /** The client's first frame has arrived, and it was SETTINGS. */
+  /** Called when the client's initial SETTINGS frame arrives. */
   onReady(): void;
-  /** A valid request on a new stream. */
+  /** Called for a valid request on a new stream. */
   onRequest(id: number, head: RequestHead, isLast: boolean): void;
-  /** The client has reset the stream. */
+  /** Called when the client resets a stream. */
   onReset(stream: Http2Stream): void;
-  /** A client's mistake on a stream: reset it. `stream` is undefined when it is not open. */
+  /** Called on a stream error, to reset the stream. `stream` is undefined if it is not open. */
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void;
   onPingAck(payload: Uint8Array): void;
-  /** An error outside the handling of a frame, such as a timeout. */
+  /** Called on a connection error outside frame handling, such as a timeout. */
   onError(error: ConnectionError): void;
 }
 
@@ -50,7 +50,7 @@ export class FrameDispatcher implements FrameHandler {
   readonly #events: FrameEvents;
   readonly #headers = new HeaderReader();
   #hasSettings = false;
-  /** The stream whose header block is not complete; 0 for none. */
+  /** The stream with an incomplete header block, or 0 if there is none. */
   #blockStreamId = 0;
   #blockIsLast = false;
   #blockTimer: Timer | undefined;
@@ -95,7 +95,7 @@ export class FrameDispatcher implements FrameHandler {
       case FrameType.GOAWAY:
         return this.#goaway(info.streamId, end - start);
       case FrameType.PUSH_PROMISE:
-        throw protocolError("clients do not push");
+        throw protocolError("PUSH_PROMISE from a client");
       default:
         return this.#parts.guard.glitch();
     }
@@ -111,7 +111,7 @@ export class FrameDispatcher implements FrameHandler {
 
   #checkContinuation(info: FrameInfo): void {
     if (info.type !== FrameType.CONTINUATION || info.streamId !== this.#blockStreamId) {
-      throw protocolError("a header block is not complete");
+      throw protocolError("header block is not complete");
     }
   }
 
@@ -120,7 +120,7 @@ export class FrameDispatcher implements FrameHandler {
     this.#start = start;
     this.#end = end;
     if ((flags & Flag.PADDED) === 0) return;
-    if (start >= end) throw frameSizeError("no room for the length of the padding");
+    if (start >= end) throw frameSizeError("frame too short for its pad length");
     this.#start = start + 1;
     this.#end = end - bytes[start]!;
     if (this.#end < this.#start) throw protocolError("padding is longer than the frame");
@@ -181,8 +181,8 @@ export class FrameDispatcher implements FrameHandler {
   }
 
   /**
-   * Handles a header block on a closed stream. Trailers that crossed our reset are decoded, which keeps
-   * the HPACK table in step, and dropped; anything else is an error.
+   * Handles a header block on a closed stream. Trailers that raced with our RST_STREAM are decoded, to keep
+   * the HPACK table in sync, and then dropped. Anything else is an error.
    */
   #lateBlock(id: number, { bytes, start, end }: Block): void {
     const by = this.#parts.table.closedBy(id);
@@ -234,7 +234,7 @@ export class FrameDispatcher implements FrameHandler {
     else this.#events.onStreamError(id, undefined, Http2Code.STREAM_CLOSED);
   }
 
-  /** A part of the body, at `#start` to `#end`. */
+  /** Handles the body data between `#start` and `#end`. */
   #body(stream: Http2Stream, bytes: Buffer, isLast: boolean): void {
     const start = this.#start;
     const end = this.#end;
@@ -292,7 +292,7 @@ export class FrameDispatcher implements FrameHandler {
     const { guard, peer, sender, writer } = this.#parts;
     if (info.streamId !== 0) throw protocolError("SETTINGS on a stream");
     if ((info.flags & Flag.ACK) !== 0) {
-      if (payload.length > 0) throw frameSizeError("acknowledgement with settings");
+      if (payload.length > 0) throw frameSizeError("SETTINGS ACK with a payload");
       return guard.glitch();
     }
     guard.settings();
@@ -316,7 +316,7 @@ export class FrameDispatcher implements FrameHandler {
     if (info.streamId !== 0) throw protocolError("PING on a stream");
     if (payload.length !== 8) throw frameSizeError(`PING of ${payload.length} bytes`);
     if ((info.flags & Flag.ACK) !== 0) return this.#events.onPingAck(payload);
-    // Clients send PINGs among their requests to measure the round trip. The answer can wait for the
+    // Clients interleave PINGs with requests to measure the round-trip time. The ack can be batched with the
     // next response.
     writer.answerSoon(encodePing(payload, true));
     keepalive.pinged(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
@@ -329,7 +329,7 @@ export class FrameDispatcher implements FrameHandler {
     this.#parts.guard.glitch();
   }
 
-  /** The client opens no more streams; those that are open go on. */
+  /** The client will open no more streams. Open streams continue. */
   #goaway(id: number, length: number): void {
     if (id !== 0) throw protocolError("GOAWAY on a stream");
     if (length < 8) throw frameSizeError(`GOAWAY of ${length} bytes`);
@@ -344,9 +344,9 @@ interface Block {
 }
 
 /**
- * True when the client has received an answer and only ends the call, as when it cancels a watch. An
- * answer that waits for a flow-control window does not count: otherwise a client that keeps its window
- * closed could make the server produce any number of answers in vain.
+ * Reports whether the client has already received a response and is merely ending the call, as when it
+ * cancels a watch. A response that is blocked on flow control does not count: otherwise a client that keeps
+ * its window closed could make the server produce unlimited wasted responses.
  */
 function hasItsAnswer({ isAnswered, queuedBytes }: Http2Stream): boolean {
   return isAnswered && queuedBytes === 0;

@@ -13,7 +13,7 @@ export const Http2Code = {
   ENHANCE_YOUR_CALM: 0xb,
 } as const;
 
-/** An error that ends the connection: GOAWAY carries the code, and the message as debug data. */
+/** An HTTP/2 connection error. GOAWAY carries the code, with the message as debug data. */
 export class ConnectionError extends Error {
   override readonly name = "ConnectionError";
   readonly code: number;

@@ -35,7 +35,7 @@ function cut(bytes: Uint8Array, places: readonly number[]): Uint8Array[] {
   return [0, ...ends].map((start, index) => bytes.subarray(start, ends[index] ?? bytes.length));
 }
 
-test("frames are read alike, however the bytes are split", () => {
+test("frames are parsed identically regardless of chunk boundaries", () => {
   fc.assert(
     fc.property(
       fc.array(frame, { maxLength: 6 }),
@@ -61,7 +61,7 @@ test("frames are read alike, however the bytes are split", () => {
   }
 });
 
-test("random bytes are read alike, however they are split, up to the error", () => {
+test("random bytes are parsed identically up to the error, regardless of chunk boundaries", () => {
   fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 300 }),
@@ -80,7 +80,7 @@ test("the reserved bit of the stream id is ignored", () => {
   assert.deepEqual(read([bytes]), ["6 0 5 "]);
 });
 
-test("a frame that is too long is refused as soon as its length is known", () => {
+test("an oversized frame is rejected as soon as its length is known", () => {
   const bytes = encodeFrame(0, 0, 1, Buffer.alloc(101));
   const refused = [`error ${Http2Code.FRAME_SIZE_ERROR}`];
   assert.deepEqual(read([bytes.subarray(0, 9)]), refused);

@@ -1,17 +1,17 @@
 /**
- * Splits a byte stream into frames. A frame within one chunk is passed on as a view of that chunk; a
- * frame that spans several chunks is assembled in a buffer of its own. No buffer is reused, so handlers
- * may keep views of a payload.
+ * Splits a byte stream into frames. A frame contained in one chunk is passed on as a view of that chunk; a
+ * frame that spans chunks is assembled in its own buffer. Buffers are never reused, so handlers may retain
+ * views of a payload.
  */
 import { frameSizeError } from "./error-codes.ts";
 import { FRAME_HEADER_BYTES, readUint31 } from "./frames.ts";
 
-/** Takes frames; the payload is `bytes[start, end)`. */
+/** Receives frames. The payload is `bytes[start, end)`. */
 export interface FrameHandler {
   onFrame(header: FrameInfo, bytes: Buffer, start: number, end: number): void;
 }
 
-/** One object serves all frames of a reader: it is valid only during the call. */
+/** A reader reuses one object for all frames, so it is valid only during the callback. */
 export interface FrameInfo {
   readonly type: number;
   readonly flags: number;
@@ -23,7 +23,7 @@ export class FrameReader {
   readonly #frameBytesMax: number;
   readonly #info = { type: 0, flags: 0, streamId: 0 };
   #isStopped = false;
-  /** The beginning of an incomplete frame. */
+  /** The bytes received so far of an incomplete frame. */
   #partial: Buffer | undefined;
   #partialBytes = 0;
 
@@ -43,7 +43,7 @@ export class FrameReader {
     this.#partial = undefined;
   }
 
-  /** Throws `ConnectionError` for a frame that is too long; errors of the handler pass through. */
+  /** Throws `ConnectionError` for an oversized frame. Errors from the handler propagate. */
   push(chunk: Buffer): void {
     let at = this.#partial === undefined ? 0 : this.#complete(chunk);
     while (!this.#isStopped && chunk.length - at >= FRAME_HEADER_BYTES) {
@@ -78,7 +78,7 @@ export class FrameReader {
     this.#append(chunk, at);
   }
 
-  /** Appends as much as the partial frame's buffer takes; returns where the rest of the chunk begins. */
+  /** Appends as much of the chunk as fits in the partial frame. Returns the offset of the remainder. */
   #append(chunk: Buffer, at: number): number {
     const partial = this.#partial!;
     const count = Math.min(partial.length - this.#partialBytes, chunk.length - at);
@@ -87,7 +87,7 @@ export class FrameReader {
     return at + count;
   }
 
-  /** Continues the partial frame; returns how many bytes of the chunk belonged to it. */
+  /** Continues the partial frame. Returns the number of bytes consumed from the chunk. */
   #complete(chunk: Buffer): number {
     let at = 0;
     if (this.#partialBytes < FRAME_HEADER_BYTES) {

@@ -1,4 +1,4 @@
-/** Frames of RFC 9113, sections 4 and 6: their layout, and encoders for frames with a fixed form. */
+/** HTTP/2 frame layout (RFC 9113, sections 4 and 6), and encoders for fixed-format frames. */
 
 export const FRAME_HEADER_BYTES = 9;
 
@@ -44,7 +44,10 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-/** Writes a frame's header and returns where its payload begins. Takes numbers, to allocate no object. */
+/**
+ * Writes a frame header and returns the offset of the payload. Takes separate arguments to avoid allocating
+ * an object.
+ */
 export function putFrameHeader(
   bytes: Uint8Array,
   at: number,

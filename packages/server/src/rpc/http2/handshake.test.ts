@@ -9,7 +9,7 @@ import { Http2Code } from "./error-codes.ts";
 import { FrameType, PREFACE } from "./frames.ts";
 import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./limits.ts";
 
-test("a client that stays silent has ten seconds, before and after the preface", () =>
+test("an unresponsive client times out after ten seconds, both before and after the preface", () =>
   attack(async ({ toy, clock }) => {
     const mute = connect(toy.port, "127.0.0.1");
     await once(mute, "connect");
@@ -23,10 +23,11 @@ test("a client that stays silent has ten seconds, before and after the preface",
     assert.equal(goaway.code, Http2Code.SETTINGS_TIMEOUT);
   }));
 
-test("too many connections without a preface: a new client displaces the oldest", () =>
+test("with too many connections awaiting a preface, a new client evicts the oldest", () =>
   attack(async ({ toy, checkBystander }) => {
     const mute: Socket[] = [];
-    // In groups: the system queues only some hundreds of connections, and loses or reorders more.
+    // Connect in batches: the accept backlog holds only a few hundred connections, and the rest are dropped
+    // or reordered.
     while (mute.length < PENDING_CONNECTIONS_MAX) {
       const socket = connect(toy.port, "127.0.0.1");
       mute.push(socket);

@@ -1,9 +1,9 @@
 /**
- * Reads header blocks: assembles HEADERS and CONTINUATION, decodes the block, and creates the request's
- * head.
+ * Reads header blocks: assembles HEADERS and CONTINUATION frames, decodes the block, and builds the
+ * `RequestHead`.
  *
- * Clients repeat themselves. As long as the dynamic table does not change, the same bytes decode to the
- * same head, so a few blocks are cached together with their heads.
+ * Clients usually send the same headers repeatedly. While the dynamic table is unchanged, the same bytes
+ * decode to the same head, so a few blocks are cached with their heads.
  */
 import { calm } from "./error-codes.ts";
 import { HeaderList } from "./hpack/header-list.ts";
@@ -35,7 +35,7 @@ export class HeaderReader {
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
 
-  /** Keeps a fragment of a block that continues. Throws `ConnectionError` if the block becomes too large. */
+  /** Buffers a fragment of an incomplete block. Throws `ConnectionError` if the block grows too large. */
   addFragment(bytes: Buffer, start: number, end: number): void {
     this.#fragments.push(Buffer.from(bytes.subarray(start, end)));
     this.#fragmentBytes += end - start;
@@ -44,7 +44,7 @@ export class HeaderReader {
     if (this.#fragmentBytes > HEADER_BLOCK_BYTES_MAX) throw calm("header block too large");
   }
 
-  /** Joins the fragments into one block and forgets them. */
+  /** Returns the fragments as one block and clears them. */
   takeFragments(): Buffer {
     const block = Buffer.concat(this.#fragments, this.#fragmentBytes);
     this.#fragments = [];
@@ -57,7 +57,7 @@ export class HeaderReader {
     return this.#fragmentBytes;
   }
 
-  /** A request's head; `undefined` when it is malformed. Throws `ConnectionError`. */
+  /** Returns the request head, or `undefined` if the request is malformed. Throws `ConnectionError`. */
   readRequest(bytes: Buffer, start: number, end: number): RequestHead | undefined {
     const known = this.#recall(bytes, start, end);
     if (known !== undefined) return known;

@@ -11,7 +11,7 @@ function setUp(timeoutMs: number) {
   const options = { clock, minIntervalMs: 0, intervalMs: 80 * SECOND, timeoutMs };
   const note = (what: string) => () => void heard.push(what);
   const keepalive = new Keepalive(options, note("ping"), note("dead"));
-  /** Lets so many seconds pass and returns what happened. */
+  /** Advances the clock and returns the events that occurred. */
   const pass = (seconds: number): string[] => {
     for (let count = 0; count < seconds; count++) clock.advance(SECOND);
     return heard.splice(0);
@@ -19,7 +19,7 @@ function setUp(timeoutMs: number) {
   return { keepalive, pass };
 }
 
-test("keepalive: a ping leaves before the client was silent for a whole interval, whenever it was last heard", () => {
+test("keepalive: a ping is sent within one interval of the client's last activity", () => {
   for (const at of [1, 39, 41, 69]) {
     const { keepalive, pass } = setUp(20 * SECOND);
     assert.deepEqual(pass(at), []);
@@ -30,7 +30,7 @@ test("keepalive: a ping leaves before the client was silent for a whole interval
   }
 });
 
-test("keepalive: a client that answers pings stays connected, one that does not is dead", () => {
+test("keepalive: a client that acks pings stays connected, and one that does not is declared dead", () => {
   const { keepalive, pass } = setUp(20 * SECOND);
   for (let round = 0; round < 3; round++) {
     assert.deepEqual(pass(80), ["ping"]);

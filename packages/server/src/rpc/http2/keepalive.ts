@@ -1,25 +1,25 @@
 /**
- * Pings in both directions. The client's pings must follow the rules of gRPC (proposal A8): a ping that
- * comes too early is a strike, and more than two strikes with nothing sent in between end the
- * connection. The server's pings detect clients that have disappeared from a silent connection.
+ * Keepalive pings in both directions. Client pings are policed as in gRPC proposal A8: a ping that arrives
+ * too early is a strike, and more than two strikes with nothing sent in between close the connection. Server
+ * pings detect dead clients on idle connections.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import { calm } from "./error-codes.ts";
 import { IDLE_PING_INTERVAL_MS, PING_STRIKES_MAX } from "./limits.ts";
 
 /**
- * The interval is counted in ticks, because reading the clock whenever something is received would cost
- * more. A ping leaves after a silence of between seven eighths of the interval and the whole interval.
+ * The interval is measured in timer ticks, which is cheaper than reading the clock on every receive. A ping
+ * is sent after an idle period of between 7/8 of the interval and the full interval.
  */
 const TICKS = 8;
 
 export interface KeepaliveOptions {
   readonly clock: Clock;
-  /** The least time between pings of a client that has a stream open. */
+  /** Minimum interval between pings from a client with an open stream. */
   readonly minIntervalMs: number;
-  /** Silence after which we ping; 0 for never. */
+  /** Idle time after which the server pings; 0 disables pings. */
   readonly intervalMs: number;
-  /** Time within which the client must then send something; 0 for no limit. */
+  /** How long the client has to send anything after a ping; 0 means no limit. */
   readonly timeoutMs: number;
 }
 
@@ -51,8 +51,8 @@ export class Keepalive {
   }
 
   /**
-   * Called for each ping of the client. `sent` counts the HEADERS and DATA frames sent so far. Throws
-   * when the client has pinged too often.
+   * Called for each client ping. `sent` is the number of HEADERS and DATA frames sent so far. Throws if the
+   * client pings too often.
    */
   pinged(hasStreams: boolean, sent: number): void {
     const nowMs = this.#options.clock.monotonicMs();

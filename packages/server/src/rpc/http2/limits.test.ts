@@ -1,6 +1,6 @@
 /**
- * Attacks every limit of limits.ts over a real socket. The attacker's connection must end as specified,
- * and a well-behaved connection beside it must not be affected.
+ * Exercises every limit in limits.ts over a real socket. The attacker's connection must end as specified, and
+ * a concurrent well-behaved connection must be unaffected.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,7 @@ const echo = unary(Toy.echo, (request) => request);
 /** Never resolves. */
 const hang = new Promise<void>(() => undefined);
 
-test("rapid reset: running calls leave few handlers behind, and further streams are refused", () => {
+test("rapid reset: abandoned handlers are bounded, and further streams are refused", () => {
   const canceled: Call[] = [];
   let running = 0;
   const never = unary(Toy.echo, (_request, call) => {
@@ -68,7 +68,7 @@ test("rapid reset: streams whose request is never sent", () =>
     await assertCalmed(attacker, /too many resets/);
   }));
 
-test("rapid reset: calls whose answer waits for a closed window", () =>
+test("rapid reset: calls whose response is blocked on a closed window", () =>
   attack(async ({ attacker }) => {
     attacker.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 0]]));
     const block = attacker.block(GRPC_HEADERS);
@@ -83,14 +83,14 @@ test("rapid reset: calls whose answer waits for a closed window", () =>
     await assertCalmed(attacker, /too many resets/);
   }));
 
-/** Answers each message at once. */
+/** Responds to each message immediately. */
 const chat = bidi(Toy.chat, (_call, sink) => ({
   onMessage: (request) => void sink.write(request),
   onEnd: () => sink.end(),
 }));
 const CHAT_HEADERS = { ...GRPC_HEADERS, ":path": Toy.chat.path };
 
-test("rapid reset: streams that do not wait for their answer", () =>
+test("rapid reset: streams that do not wait for their response", () =>
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT_HEADERS);
@@ -107,7 +107,7 @@ test("rapid reset: streams that do not wait for their answer", () =>
     [echo, chat],
   ));
 
-/** How a client leaves a stream once it has its answer. */
+/** The ways in which a client can end a stream once it has its response. */
 const WAYS_TO_HANG_UP: [what: string, frames: (id: number) => Uint8Array[]][] = [
   ["cancel a stream", (id) => [encodeRstStream(id, Http2Code.CANCEL)]],
   [
@@ -120,7 +120,7 @@ const WAYS_TO_HANG_UP: [what: string, frames: (id: number) => Uint8Array[]][] = 
 ];
 
 for (const [what, hangUp] of WAYS_TO_HANG_UP) {
-  test(`rapid reset: clients may ${what} when they have their answer`, () =>
+  test(`rapid reset: clients may ${what} once they have their response`, () =>
     attack(
       async ({ attacker }) => {
         const block = attacker.block(CHAT_HEADERS);
@@ -133,7 +133,7 @@ for (const [what, hangUp] of WAYS_TO_HANG_UP) {
               encodeFrame(FrameType.DATA, 0, id, grpcMessage("x")),
             ]),
           );
-          // Forget earlier frames, which need not be searched again.
+          // Drop earlier frames, so that they are not searched again.
           attacker.frames.length = 0;
           await attacker.hear(({ type, streamId }) => type === FrameType.DATA && streamId === id);
           const ends = attacker.frames.filter(({ flags }) => (flags & Flag.END_STREAM) !== 0);
@@ -192,7 +192,7 @@ const PRIMITIVES: [what: string, body: "open" | "ended", frame: (id: number) => 
 ];
 
 for (const [what, body, frame] of PRIMITIVES) {
-  test(`MadeYouReset: by ${what}`, () =>
+  test(`MadeYouReset: triggered by ${what}`, () =>
     attack(async ({ attacker }) => {
       const isEnded = body === "ended";
       const block = attacker.block({
@@ -208,7 +208,7 @@ for (const [what, body, frame] of PRIMITIVES) {
     }));
 }
 
-test("MadeYouReset: running handlers are counted, whichever side has reset their stream", () => {
+test("MadeYouReset: running handlers are counted regardless of which side reset their stream", () => {
   let running = 0;
   const never = unary(Toy.echo, () => {
     running += 1;
@@ -252,13 +252,13 @@ test("slow headers: a block that is not finished in time", () =>
     attacker.send(FrameType.HEADERS, 0, 1, attacker.block(GRPC_HEADERS));
     const isAck = ({ type, flags }: HeardFrame): boolean =>
       type === FrameType.SETTINGS && flags === Flag.ACK;
-    // The other acknowledgement answers the SETTINGS sent with the preface.
+    // The other ack is for the SETTINGS sent with the preface.
     await attacker.hear(() => attacker.frames.filter(isAck).length === 2);
     clock.advance(limits.HEADER_BLOCK_TIMEOUT_MS);
     await assertCalmed(attacker, /takes too long/);
   }));
 
-test("long metadata: accepted up to the limit, refused with a status above it, and the connection continues", () =>
+test("large metadata: accepted up to the limit, and rejected above it without closing the connection", () =>
   attack(
     async ({ attacker }) => {
       attacker.call(1, "long", { ...GRPC_HEADERS, "x-long": "v".repeat(60_000) });
@@ -281,7 +281,7 @@ test("long metadata: accepted up to the limit, refused with a status above it, a
     [echo],
   ));
 
-test("long metadata: fields beyond the limit still enter the dynamic table", () => {
+test("large metadata: fields beyond the limit still enter the dynamic table", () => {
   let seen: string | undefined;
   const look = unary(Toy.echo, (request, call) => {
     seen = call.get("x-after");
@@ -318,7 +318,7 @@ test("HTTP/2 bomb: many references to a small entry", () =>
     await assertCalmed(attacker, /header list too large/);
   }));
 
-test("more streams than allowed are refused, and served when there is room again", async () => {
+test("streams over the concurrency limit are refused, and accepted again once others close", async () => {
   const toy = await startToy(
     [
       bidi(Toy.chat, (call) => {
@@ -367,7 +367,7 @@ test("PING flood: too fast", () =>
     await assertCalmed(attacker, /^too_many_pings$/);
   }));
 
-test("pings at the permitted pace, with a stream open, are no flood", () =>
+test("pings at the permitted rate with a stream open are not a flood", () =>
   attack(
     async ({ attacker, clock }) => {
       attacker.headers(1, { ...GRPC_HEADERS, ":path": Toy.chat.path });
@@ -389,7 +389,7 @@ test("empty DATA frames", () =>
     await assertCalmed(attacker, /empty frames/);
   }));
 
-test("DATA frames of nothing but padding", () =>
+test("DATA frames that contain only padding", () =>
   attack(async ({ attacker }) => {
     attacker.headers(1);
     const padding = Buffer.alloc(101);
@@ -404,7 +404,7 @@ test("WINDOW_UPDATE flood", () =>
     await assertCalmed(attacker, /window updates/);
   }));
 
-test("a body beyond the stream's window", () =>
+test("a body that exceeds the stream's window", () =>
   attack(
     async ({ attacker }) => {
       attacker.headers(1, { ...GRPC_HEADERS, ":path": Toy.chat.path });

@@ -1,32 +1,32 @@
 /**
- * Limits on what a client may make the server do, each with the attack that it stops. They hold for each
- * connection, except those for the server's memory. "Or close" means: above the limit the connection
- * ends with GOAWAY and ENHANCE_YOUR_CALM. Other connections are not affected.
+ * Limits on the work that a client can cause, each with the attack it mitigates. They apply per connection,
+ * except for the server-wide memory limits. Exceeding a limit marked "fatal" closes that connection with
+ * GOAWAY and ENHANCE_YOUR_CALM; other connections are not affected.
  */
 
 const KIB = 1024;
 const MIB = 1024 * 1024;
 
-/** Half-open connections, GHSA-6vch-q96h-7gc3: time limit for the preface and the first SETTINGS. */
+/** Half-open connections, GHSA-6vch-q96h-7gc3: timeout for the preface and the first SETTINGS. */
 export const PREFACE_TIMEOUT_MS = 10_000;
-/** Connections of one server that are in their TLS handshake or preface; a further one closes the oldest. */
+/** Maximum connections per server in the TLS handshake or preface. Beyond it, the oldest is closed. */
 export const PENDING_CONNECTIONS_MAX = 1024;
-/** Longest ClientHello of a TLS handshake; 2 KiB are usual. */
+/** Maximum size of a TLS ClientHello; 2 KiB is typical. */
 export const HELLO_BYTES_MAX: number = 16 * KIB;
 
-/** Longest frame that we accept: the smallest limit that the protocol allows (SETTINGS_MAX_FRAME_SIZE). */
+/** Maximum frame size that we accept: the lowest SETTINGS_MAX_FRAME_SIZE that the protocol allows. */
 export const FRAME_BYTES_MAX: number = 16 * KIB;
 
-/** CONTINUATION flood, CVE-2024-27316 and CVE-2023-45288: frames and bytes in one header block, or close. */
+/** CONTINUATION flood, CVE-2024-27316 and CVE-2023-45288: frames and bytes per header block. Fatal. */
 export const CONTINUATIONS_MAX = 8;
 export const HEADER_BLOCK_BYTES_MAX: number = 128 * KIB;
-/** Slow headers: time from HEADERS to END_HEADERS, or close. */
+/** Slow headers: time from HEADERS to END_HEADERS. Fatal. */
 export const HEADER_BLOCK_TIMEOUT_MS = 10_000;
 
 /**
- * HPACK bomb, CVE-2016-6581, and the HTTP/2 bomb of indexed references, CVE-2026-49975: the decoded size
- * of a header block, counted while it is decoded. Above the limit the call ends with ResourceExhausted;
- * above `BOMB_FACTOR` times the limit the connection closes.
+ * HPACK bomb, CVE-2016-6581, and the HTTP/2 bomb of indexed references, CVE-2026-49975: the decoded size of a
+ * header block, measured during decoding. Above the limit the call ends with ResourceExhausted; above
+ * `BOMB_FACTOR` times the limit the connection closes.
  */
 export const HEADER_LIST_BYTES_MAX: number = 64 * KIB;
 export const HEADER_FIELDS_MAX = 512;
@@ -34,11 +34,11 @@ export const BOMB_FACTOR = 4;
 /** Size of the dynamic table that clients may fill. */
 export const HEADER_TABLE_BYTES_MAX: number = 4 * KIB;
 
-/** Streams open at a time when the operator sets no limit. */
+/** Maximum concurrent streams if the operator sets no limit. */
 export const STREAMS_MAX = 16_384;
 /**
- * HTTP/2 bomb, CVE-2026-49975: memory of the open streams, each counted with `STREAM_BYTES` and its
- * header list. Above `OPEN_STREAMS_BYTES_MAX` new streams are refused.
+ * HTTP/2 bomb, CVE-2026-49975: memory of the open streams, each charged `STREAM_BYTES` plus its header list.
+ * Above `OPEN_STREAMS_BYTES_MAX`, new streams are refused.
  */
 export const STREAM_BYTES: number = KIB;
 export const OPEN_STREAMS_BYTES_MAX: number = 32 * MIB;
@@ -50,85 +50,88 @@ export const FORWARDED_BYTES: number = 16 * KIB;
  */
 export const ABANDONED_HANDLERS_MAX = 256;
 /**
- * Resets by the client (CVE-2023-44487), and resets that a client's errors force on the server
- * (CVE-2025-8671, MadeYouReset), or close. The burst lets a client cancel a thousand calls at once.
+ * Rate of resets sent by the client (CVE-2023-44487) or provoked by its errors (CVE-2025-8671, MadeYouReset).
+ * Fatal. The burst lets a client cancel a thousand calls at once.
  */
 export const RESETS_BURST = 1000;
 export const RESETS_PER_SECOND = 33;
 /**
- * A stream that was open for longer counts for neither limit: its client gave up a slow call, and until
- * then the stream counted as one of the concurrent streams, which are limited too.
+ * A stream that was open for longer than this counts toward neither limit above: its client canceled a slow
+ * call, which was already subject to the concurrent stream limit.
  */
 export const RAPID_RESET_MS = 100;
 
-/** SETTINGS flood, CVE-2019-9515, or close. */
+/** SETTINGS flood, CVE-2019-9515. Fatal. */
 export const SETTINGS_BURST = 100;
 export const SETTINGS_PER_SECOND = 10;
-/** Settings in one frame, or close. */
+/** Entries per SETTINGS frame. Fatal. */
 export const SETTINGS_ENTRIES_MAX = 32;
-/** PRIORITY flood, CVE-2019-9513, and other frames without effect, or close. */
+/** PRIORITY flood, CVE-2019-9513, and other frames that have no effect. Fatal. */
 export const GLITCHES_BURST = 10_000;
 export const GLITCHES_PER_SECOND = 330;
 
 /**
- * PING flood, CVE-2019-9512, and every other frame that the server must answer: answers that the socket
- * has not taken. At the first limit the server stops reading, at the second the connection closes.
+ * PING flood, CVE-2019-9512, and any other frame that requires a reply: control replies that the socket has
+ * not accepted yet. At the first limit the server stops reading; the second is fatal.
  */
 export const UNSENT_ANSWERS_PAUSE = 100;
 export const UNSENT_ANSWERS_MAX = 1000;
-/** Pings that came too early, or close with `too_many_pings`. */
+/** Pings that arrived too early. Fatal, with `too_many_pings`. */
 export const PING_STRIKES_MAX = 2;
-/** The least time between pings of a client that has no stream open. */
+/** Minimum interval between pings from a client with no open streams. */
 export const IDLE_PING_INTERVAL_MS: number = 2 * 60 * 60 * 1000;
 
-/** Empty frames, CVE-2019-9518: DATA without payload or END_STREAM on one stream, or close. */
+/** Empty frames, CVE-2019-9518: DATA frames per stream with neither payload nor END_STREAM. Fatal. */
 export const EMPTY_DATA_MAX = 10;
-/** WINDOW_UPDATE flood and dribble, CVE-2019-9511: 5 + 2 × (streams + 10 × DATA frames sent), or close. */
+/** WINDOW_UPDATE flood and dribble, CVE-2019-9511: 5 + 2 × (streams + 10 × DATA frames sent). Fatal. */
 export const WINDOW_UPDATES_FREE = 5;
 export const WINDOW_UPDATES_PER_STREAM = 2;
 export const WINDOW_UPDATES_PER_DATA = 20;
 
 /**
- * Slow read, CVE-2019-9517: above `CROWDED_BYTES` unsent bytes on a connection, its streams pause at
- * `CROWDED_SINK_BYTES_MAX` instead of their usual limit.
+ * Slow read, CVE-2019-9517: when a connection has more than `CONGESTED_BYTES` unsent, its streams pause at
+ * `CONGESTED_SINK_BYTES_MAX` instead of their usual high-water mark.
  */
 export const CROWDED_BYTES: number = 4 * MIB;
 export const CROWDED_SINK_BYTES_MAX: number = 64 * KIB;
-/** Bytes that flow control allows but the client does not read. Above the limit the server stops reading. */
+/** Output that flow control allows but the client does not read. Above this, the server stops reading. */
 export const BLOCKED_BYTES_MAX: number = 1 * MIB;
-/** A connection whose socket is full is closed when its client reads nothing for so long. */
+/** A connection whose socket buffer is full is closed if its client reads nothing for this long. */
 export const STALLED_WRITE_TIMEOUT_MS = 60_000;
 
-/** Receive window of a stream, until its message is known to be longer. */
+/** Receive window of a stream, unless its message is known to be larger. */
 export const STREAM_WINDOW_BYTES: number = 64 * KIB - 1;
-/** Receive window of a connection: what all its streams may send before the server acknowledges it. */
+/** Receive window of a connection: the total that its streams may send before a WINDOW_UPDATE. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
 /**
- * Extra receive window for long messages, together with those that are being handled. Further messages wait
- * for their turn. A single message gets the window it needs, whatever its size.
+ * Total extra receive window for large messages, including those being handled. Further messages are queued.
+ * A single message always gets the window it needs, regardless of its size.
  */
 export const LOANED_BYTES_MAX: number = 16 * MIB;
-/** The same while requests and loans take `THROTTLE_SHARE` of the server's budget. */
+/**
+ * Replaces `EXTRA_WINDOW_BYTES_MAX` while requests and extra windows exceed `THROTTLE_FRACTION` of the
+ * budget.
+ */
 export const THROTTLED_LOANED_BYTES_MAX: number = MIB;
 /**
- * Buffered bytes of requests that are incomplete or wait for their handler, in addition to one message
- * of full length, or close.
+ * Buffered bytes of requests that are incomplete or waiting for their handler, on top of one maximum-size
+ * message. Fatal.
  */
 export const HELD_REQUEST_BYTES_MAX: number = 64 * MIB;
-/** Small DATA frames: overhead counted for each waiting message, in addition to its bytes. */
+/** Small DATA frames: overhead charged for each queued message, in addition to its size. */
 export const WAITING_MESSAGE_BYTES = 256;
 
-/**
- * Many connections, each below its limits: the memory kept for all of them together. See
- * memory-budget.ts.
- */
+/** Many connections, each within its own limits: the memory retained across all of them. See memory-budget.ts. */
 export const SERVER_BYTES_MAX: number = 1024 * MIB;
-/** The share is small, because a write is copied several times on its way to the disk. */
+/** The fraction is small because a write is copied several times on its way to disk. */
 export const THROTTLE_SHARE = 0.25;
-/** When requests take this share of the budget, connections that keep much are refused new streams. */
+/**
+ * When requests exceed this fraction of the budget, new streams are refused on connections above
+ * `EXEMPT_BYTES`.
+ */
 export const TIGHT_SHARE = 0.75;
-/** A connection that keeps no more than this is never refused or closed to save the server's memory. */
+/** A connection that retains at most this much never has streams refused, and is never closed, to save memory. */
 export const SPARED_BYTES: number = 256 * KIB;
 
-/** Time that a connection has to close after GOAWAY, or after our last byte, before it is cut. */
+/** How long a client has to close the connection after GOAWAY, or after our last byte, before it is destroyed. */
 export const CLOSE_TIMEOUT_MS = 1_000;

@@ -1,26 +1,25 @@
 /**
- * The memory that a server keeps for all its connections together: unfinished requests, header blocks,
- * unsent responses. Each connection has limits of its own; this budget stops many connections that stay
- * just below theirs.
+ * The memory that a server retains across all its connections: incomplete requests, header blocks and unsent
+ * responses. Each connection has its own limits; this budget guards against many connections that each stay
+ * just below them.
  *
- * When requests take a quarter of the budget, flow control holds long messages back. At three quarters,
- * connections that keep more than `SPARED_BYTES` are refused new streams. Above the whole budget, streams
- * with unsent responses are reset; if that is not enough, the connection that keeps the most is closed, then
- * the next. Smaller connections are spared, so the total is bounded by the budget plus `SPARED_BYTES` for
- * each connection.
+ * When requests use a quarter of the budget, flow control throttles large messages. At three quarters, new
+ * streams are refused on connections that retain more than `EXEMPT_BYTES`. Above the full budget, streams
+ * with unsent responses are reset, and if that is not enough, connections are closed, largest first. Smaller
+ * connections are exempt, so the total is bounded by the budget plus `EXEMPT_BYTES` per connection.
  */
 import type { Clock } from "../../env/env.ts";
 import { SPARED_BYTES, THROTTLE_SHARE, TIGHT_SHARE } from "./limits.ts";
 
 /** The ways in which a connection can free memory. */
 export interface MemoryHolder {
-  /** Resets streams until their unsent responses add up to `bytes`. */
+  /** Resets streams until `bytes` of unsent responses have been freed. */
   shed(bytes: number): void;
   /** Closes the connection. Called at most once. */
   close(): void;
 }
 
-/** The memory of one connection. */
+/** The memory charged to one connection. */
 export class MemoryAccount {
   readonly #budget: MemoryBudget;
   readonly holder: MemoryHolder;
@@ -37,7 +36,7 @@ export class MemoryAccount {
     return this.#bytes;
   }
 
-  /** Updates the memory that the connection keeps, of which `responseBytes` wait in its streams. */
+  /** Sets the memory that the connection retains, of which `responseBytes` are queued in its streams. */
   set(bytes: number, responseBytes: number): void {
     this.#budget.responseBytes += responseBytes - this.#responseBytes;
     this.#responseBytes = responseBytes;
@@ -47,7 +46,7 @@ export class MemoryAccount {
     this.#budget.grow(grown);
   }
 
-  /** Updates the receive window that the connection has lent to long messages. */
+  /** Sets the extra receive window that the connection has granted to large messages. */
   setLoaned(bytes: number): void {
     this.#budget.loanedBytes += bytes - this.#loanedBytes;
     this.#loanedBytes = bytes;
@@ -57,12 +56,12 @@ export class MemoryAccount {
     return this.#budget.isThrottled;
   }
 
-  /** Called when the connection has closed. Memory that its running handlers keep still counts. */
+  /** Called when the connection closes. Memory held by its running handlers is still charged. */
   drop(): void {
     this.#budget.drop(this);
   }
 
-  /** True if the connection should take on nothing more. */
+  /** True if the connection should accept no new streams. */
   get isOverdrawn(): boolean {
     return this.#budget.isTight && this.#bytes > SPARED_BYTES;
   }
@@ -73,9 +72,9 @@ export class MemoryBudget {
   readonly #clock: Pick<Clock, "defer">;
   readonly #accounts = new Set<MemoryAccount>();
   #used = 0;
-  /** For accounts: the part of the memory that resetting streams would free. */
+  /** Updated by `MemoryAccount`: the memory that resetting streams would free. */
   responseBytes = 0;
-  /** For accounts: data that clients have been invited to send. */
+  /** Updated by `MemoryAccount`: the extra receive window granted to clients. */
   loanedBytes = 0;
   #isReliefDue = false;
 
@@ -103,17 +102,17 @@ export class MemoryBudget {
     return account;
   }
 
-  /** For accounts: excludes an account from being closed. */
+  /** Called by `MemoryAccount`: removes the account from the candidates for closing. */
   drop(account: MemoryAccount): void {
     this.#accounts.delete(account);
   }
 
-  /** For accounts: counts further memory; negative when it is freed. */
+  /** Called by `MemoryAccount`: charges more memory, or frees it if `bytes` is negative. */
   grow(bytes: number): void {
     this.#used += bytes;
     if (this.#used <= this.#bytesMax || this.#isReliefDue) return;
     this.#isReliefDue = true;
-    // Deferred, because a connection may be in the middle of its work.
+    // Deferred, because a connection may be in the middle of an operation.
     this.#clock.defer(() => this.#relieve());
   }
 

@@ -1,4 +1,7 @@
-/** Attacks on memory: clients that do not read, do not finish, or are many. */
+/**
+ * Memory exhaustion attacks: clients that do not read, do not finish their requests, or open many
+ * connections.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createDeferred } from "../../lib/deferred.ts";
@@ -13,7 +16,7 @@ import { Setting } from "./settings.ts";
 
 const KIB = 1024;
 const CHAT = { ...GRPC_HEADERS, ":path": Toy.chat.path };
-/** A call that is refused at once, with a long response. */
+/** A call that is rejected immediately with a large response. */
 const NOPE = { ...GRPC_HEADERS, ":path": `/toy.Toy/${"Nope".repeat(500)}` };
 
 /** A stream whose handler is busy with the first request until the call is canceled. */
@@ -25,7 +28,7 @@ const busy = bidi(
   }),
 );
 
-test("slow read: unread refusals make the server stop reading, then end the connection", () =>
+test("slow read: unread rejections make the server stop reading, then close the connection", () =>
   attack(async ({ toy, clock, checkBystander }) => {
     const [attacker, wire] = openHeld(toy);
     const block = attacker.block(NOPE);
@@ -47,7 +50,7 @@ test("slow read: unread refusals make the server stop reading, then end the conn
     await assertCalmed(attacker, /responses are not read/);
   }));
 
-test("slow read: a client that was only slow is read again, and gets every answer", () =>
+test("slow read: the server resumes reading from a client that was only slow, and sends every response", () =>
   attack(async ({ toy }) => {
     const [client, wire] = openHeld(toy);
     let id = 1;
@@ -65,7 +68,7 @@ test("slow read: a client that was only slow is read again, and gets every answe
   }));
 
 for (const pace of ["at once", "one by one"] as const) {
-  test(`slow read: unread resets, sent ${pace}, end the connection`, () =>
+  test(`slow read: unread resets, sent ${pace}, close the connection`, () =>
     attack(
       async ({ toy }) => {
         const [attacker, wire] = openHeld(toy);
@@ -86,7 +89,7 @@ for (const pace of ["at once", "one by one"] as const) {
     ));
 }
 
-test("slow read: an unread answer ends the connection, however short it is", () =>
+test("slow read: an unread response closes the connection, no matter how small it is", () =>
   attack(
     async ({ toy, clock }) => {
       const [client, wire] = openHeld(toy);
@@ -102,7 +105,7 @@ test("slow read: an unread answer ends the connection, however short it is", () 
     [unary(Toy.echo, () => "x".repeat(256 * KIB))],
   ));
 
-/** Responds with as many KiB as the request says. */
+/** Responds with the number of KiB given in the request. */
 const sized = unary(Toy.echo, (request) => "x".repeat(Number(request) * KIB));
 
 test("slow read: unread streams neither block nor close their connection", () =>
@@ -164,7 +167,7 @@ test("slow read: a message counts in full until its last byte is sent", () =>
     [unary(LONG_ECHO, () => "x".repeat(1024 * KIB))],
   ));
 
-test("slow read: each stream may keep little once all streams together keep much", () => {
+test("slow read: the per-stream buffer limit drops when the connection is congested", () => {
   const STREAMS = 200;
   const MESSAGE_BYTES = 16 * KIB;
   const message = "m".repeat(MESSAGE_BYTES);
@@ -225,7 +228,7 @@ test("HTTP/2 bomb: header lists of references on streams that stay open are boun
     [busy],
   ));
 
-test("unfinished requests: kept up to the limit, then the connection ends", () => {
+test("incomplete requests: buffered up to the limit, then the connection is closed", () => {
   return attack(
     async ({ attacker, toy }) => {
       const part = grpcMessage(Buffer.alloc(16_000));
@@ -244,7 +247,7 @@ test("unfinished requests: kept up to the limit, then the connection ends", () =
   );
 });
 
-test("small DATA: empty messages that wait count with their overhead", () =>
+test("small DATA: queued empty messages are charged their overhead", () =>
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT);
@@ -260,7 +263,7 @@ test("small DATA: empty messages that wait count with their overhead", () =>
     [busy],
   ));
 
-test("many long messages at once get extra window in turn, and all complete", async () => {
+test("concurrent large messages get extra window one after another, and all complete", async () => {
   const size = 4 * 1024 * 1024;
   const toy = await startToy([unary(Toy.echo, (request) => String(request.length))], {
     receiveBytesMax: size,
@@ -271,7 +274,7 @@ test("many long messages at once get extra window in turn, and all complete", as
   for (const answer of await Promise.all(texts)) assert.equal(answer.response, String(size));
 });
 
-test("long requests whose handlers wait for each other do not count as unfinished", async () => {
+test("large requests whose handlers wait for each other do not count as incomplete", async () => {
   const CALLS = 60;
   const size = 1_200_000;
   assert.ok(CALLS * size > limits.HELD_REQUEST_BYTES_MAX + size);
@@ -290,7 +293,7 @@ test("long requests whose handlers wait for each other do not count as unfinishe
   assert.equal(toy.server.keptBytes, 0);
 });
 
-/** Fills open streams with 60 KiB each that their handlers do not take. */
+/** Fills each open stream with 60 KiB that its handler does not consume. */
 function fill(client: RawClient, from: number, to: number): void {
   const part = grpcMessage(Buffer.alloc(15 * KIB));
   for (let index = from; index < to; index++) {
@@ -299,7 +302,7 @@ function fill(client: RawClient, from: number, to: number): void {
   }
 }
 
-test("many connections: when memory is short, large ones get no new streams; when it runs out, the largest is closed", () =>
+test("many connections: under memory pressure large ones get no new streams, and over budget the largest is closed", () =>
   attack(
     async ({ attacker: modest, toy, checkBystander }) => {
       const MIB = 1024 * KIB;

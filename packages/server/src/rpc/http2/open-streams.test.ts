@@ -10,7 +10,7 @@ const streamOf = (id: number): Http2Stream => new Http2Stream(id, host, 0, -1);
 const idsOf = (streams: Iterable<Http2Stream>): number[] =>
   [...streams].map(({ id }) => id).toSorted((a, b) => a - b);
 
-test("streams are found by id as in a map, however ids skip and whichever streams stay open", () => {
+test("lookup by id matches a Map, for any id gaps and any set of open streams", () => {
   const step = fc.oneof(
     { weight: 3, arbitrary: fc.record({ skip: fc.constantFrom(0, 0, 0, 1, 15, 16, 1023, 1024) }) },
     { weight: 2, arbitrary: fc.record({ close: fc.nat() }) },
@@ -44,7 +44,7 @@ test("streams are found by id as in a map, however ids skip and whichever stream
   );
 });
 
-test("a stream that was never added is not deleted in place of its neighbour", () => {
+test("deleting an unknown id does not delete the stream in the same slot", () => {
   const open = new OpenStreams();
   open.add(streamOf(1));
   open.delete(33);

@@ -4,13 +4,13 @@ const PLACES_MIN = 16;
 const PLACES_MAX = 1024;
 
 /**
- * The open streams of a connection by id. Clients count their ids up, so each stream has its own place
- * in a short array until the ids come round to it again. A stream that is still open then, such as a
- * watch, moves to a map.
+ * The open streams of a connection, by id. Stream ids increase, so each stream has its own slot in a small
+ * array until the ids wrap around to that slot. A stream that is still open by then, such as a watch, moves
+ * to an overflow map.
  *
- * A map alone would burden the garbage collector. A map with many insertions and deletions replaces its
- * table again and again, and each old table points to the next. Once an old table has been promoted, it
- * survives until the next full collection and keeps all later tables alive, with every stream and
+ * A plain Map would put pressure on the garbage collector. A Map with many insertions and deletions
+ * repeatedly replaces its backing table, and each old table points to the next. Once an old table has been
+ * promoted, it survives until the next full GC and keeps all later tables alive, along with every stream and
  * request in them.
  */
 export class OpenStreams {
@@ -51,7 +51,7 @@ export class OpenStreams {
     }
   }
 
-  /** A copy, so that streams may be closed during the iteration. */
+  /** Returns a copy, so that streams can be closed during iteration. */
   all(): Http2Stream[] {
     const streams = [...this.#aside.values()];
     for (const stream of this.#places) if (stream !== undefined) streams.push(stream);
@@ -63,8 +63,8 @@ export class OpenStreams {
   }
 
   /**
-   * Doubles the places if at least half are taken. Otherwise a long-lived stream is in the way, and it
-   * can move aside.
+   * Doubles the array if at least half of its slots are used. Otherwise the collision is with a long-lived
+   * stream, which can move to the overflow map.
    */
   #grow(): boolean {
     const { length } = this.#places;

@@ -1,7 +1,7 @@
 /**
- * Collects bytes for a socket. Frames are written into slabs; large payloads go between them without
- * being copied. The slabs come from a pool that all connections of a server share: a connection holds
- * one only from its first frame of a turn until the socket has taken it.
+ * Accumulates output for a socket. Frames are written into slabs, and large payloads are interleaved with
+ * them without copying. The slabs come from a pool shared by all connections of a server; a connection holds
+ * one only from its first frame in an event-loop iteration until the socket has accepted it.
  */
 import type { LentMemory, LongMessage } from "../../lib/long-message.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
@@ -12,24 +12,24 @@ const NO_BYTES = Buffer.alloc(0);
 /** Payloads up to this size are copied: that is cheaper than a separate buffer in a vectored write. */
 const COPY_BYTES_MAX = 4096;
 
-/** A pool for all connections of a server. */
+/** Creates the pool that all connections of a server share. */
 export function outputSlabs(): SlabPool {
   return new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
 }
 
 export class Output {
   readonly #pool: SlabPool;
-  /** Where to write next: `slab[used]`, after `reserve`. */
+  /** After `reserve`, the next byte is written at `slab[used]`. */
   slab: Buffer = NO_BYTES;
   used = 0;
   #sealed = 0;
   #slabs: Buffer[] = [];
   /** Slabs that the socket is still sending. */
   #lent: Buffer[] = [];
-  /** Memory of messages that were written to the end, and of those that the socket is still sending. */
+  /** Borrowed memory of fully written messages: not yet handed to the socket, and still being sent by it. */
   #written: LentMemory[] = [];
   #sending: LentMemory[] = [];
-  /** Bytes of this memory. */
+  /** Total size of `#written` and `#sending`. */
   borrowedBytes = 0;
   #chunks: Buffer[] = [];
   #chunkBytes = 0;
@@ -42,7 +42,7 @@ export class Output {
     return this.#chunkBytes + this.used - this.#sealed;
   }
 
-  /** Makes room for `count` bytes at `slab[used]`. */
+  /** Ensures that `count` bytes are available at `slab[used]`. */
   reserve(count: number): void {
     if (this.slab.length - this.used >= count) return;
     this.#seal();
@@ -82,13 +82,13 @@ export class Output {
     }
   }
 
-  /** Releases the memory when all that was written so far is sent. */
+  /** Releases `memory` once everything written so far has been sent. */
   borrow(memory: LentMemory): void {
     this.#written.push(memory);
     this.borrowedBytes += memory.keptBytes;
   }
 
-  /** Returns all that was written, in order. The buffers are in use until `recycle` or `returned`. */
+  /** Returns everything written, in order. The buffers stay in use until `recycle` or `releaseInFlight`. */
   take(): Buffer[] {
     this.#seal();
     const chunks = this.#chunks;
@@ -97,7 +97,7 @@ export class Output {
     return chunks;
   }
 
-  /** Keeps the slabs of the last `take`, which the socket is still sending, until `returned` is called. */
+  /** Holds the slabs of the last `take`, which the socket is still sending, until `releaseInFlight` is called. */
   lend(): void {
     if (this.#lent.length < POOLED_SLABS_MAX) this.#lent.push(...this.#slabs);
     this.#sending.push(...this.#written);
@@ -106,8 +106,8 @@ export class Output {
   }
 
   /**
-   * Gives up the slabs of the last `take`: the socket is still sending them, and no event will report
-   * the end.
+   * Leaves the slabs of the last `take` to the garbage collector: the socket is still sending them, and no
+   * event will signal completion.
    */
   abandon(): void {
     for (const { keptBytes } of this.#written) this.borrowedBytes -= keptBytes;
@@ -115,7 +115,7 @@ export class Output {
     this.#begin();
   }
 
-  /** Called when the socket has sent the lent slabs. */
+  /** Called when the socket has sent the in-flight slabs. */
   returned(): void {
     this.#pool.giveAll(this.#lent);
     this.#sending = this.#released(this.#sending);

@@ -3,9 +3,9 @@ import type { Socket } from "node:net";
 import { PREFACE } from "./frames.ts";
 
 export interface PrefaceEvents {
-  /** The client speaks HTTP/2; `rest` followed the preface. */
+  /** Called if the client speaks HTTP/2. `rest` is the data that followed the preface. */
   onHttp2(socket: Socket, rest: Buffer): void;
-  /** The client speaks another protocol; `bytes` are what it has sent so far. */
+  /** Called if the client speaks another protocol. `bytes` is everything it has sent so far. */
   onOther(socket: Socket, bytes: Buffer): void;
 }
 

@@ -1,10 +1,11 @@
 /**
- * Flow control for received data (RFC 9113, section 5.2). The connection's window is large and always
- * replenished; the streams' windows bound the memory. A stream gets more than the usual window only if
- * its message is known to be longer: it is then lent the rest, so that the message arrives without a
- * round trip for each window. Loans are limited in total and granted in order, so that some of many long
- * messages can always complete. Long messages count against that limit until their handlers have settled, so a
- * client that writes faster than the cluster commits is held back.
+ * Flow control for received data (RFC 9113, section 5.2). The connection window is large and always
+ * replenished; the stream windows bound memory use. A stream whose message is known to exceed the default
+ * window is granted extra window for the rest, so that the message arrives without a round trip per window.
+ *
+ * Extra window is limited in total and granted in FIFO order, so that among many large messages some can
+ * always complete. Large messages count against that limit until their handlers settle, which throttles a
+ * client that writes faster than the cluster commits.
  */
 import { calm } from "./error-codes.ts";
 import { encodeWindowUpdate } from "./frames.ts";
@@ -29,9 +30,9 @@ export class ReceiveFlow {
   #unacknowledged = 0;
   #loaned = 0;
   #held = 0;
-  /** Size of the long messages whose handlers are running. */
+  /** Total size of the large messages whose handlers are running. */
   #runningBytes = 0;
-  /** While the server is short of memory, the connection gets about one long message at a time. */
+  /** True while the server is low on memory. The connection then gets about one large message at a time. */
   isThrottled = false;
 
   constructor(writer: SocketWriter, messageBytesMax: number) {
@@ -39,7 +40,7 @@ export class ReceiveFlow {
     this.#messageBytesMax = messageBytesMax;
   }
 
-  /** Buffered bytes of requests that are incomplete or wait for their handler. */
+  /** Buffered bytes of requests that are incomplete or waiting for their handler. */
   get heldBytes(): number {
     return this.#held;
   }
@@ -48,9 +49,9 @@ export class ReceiveFlow {
     return this.#loaned;
   }
 
-  /** Counts a request whose handler has started; negative when it has settled. */
+  /** Accounts for a request whose handler has started. `bytes` is negative when it settles. */
   run(bytes: number): void {
-    // Short requests cannot be held back, so counting them would starve long ones.
+    // Small requests cannot be throttled, so counting them would starve large ones.
     if (Math.abs(bytes) <= STREAM_WINDOW_BYTES) return;
     this.#runningBytes += bytes;
     this.#lend();
@@ -62,8 +63,8 @@ export class ReceiveFlow {
   }
 
   /**
-   * Counts a DATA frame of any stream. The connection's window needs no check, because it is replenished
-   * long before it is used up.
+   * Accounts for a DATA frame on any stream. The connection window needs no check, because it is replenished
+   * long before it is exhausted.
    */
   receive(bytes: number): void {
     this.#unacknowledged += bytes;
@@ -72,13 +73,13 @@ export class ReceiveFlow {
     this.#unacknowledged = 0;
   }
 
-  /** Counts a DATA frame on its stream; returns false if it exceeds the stream's window. */
+  /** Accounts for a DATA frame on its stream. Returns false if it exceeds the stream's window. */
   receiveOnStream(stream: Http2Stream, bytes: number): boolean {
     stream.receiveWindow -= bytes;
     return stream.receiveWindow >= 0;
   }
 
-  /** Called when the stream has processed `bytes` bytes: the client may send as many more. */
+  /** Called when the stream has consumed `bytes` bytes, to replenish its window by that amount. */
   consume(stream: Http2Stream, bytes: number): void {
     if (stream.isRemoteClosed || stream.isClosed) return;
     const repaid = Math.min(bytes, stream.loan);
@@ -96,7 +97,7 @@ export class ReceiveFlow {
     this.#lend();
   }
 
-  /** Counts buffered request bytes; negative when they are freed. */
+  /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
   hold(bytes: number): void {
     this.#held += bytes;
     if (this.#held > HELD_REQUEST_BYTES_MAX + this.#messageBytesMax) {

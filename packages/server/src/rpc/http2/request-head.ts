@@ -3,8 +3,8 @@ import { FieldKind, type HeaderField } from "./hpack/header-field.ts";
 import type { HeaderList } from "./hpack/header-list.ts";
 
 /**
- * The head of a request. Immutable except for `prepared`: requests of one connection with identical
- * header blocks share one head.
+ * The parsed headers of a request. Immutable except for `prepared`, because requests on a connection that
+ * have identical header blocks share one instance.
  */
 export class RequestHead {
   readonly method: string;
@@ -14,13 +14,13 @@ export class RequestHead {
   readonly authority: string;
   /** -1 when absent. */
   readonly contentLength: number;
-  /** All but pseudo-headers, in order. */
+  /** All fields except pseudo-headers, in order. */
   readonly fields: readonly HeaderField[];
   /** Size of the header list. */
   readonly bytes: number;
-  /** The list exceeded the limit and some of its fields are missing: the request must be refused. */
+  /** True if the list exceeded the limit and fields were dropped. The request must be rejected. */
   readonly isTruncated: boolean;
-  /** Data that the server has derived from the head, kept for the next request that shares it. */
+  /** Data that the server derived from these headers, cached for later requests that share them. */
   prepared: unknown = undefined;
 
   constructor(parts: HeadParts) {
@@ -109,7 +109,7 @@ function take(parts: HeadParts, field: HeaderField): boolean {
   return true;
 }
 
-/** `undefined` when the request is malformed. */
+/** Returns `undefined` if the request is malformed. */
 export function parseRequestHead(list: HeaderList): RequestHead | undefined {
   const parts: HeadParts = {
     method: undefined,
@@ -130,7 +130,7 @@ export function parseRequestHead(list: HeaderList): RequestHead | undefined {
   return new RequestHead(parts);
 }
 
-/** True if the fields may follow a request's body: no pseudo-headers, nothing malformed. */
+/** Reports whether the fields are valid trailers: no pseudo-headers and nothing malformed. */
 export function areTrailersValid(fields: readonly HeaderField[]): boolean {
   for (const { kind } of fields) {
     if (kind === FieldKind.Malformed) return false;

@@ -1,7 +1,7 @@
 /**
- * Sends responses within both flow-control windows (RFC 9113, section 5.2) and the socket's
- * back-pressure. Data is written at once if that is allowed; otherwise it waits in its stream, and the
- * streams take turns, one frame each.
+ * Sends responses, subject to both flow-control windows (RFC 9113, section 5.2) and socket backpressure. Data
+ * is written immediately if possible. Otherwise it is queued on its stream, and the streams are served
+ * round-robin, one frame each.
  */
 import type { Clock } from "../../env/env.ts";
 import { Line } from "../../lib/line.ts";
@@ -13,12 +13,15 @@ import type { PeerSettings } from "./settings.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** Each message has a prefix: one byte for "not compressed", and four bytes of length. */
+/** The gRPC message prefix: a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5;
 const FRAME_BYTES_MAX = 16 * 1024;
-/** Queued data that is sent in one event-loop turn: it takes a fraction of a millisecond. */
+/** The amount of queued data sent per event-loop iteration. It takes a fraction of a millisecond. */
 const TURN_BYTES = 128 * 1024;
-/** After a longer turn, proportionally more is sent, so that a busy event loop does not starve long responses. */
+/**
+ * After a longer iteration, proportionally more is sent, so that a busy event loop does not starve large
+ * responses.
+ */
 const USUAL_TURN_MS = 2;
 const TURN_BYTES_MAX = 1024 * 1024;
 
@@ -43,18 +46,18 @@ export class Sender {
   #window = 65_535;
   #isPumping = false;
   #unflushed: Http2Stream[] = [];
-  /** Queued data sent in this turn. */
+  /** Queued data sent in this event-loop iteration. */
   #turnBytes = 0;
   #turnBytesMax = TURN_BYTES;
   #turnEndMs = Infinity;
   readonly #clock: Clock;
-  /** Unsent bytes that wait in all streams. */
+  /** Unsent bytes queued across all streams. */
   queuedBytes = 0;
-  /** Memory used by the queued messages: each is kept whole until its last byte has been sent. */
+  /** Memory retained by queued messages. Each is retained in full until its last byte has been sent. */
   keptBytes = 0;
   /** Bytes sent from the queues so far. */
   dequeuedBytes = 0;
-  /** DATA frames sent so far, and header blocks. */
+  /** The number of DATA frames and header blocks sent so far. */
   dataFrames = 0;
   headerBlocks = 0;
 
@@ -89,7 +92,7 @@ export class Sender {
     this.#writer.written();
   }
 
-  /** A message with its prefix. Its bytes must not change until they are sent. */
+  /** Sends a message with its prefix. Its bytes must not change until they are sent. */
   message(stream: Http2Stream, message: Uint8Array | LongMessage): void {
     const total = PREFIX_BYTES + message.length;
     if (!(message instanceof Uint8Array) || !this.#maySend(stream, total)) {
@@ -145,7 +148,7 @@ export class Sender {
     stream.isReady = false;
   }
 
-  /** Called at the end of an event-loop turn, after its output was handed to the socket. */
+  /** Called at the end of an event-loop iteration, after its output was handed to the socket. */
   turnEnded(): void {
     if (this.#turnBytes > 0) {
       const nowMs = this.#clock.monotonicMs();
@@ -157,7 +160,7 @@ export class Sender {
     this.pump();
   }
 
-  /** Sends queued data as far as the windows and the socket allow, up to a limit for each turn. */
+  /** Sends as much queued data as the windows and the socket allow, up to the per-iteration limit. */
   pump(): void {
     if (this.#isPumping) return;
     this.#isPumping = true;
@@ -170,13 +173,13 @@ export class Sender {
       if (stream === undefined) break;
       stream.isReady = false;
       this.#sendQueued(stream);
-      // The stream goes behind all others.
+      // Requeue the stream at the back.
       this.#makeReady(stream);
     }
     this.#isPumping = false;
   }
 
-  /** Applies a WINDOW_UPDATE of the connection. */
+  /** Applies a connection-level WINDOW_UPDATE. */
   addWindow(bytes: number): void {
     this.#window += bytes;
     if (this.#window > STREAM_ID_MAX) {
@@ -185,7 +188,7 @@ export class Sender {
     this.pump();
   }
 
-  /** Changes the stream's window, after WINDOW_UPDATE or SETTINGS; returns false if the window overflows. */
+  /** Adjusts the stream's window after WINDOW_UPDATE or SETTINGS. Returns false if the window overflows. */
   addStreamWindow(stream: Http2Stream, bytes: number): boolean {
     stream.sendWindow += bytes;
     if (stream.sendWindow > STREAM_ID_MAX) return false;
@@ -194,7 +197,7 @@ export class Sender {
     return true;
   }
 
-  /** Called when the socket has taken everything: notifies the streams that had data in it. */
+  /** Called when the socket has accepted everything. Notifies the streams whose data was pending. */
   flushed(): void {
     if (this.#unflushed.length === 0) return;
     const streams = this.#unflushed;
@@ -227,7 +230,7 @@ export class Sender {
     );
   }
 
-  /** Writes the header of a DATA frame and makes room for `room` bytes; returns where they begin. */
+  /** Writes a DATA frame header and reserves `reserveBytes` of payload. Returns the offset of the payload. */
   #startData(stream: Http2Stream, length: number, room: number): number {
     const { output } = this.#writer;
     output.reserve(FRAME_HEADER_BYTES + room);
@@ -243,7 +246,7 @@ export class Sender {
     this.queuedBytes += bytes.length;
     this.#keep(stream, keptBytesOf(bytes));
     this.#makeReady(stream);
-    // Even if nothing can be sent, a flush is needed: it checks how much is queued.
+    // Request a flush even if nothing can be sent, because the flush updates the memory accounting.
     this.#writer.written();
   }
 
@@ -261,7 +264,8 @@ export class Sender {
       this.headers(stream, trailers, true);
       this.#onEnd(stream);
     } else {
-      // A TLS socket takes one write per turn, so that write must grow with the turn's allowance.
+      // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's
+      // limit.
       this.#writer.written(this.#turnBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);
@@ -305,7 +309,7 @@ export class Sender {
     else output.appendOf(bytes, count);
   }
 
-  /** A block that does not fit into one frame. */
+  /** Sends a header block that may not fit in one frame. */
   #longHeaders(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
     const buffer = Buffer.allocUnsafe(this.encoder.bound(fields));
     const block = buffer.subarray(0, this.encoder.write(buffer, 0, fields));

@@ -53,8 +53,8 @@ function apply(settings: PeerSettings, id: number, value: number): void {
 }
 
 /**
- * Applies the payload of a SETTINGS frame, entry by entry. Throws `ConnectionError`. `onHeaderTable`
- * gets every table size, not only the last: a table that shrinks and grows within one frame loses its
+ * Applies the payload of a SETTINGS frame, entry by entry. Throws `ConnectionError`. `onHeaderTable` receives
+ * every table size, not just the last, because a table that shrinks and grows within one frame loses its
  * entries.
  */
 export function applySettings(
@@ -62,7 +62,8 @@ export function applySettings(
   payload: Uint8Array,
   onHeaderTable: (bytes: number) => void,
 ): void {
-  if (payload.length % ENTRY_BYTES !== 0) throw frameSizeError("SETTINGS of odd length");
+  if (payload.length % ENTRY_BYTES !== 0)
+    throw frameSizeError("SETTINGS length is not a multiple of 6");
   if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX) throw calm("too many settings");
   for (let at = 0; at < payload.length; at += ENTRY_BYTES) {
     const id = (payload[at]! << 8) | payload[at + 1]!;

@@ -8,8 +8,8 @@ import { SocketWriter } from "./socket-writer.ts";
 
 const NO_REQUESTS = { atTurnEnd: () => undefined, soon: () => undefined };
 
-// A small write through TLS behaves like this: the socket takes it later and emits no event.
-test("answers that the socket has taken do not count, even if no event reports it", () => {
+// A small TLS write behaves like this: the socket accepts it later and emits no event.
+test("replies that the socket has accepted are not counted, even if no event signals it", () => {
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
   for (let count = 0; count < 2 * UNSENT_ANSWERS_MAX; count++) {
@@ -22,7 +22,7 @@ test("answers that the socket has taken do not count, even if no event reports i
   socket.destroy();
 });
 
-test("slabs are not kept for an event that never comes", () => {
+test("slabs are not retained for an event that never comes", () => {
   const pool = outputSlabs();
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), pool, NO_REQUESTS);
@@ -58,7 +58,7 @@ test("slabs are reused after the socket has drained", async () => {
   socket.destroy();
 });
 
-test("memory of a message is released when the socket has sent all of it", async () => {
+test("a message's memory is released once the socket has sent all of it", async () => {
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
   let released = 0;
@@ -81,7 +81,7 @@ test("memory of a message is released when the socket has sent all of it", async
   socket.destroy();
 });
 
-test("frames that can wait leave with later output, or alone after a whole period without any", () => {
+test("non-urgent frames are sent with later output, or alone after a full delay without other output", () => {
   const [socket] = heldSocketPair();
   let periods = 0;
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), {

@@ -1,14 +1,14 @@
-/** The sending side of a socket: collects the frames of a turn and writes them at once. */
+/** The write side of a socket: batches the frames of one event-loop iteration into a single write. */
 import type { Socket } from "node:net";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { calm } from "./error-codes.ts";
 import { UNSENT_ANSWERS_MAX, UNSENT_ANSWERS_PAUSE } from "./limits.ts";
 import { Output } from "./output.ts";
 
-/** When so much is collected in the middle of a turn, it is written at once. */
+/** Output is flushed immediately once this much has accumulated. */
 const FLUSH_BYTES = 64 * 1024;
 
-/** Asks for a call of `flush` at the end of the turn, or of `flushLate` some milliseconds later. */
+/** Schedules `flush` for the end of the event-loop iteration, or `flushLate` for a few milliseconds later. */
 export interface FlushRequests {
   atTurnEnd(): void;
   soon(): void;
@@ -20,15 +20,12 @@ export class SocketWriter {
   readonly #flushes: FlushRequests;
   #isFlushRequested = false;
   #isFlushSoonRequested = false;
-  /**
-   * Something was flushed after the late flush was requested: frames that wait now have not waited as
-   * long.
-   */
+  /** True if a flush happened after the late flush was scheduled, so the frames now pending are more recent. */
   #hasFlushed = false;
-  /** Answers that the socket has not taken, and how many of them are still in `output`. */
+  /** Control replies that the socket has not accepted, and how many of those are still in `output`. */
   #answers = 0;
   #collectedAnswers = 0;
-  /** The socket's buffer is full: only frames that cannot wait should be written. */
+  /** True if the socket's buffer is full. Only urgent frames should be written. */
   isBlocked = false;
 
   constructor(socket: Socket, pool: SlabPool, flushes: FlushRequests) {
@@ -37,7 +34,7 @@ export class SocketWriter {
     this.#flushes = flushes;
   }
 
-  /** Bytes that the operating system has not taken. */
+  /** Bytes that the operating system has not accepted yet. */
   get unsentBytes(): number {
     return this.#socket.writableLength + this.output.size;
   }
@@ -48,7 +45,7 @@ export class SocketWriter {
     else this.requestFlush();
   }
 
-  /** Asks for a call of `flush` at the end of the turn. */
+  /** Schedules `flush` for the end of the event-loop iteration. */
   requestFlush(): void {
     if (this.#isFlushRequested) return;
     this.#isFlushRequested = true;
@@ -61,13 +58,13 @@ export class SocketWriter {
     this.written();
   }
 
-  /** Sends a frame that the peer has caused. Such answers pile up if the peer does not read. */
+  /** Sends a control frame in reply to the peer. Such replies pile up if the peer does not read. */
   answer(frame: Uint8Array): void {
     this.control(frame);
     this.#answered();
   }
 
-  /** Like `answer`, for a frame that can wait some milliseconds to leave together with others. */
+  /** Like `reply`, for a frame that can be delayed a few milliseconds to be batched with others. */
   answerSoon(frame: Uint8Array): void {
     this.output.append(frame);
     if (!this.#isFlushSoonRequested) {
@@ -83,11 +80,11 @@ export class SocketWriter {
     this.#collectedAnswers += 1;
     if (this.#answers % UNSENT_ANSWERS_PAUSE !== 0) return;
     this.flush();
-    if (this.#answers >= UNSENT_ANSWERS_MAX) throw calm("too many unread answers");
+    if (this.#answers >= UNSENT_ANSWERS_MAX) throw calm("too many unread control frames");
     if (this.isBlocked) this.#socket.pause();
   }
 
-  /** Called when the socket has taken everything. */
+  /** Called when the socket has accepted everything. */
   drained(): void {
     this.isBlocked = false;
     this.#answers = this.#collectedAnswers;
@@ -96,8 +93,8 @@ export class SocketWriter {
   }
 
   /**
-   * Writes the frames that could wait. If those have already left with other output, newer frames get
-   * their own delay.
+   * Writes the delayed frames. If they were already sent with other output, newer frames get a full delay of
+   * their own.
    */
   flushLate(): void {
     if (this.#hasFlushed && this.output.size > 0) {
@@ -109,7 +106,7 @@ export class SocketWriter {
     this.flush();
   }
 
-  /** Like `flush`, in the middle of a turn; the requested `flush` still follows at its end. */
+  /** Like `flush`, in the middle of an event-loop iteration. The scheduled `flush` still runs at its end. */
   flushEarly(): void {
     this.flush();
     this.#isFlushRequested = true;
@@ -120,7 +117,7 @@ export class SocketWriter {
     const { output } = this;
     if (output.size === 0) return;
     this.#hasFlushed = true;
-    // Earlier answers have been sent. After a small write through TLS no `drain` event reports that.
+    // Earlier replies have been sent. No `drain` event signals that after a small TLS write.
     if (this.#socket.writableLength === 0) this.#answers = this.#collectedAnswers;
     const chunks = output.take();
     if (this.#socket.writable) this.#write(chunks);
@@ -129,7 +126,7 @@ export class SocketWriter {
       output.recycle();
       this.#answers = 0;
     } else if (this.#socket.writableNeedDrain) output.lend();
-    // No event will report when the slabs are free.
+    // No event will signal when the slabs are free.
     else output.abandon();
   }
 

@@ -3,7 +3,7 @@ import type { Sender } from "./sender.ts";
 import { Http2Code } from "./error-codes.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** Resets a stream whose client does not read it. A status cannot be sent in the middle of a message. */
+/** Resets a stream whose client is not reading it. A status cannot be sent in the middle of a message. */
 export function cancelUnread(stream: Http2Stream): void {
   if (stream.isClosed) return;
   // etcd's client resumes a watch after Internal, but not after ResourceExhausted.
@@ -18,7 +18,8 @@ export function deliveryOf(stream: Http2Stream, sender: Sender): Delivery {
   let connectionBytes = sender.dequeuedBytes;
   return {
     progress() {
-      // A stream with an open window only waits for its turn on the connection.
+      // A stream with an open window is only waiting for its share of the connection, so use the connection's
+      // progress.
       const bytes =
         stream.sendWindow > 0
           ? sender.dequeuedBytes - connectionBytes
