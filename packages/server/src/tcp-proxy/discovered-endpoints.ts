@@ -7,19 +7,19 @@ import type { Log } from "../env/env.ts";
 
 export interface DomainOptions {
   readonly domain: string;
-  /** Suffix of the DNS service names; may be empty. */
+  /** Suffix of the SRV service names; may be empty. */
   readonly serviceName: string;
   /** True if endpoints without a valid certificate are accepted. */
   readonly isInsecure: boolean;
-  /** Authorities for the endpoints' certificates; empty for those of the system. */
+  /** CA bundle for verifying the endpoints' certificates; empty for the system CAs. */
   readonly trustedCaFile: string;
 }
 
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /**
- * Finds client endpoints in a domain's SRV records, whose priorities and weights are ignored. Empty if
- * there are none.
+ * Discovers client endpoints from a domain's SRV records, ignoring their priorities and weights. Returns an
+ * empty list if there are none.
  */
 export async function discoveredEndpoints(
   options: DomainOptions,
@@ -49,12 +49,14 @@ async function provesItself(
 ): Promise<boolean> {
   const servername = isIP(endpoint.host) === 0 ? endpoint.host : "";
   const socket = connect({ ...endpoint, servername, ...(ca && { ca }) });
-  socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => socket.destroy(new Error("no answer in time")));
+  socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () =>
+    socket.destroy(new Error("TLS handshake timed out")),
+  );
   try {
     await once(socket, "secureConnect");
     return true;
   } catch (error) {
-    log.warn("refused an endpoint from DNS", { ...endpoint, error });
+    log.warn("rejected an endpoint discovered through DNS", { ...endpoint, error });
     return false;
   } finally {
     socket.destroy();

@@ -1,6 +1,6 @@
 import type { ServiceAddress } from "@kvorum/client";
 
-/** Chooses the endpoint for the next connection: all in turn, except unreachable ones. */
+/** Picks the endpoint for the next connection in round-robin order, skipping unreachable ones. */
 export class EndpointChoice {
   readonly #all: readonly ServiceAddress[];
   readonly #unreachable = new Set<ServiceAddress>();
@@ -23,7 +23,7 @@ export class EndpointChoice {
     return [...this.#unreachable];
   }
 
-  /** Leaves out an endpoint until `include` is called. */
+  /** Skips the endpoint until `include` is called. */
   exclude(endpoint: ServiceAddress): void {
     this.#unreachable.add(endpoint);
   }

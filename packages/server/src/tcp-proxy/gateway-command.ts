@@ -10,18 +10,23 @@ import { discoveredEndpoints } from "./discovered-endpoints.ts";
 import { nameOf, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [
-  works("listen-addr", "string", "127.0.0.1:23790", "Where clients connect."),
-  works("endpoints", "string", "127.0.0.1:2379", "Members, separated by commas."),
-  works("retry-delay", "duration", "1m0s", "Time until an unreachable member is tried again."),
-  works("discovery-srv", "string", "", "Domain whose SRV records name the members."),
-  works("discovery-srv-name", "string", "", "Suffix of the service that is looked up."),
-  works("insecure-discovery", "bool", "false", "Accept members from DNS without a certificate."),
-  works("trusted-ca-file", "string", "", "Authorities for members from DNS."),
+  works("listen-addr", "string", "127.0.0.1:23790", "Address to listen on."),
+  works("endpoints", "string", "127.0.0.1:2379", "Comma-separated member endpoints."),
+  works("retry-delay", "duration", "1m0s", "Delay before retrying an unreachable member."),
+  works("discovery-srv", "string", "", "DNS domain whose SRV records list the members."),
+  works("discovery-srv-name", "string", "", "Suffix of the SRV service name to look up."),
+  works(
+    "insecure-discovery",
+    "bool",
+    "false",
+    "Accept discovered members without verifying a certificate.",
+  ),
+  works("trusted-ca-file", "string", "", "CA file for verifying discovered members."),
 ];
 
 const COMMAND = { words: "gateway start", flags: FLAGS };
 
-/** `argv` begins with "gateway". Rejects with `UsageRequested`, or with the error of an address. */
+/** `argv` starts with "gateway". Rejects with `UsageRequested`, or if an address is invalid or unavailable. */
 export async function startGateway(
   argv: readonly string[],
   { clock, log }: Env,
@@ -48,7 +53,7 @@ function domainOptions(flags: FlagSet) {
   };
 }
 
-/** `host:port`, with or without a scheme. Throws ValueError. */
+/** Parses `host:port`, with or without a scheme. Throws ValueError. */
 function parseAddress(text: string): ServiceAddress {
   const address = text.trim().replace(/^\w+:\/\//, "");
   const [, bracketed, plain = "", port = ""] = /^(?:\[(.+)\]|([^:]*)):(\d+)$/.exec(address) ?? [];

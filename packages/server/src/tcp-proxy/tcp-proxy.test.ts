@@ -9,7 +9,7 @@ import { TcpProxy } from "./tcp-proxy.ts";
 
 const HOST = "127.0.0.1";
 
-/** A server that answers with its name and everything it was sent, once the client has finished. */
+/** A server that responds with its name and everything it received, once the client half-closes. */
 async function member(
   t: TestContext,
   name: string,
@@ -45,7 +45,7 @@ function ask(port: number, words: string): Promise<string> {
   return text(socket);
 }
 
-test("connections go to the members in turn, and each direction is forwarded to its end", async (t) => {
+test("connections are distributed round-robin, and each direction is forwarded until EOF", async (t) => {
   const [a, b] = [await member(t, "a"), await member(t, "b")];
   const port = await proxyOf(t, [a.port, b.port], []);
   const long = "x".repeat(1_000_000);
@@ -55,7 +55,7 @@ test("connections go to the members in turn, and each direction is forwarded to 
   );
 });
 
-test("a member that cannot be reached is left out until it can", async (t) => {
+test("an unreachable member is skipped until it is reachable again", async (t) => {
   const logged: string[] = [];
   const [a, gone] = [await member(t, "a"), await member(t, "b")];
   gone.server.close();

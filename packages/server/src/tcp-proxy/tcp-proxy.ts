@@ -1,6 +1,6 @@
 /**
- * Forwards TCP connections to members, byte for byte: clients need only one address, whichever members
- * serve. TLS passes through unchanged.
+ * Forwards TCP connections to members, so that clients need only one address regardless of which members are
+ * up. TLS passes through unchanged.
  */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
@@ -11,14 +11,14 @@ import { EndpointChoice } from "./endpoint-choice.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
 /**
- * Used on both sides. Keep-alive detects a peer that has disappeared; otherwise the other connection
- * would stay open.
+ * Options for both sides. Keep-alive detects a dead peer, which would otherwise leave the other connection
+ * open.
  */
 const SOCKET = { allowHalfOpen: true, noDelay: true, ...TCP_KEEP_ALIVE };
 
 export interface TcpProxyOptions {
   readonly endpoints: readonly ServiceAddress[];
-  /** Time until an unreachable endpoint is tried again. */
+  /** Delay before retrying an unreachable endpoint. */
   readonly retryDelayMs: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -42,7 +42,7 @@ export class TcpProxy {
     });
   }
 
-  /** Rejects with the system's error. Resolves with the bound port. */
+  /** Resolves with the bound port. Rejects with the system error. */
   async listen({ host, port }: ServiceAddress): Promise<number> {
     this.#server.listen({ host, port });
     await once(this.#server, "listening");
@@ -50,7 +50,7 @@ export class TcpProxy {
     return (this.#server.address() as { port: number }).port;
   }
 
-  /** Ends every connection. */
+  /** Stops listening and closes every connection. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     const closed = once(this.#server, "close");
@@ -59,7 +59,7 @@ export class TcpProxy {
     await closed;
   }
 
-  /** Tries one endpoint after the other; closes the client's connection if none is reachable. */
+  /** Tries the endpoints in order, and closes the client's connection if none is reachable. */
   async #serve(client: Socket): Promise<void> {
     for (;;) {
       const endpoint = this.#endpoints.next();
@@ -102,8 +102,8 @@ export function nameOf({ host, port }: ServiceAddress): string {
 }
 
 /**
- * Rejects if the endpoint is unreachable. A machine that is down may not answer at all, hence the time
- * limit.
+ * Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never
+ * respond.
  */
 async function open({ host, port }: ServiceAddress): Promise<Socket> {
   const socket = connect({ host, port, ...SOCKET });
@@ -118,7 +118,7 @@ async function open({ host, port }: ServiceAddress): Promise<Socket> {
   }
 }
 
-/** Either side may end its half of the connection. If one side breaks, the other is closed. */
+/** Pipes both directions, allowing half-close. If either socket closes, the other is destroyed. */
 function join(client: Socket, member: Socket): void {
   member.on("error", () => member.destroy());
   member.once("close", () => client.destroy());

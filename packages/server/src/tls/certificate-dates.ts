@@ -1,14 +1,11 @@
-/** Computes when the certificates in a file become valid, and when they expire. */
+/** Computes the validity period of the certificates in a file. */
 import type { X509Certificate } from "node:crypto";
 import { formatTimestamp, parseOpensslTime } from "../env/timestamp.ts";
 
-/**
- * `server`: shown to clients. `client`: shown to other members. `authority`: verifies the certificates of
- * others.
- */
+/** `server`: presented to clients. `client`: presented to other members. `authority`: a trusted CA. */
 export type CertificateUse = "server" | "client" | "authority";
 
-/** The periods in which the certificates of a file are valid. */
+/** The validity periods of the certificates in a file. */
 export interface CertificateDates {
   readonly use: CertificateUse;
   readonly file: string;
@@ -35,9 +32,9 @@ export function datesOf(
 }
 
 /**
- * When the file stops being valid. A certificate needs all intermediate certificates in its file, so the first
- * to expire counts. A file of authorities may have an expired one beside its successor, so the next to expire
- * counts.
+ * Returns when the file expires. A certificate depends on all the intermediates in its file, so the earliest
+ * expiry applies. A CA bundle may hold an expired CA next to its replacement, so the next future expiry
+ * applies.
  */
 export function endOf({ use, periods }: CertificateDates, nowMs: number): number {
   const ends = periods.map(({ endMs }) => endMs);
@@ -50,7 +47,7 @@ export function daysLeft(dates: CertificateDates, nowMs: number): number {
   return Math.floor((endOf(dates, nowMs) - nowMs) / DAY_MS);
 }
 
-/** The reason why the file is not valid now; undefined if it is. */
+/** Returns the reason why the file is not currently valid, or undefined if it is. */
 export function dateProblem(dates: CertificateDates, nowMs: number): string | undefined {
   const { use, file, periods } = dates;
   const begun = periods.filter(({ startMs }) => startMs <= nowMs);
@@ -61,5 +58,5 @@ export function dateProblem(dates: CertificateDates, nowMs: number): string | un
   }
   const endMs = endOf(dates, nowMs);
   if (endMs > nowMs) return undefined;
-  return `the certificate in ${file} has expired on ${formatTimestamp(endMs)}`;
+  return `the certificate in ${file} expired on ${formatTimestamp(endMs)}`;
 }

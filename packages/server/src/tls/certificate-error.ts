@@ -1,4 +1,4 @@
-/** Certificates cannot be used; `message` is one line for the operator. */
+/** The certificate files are unusable. `message` is a single line for the operator. */
 export class CertificateError extends Error {
   override readonly name = "CertificateError";
 }

@@ -1,4 +1,4 @@
-/** Certificates that are about to expire. The tests set the clock. */
+/** Certificate expiry, tested with a manual clock. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields } from "../env/env.ts";
@@ -22,7 +22,7 @@ const FILES = {
   crlFile: "",
 };
 const authority = new Authority();
-/** A certificate for `days`, which begins `fromDay` days after the start of the tests. */
+/** Issues a certificate valid for `days`, starting `fromDay` days after the start of the tests. */
 const lasting = (days: number, fromDay = 0): Issued =>
   authority.issue({ days, startMs: START_MS + fromDay * DAY_MS });
 
@@ -42,7 +42,7 @@ async function open(issued: Issued, day = 0) {
   const log = { ...silentLog, warn: note, error: note };
   const certificates = await RenewedCertificates.open(FILES, { clock, fs, log });
   const served = certificates.derive((latest) => latest.served?.cert.toString());
-  /** Moves the clock, and waits until the files are read again. */
+  /** Advances the clock and waits until the files are reloaded. */
   const pass = async (days: number): Promise<string[]> => {
     clock.advance(days * DAY_MS);
     for (let turn = 0; turn < 50; turn++) {
@@ -55,7 +55,7 @@ async function open(issued: Issued, day = 0) {
   return { put, served, pass, left, lines };
 }
 
-test("the log warns 30, 14, 7 and 1 days before the end, once each, and at the end", async () => {
+test("a warning is logged once each at 30, 14, 7 and 1 days before expiry, and at expiry", async () => {
   const { pass, left, lines } = await open(lasting(40));
   assert.deepEqual(lines, []);
   const told: Record<number, string[]> = {};
@@ -73,12 +73,12 @@ test("the log warns 30, 14, 7 and 1 days before the end, once each, and at the e
   assert.deepEqual(left(), [-3]);
 });
 
-test("a start tells at once what has less than 30 days", async () => {
+test("startup warns immediately about a certificate with less than 30 days left", async () => {
   assert.deepEqual((await open(lasting(40), 20)).lines, ["a certificate expires soon: 20"]);
   assert.deepEqual((await open(lasting(40), 50)).lines, ["a certificate has expired: -10"]);
 });
 
-test("an expired certificate, or one that is not valid yet, does not take a good one's place", async () => {
+test("an expired or not yet valid certificate does not replace a valid one", async () => {
   const good = lasting(90);
   const { put, served, pass } = await open(good, 10);
   const [expired, early, next] = [lasting(5), lasting(90, 20), lasting(90, 5)];
@@ -103,7 +103,7 @@ test("an expired certificate, or one that is not valid yet, does not take a good
   assert.equal(served(), next.cert);
 });
 
-test("where none is good, the renewed one is taken", async () => {
+test("if the current certificate is also invalid, the new one is loaded", async () => {
   const { put, served, pass } = await open(lasting(5), 10);
   const renewed = lasting(6);
   await put(renewed);

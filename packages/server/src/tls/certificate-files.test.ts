@@ -74,7 +74,7 @@ const refused: [Partial<CertificateFiles>, string][] = [
   [{ crlFile: "/ca" }, "there is no revocation list in /ca"],
 ];
 for (const [files, message] of refused) {
-  test(`refuses ${Object.keys(files).join(" and ")}: ${message}`, async () => {
+  test(`rejects ${Object.keys(files).join(" and ")}: ${message}`, async () => {
     const wanted = { ...PAIR, ...files };
     const read = async () =>
       toCertificates(await readContents(await createFiles(), wanted), wanted);
@@ -82,7 +82,7 @@ for (const [files, message] of refused) {
   });
 }
 
-test("accepts matching files, and connects with the served certificate unless another one is named", async () => {
+test("accepts matching files, and dials with the server certificate unless another one is configured", async () => {
   const fs = await createFiles();
   const files = { ...PAIR, trustedCaFile: "/two-authorities", crlFile: "/crl" };
   const certificates = toCertificates(await readContents(fs, files), files);
@@ -94,7 +94,7 @@ test("accepts matching files, and connects with the served certificate unless an
   assert.equal(dialled?.cert.toString(), other.cert);
 });
 
-test("an authority in DER is refused, because it would make no client trusted", () => {
+test("a CA file in DER is rejected, because no client would be trusted", () => {
   const trustedCaFile = toDer(authority.cert);
   const contents = { ...NO_CONTENTS, trustedCaFile };
   const files = { ...NONE, trustedCaFile: "/ca.der" };
@@ -104,7 +104,7 @@ test("an authority in DER is refused, because it would make no client trusted", 
   );
 });
 
-test("renewed files are used within a second; invalid ones are logged once and not used", async () => {
+test("renewed files are loaded within a second; invalid ones are logged once and ignored", async () => {
   const fs = await createFiles();
   const clock = new ManualClock();
   const lines: string[] = [];

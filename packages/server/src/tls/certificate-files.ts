@@ -1,4 +1,4 @@
-/** Reads the certificate files of one side, clients or peers, and checks that they belong together. */
+/** Reads the certificate files for client or peer TLS, and checks that they are consistent. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import type { FileSystem } from "../env/file-system.ts";
@@ -8,11 +8,11 @@ import { type CertificateDates, datesOf } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 import { readRevokedSerials } from "./revocation-list.ts";
 
-/** Paths; an empty one names no file. */
+/** File paths. An empty string means that the file is not configured. */
 export interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
-  /** The pair presented when this side connects to others, instead of the pair above. */
+  /** The pair to present on outgoing connections, instead of the pair above. */
   readonly dialCertFile: string;
   readonly dialKeyFile: string;
   readonly trustedCaFile: string;
@@ -30,10 +30,10 @@ const NAMES = [
 
 export type FileName = (typeof NAMES)[number];
 
-/** The contents of the files; undefined where there is no file. */
+/** The contents of the files; undefined for those that are not configured. */
 export type FileContents = Readonly<Record<FileName, Buffer | undefined>>;
 
-/** A certificate with its intermediate certificates, and its key; in PEM. */
+/** A certificate chain and its key, in PEM. */
 export interface CertificatePair {
   readonly cert: Buffer;
   readonly key: Buffer;
@@ -42,11 +42,11 @@ export interface CertificatePair {
 export interface Certificates {
   readonly served: CertificatePair | undefined;
   readonly dialled: CertificatePair | undefined;
-  /** Authorities, in PEM. */
+  /** The trusted CA bundle, in PEM. */
   readonly ca: Buffer | undefined;
-  /** The same authorities, one by one. */
+  /** The same CA certificates, parsed. */
   readonly authorities: readonly X509Certificate[];
-  /** Serial numbers, as `X509Certificate.serialNumber` has them. */
+  /** Revoked serial numbers, formatted like `X509Certificate.serialNumber`. */
   readonly revoked: ReadonlySet<string>;
   /** One entry for each configured file. */
   readonly dates: readonly CertificateDates[];
@@ -79,7 +79,7 @@ export async function readSome<Name extends FileName>(
   return Object.fromEntries(await Promise.all(read)) as Pick<FileContents, Name>;
 }
 
-/** Rejects with `CertificateError` when one of them cannot be read. */
+/** Reads all configured files. Rejects with `CertificateError` if one cannot be read. */
 export function readContents(fs: FileSystem, files: CertificateFiles): Promise<FileContents> {
   return readSome(fs, files, NAMES);
 }
@@ -95,15 +95,15 @@ function readCertificate(pem: string | Buffer): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
   } catch {
-    return undefined; // The library's reason would not help an operator.
+    return undefined; // The library's error message would not help an operator.
   }
 }
 
 const PEM_CERTIFICATE = /-----BEGIN (?:X509 )?CERTIFICATE-----[^-]*(?:-----END [^-]*-----)?/g;
 
 /**
- * Reads the certificates one by one: after a damaged one OpenSSL would silently skip the rest, and
- * refuse the clients of those authorities.
+ * Parses the certificates one by one. After a corrupt one, OpenSSL would silently skip the rest and reject
+ * the clients of those CAs.
  */
 function readAuthorities(file: Buffer | undefined, path: string): X509Certificate[] {
   if (file === undefined) return [];
@@ -112,11 +112,11 @@ function readAuthorities(file: Buffer | undefined, path: string): X509Certificat
   return texts.map((pem, index) => {
     const certificate = readCertificate(pem);
     if (certificate !== undefined) return certificate;
-    throw new CertificateError(`certificate ${index + 1} in ${path} is damaged`);
+    throw new CertificateError(`certificate ${index + 1} in ${path} is corrupt`);
   });
 }
 
-/** Checks that certificate and key match, with the error texts of Go's crypto/tls. */
+/** Checks that the certificate and key match, with the error messages of Go's crypto/tls. */
 function checkedPair(
   cert: Buffer | undefined,
   key: Buffer | undefined,
@@ -155,7 +155,10 @@ function revokedIn(list: Buffer | undefined, path: string): ReadonlySet<string> 
   }
 }
 
-/** Lets OpenSSL check the whole: the key may be too short, or an intermediate certificate damaged. */
+/**
+ * Lets OpenSSL validate everything together: the key may be too short, or an intermediate certificate
+ * corrupt.
+ */
 function checkUsable(pair: CertificatePair | undefined, ca: Buffer | undefined): void {
   try {
     createSecureContext({ ...pair, ca });

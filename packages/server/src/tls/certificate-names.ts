@@ -1,4 +1,4 @@
-/** The names in a certificate, and whether they are the expected ones. */
+/** Reads the names in a certificate and checks them against the allowed ones. */
 import type { X509Certificate } from "node:crypto";
 import { lookup, lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
@@ -10,7 +10,7 @@ export interface CertificateHosts {
 
 const PTR_TIMEOUT_MS = 2_000;
 
-/** Node quotes a name that contains a comma and could look like several. No host has such a name. */
+/** Node quotes a name that contains a comma and could be mistaken for several. No valid host name does. */
 const QUOTED = /"(?:[^"\\]|\\.)*"/g;
 
 /** Returns the subject alternative names. */
@@ -35,9 +35,9 @@ function commonName(certificate: X509Certificate): string {
 }
 
 export interface AllowedNames {
-  /** Common names, one of which the certificate must have. Any name is allowed if both lists are empty. */
+  /** The certificate must have one of these common names. Any name is allowed if both lists are empty. */
   readonly allowedNames: readonly string[];
-  /** Host names and IP addresses, one of which the certificate must be valid for. */
+  /** The certificate must be valid for one of these host names or IP addresses. */
   readonly allowedHostnames: readonly string[];
 }
 
@@ -48,7 +48,7 @@ export function isAllowed(certificate: X509Certificate, allowed: AllowedNames): 
   return allowedHostnames.some((host) => isValidFor(certificate, host));
 }
 
-/** The system's resolver knows every name service, but returns only the first name of an address. */
+/** The system resolver consults every name service, but returns only the first name for an address. */
 async function primaryNameOf(address: string): Promise<string[]> {
   try {
     return [(await lookupService(address, 0)).hostname];
@@ -66,7 +66,7 @@ async function allNamesOf(address: string): Promise<string[]> {
   }
 }
 
-/** DNS names are case-insensitive. As in etcd, a wildcard stands for any number of labels here. */
+/** DNS names are case-insensitive. As in etcd, a wildcard matches any number of labels here. */
 function matchesName(dnsName: string, host: string): boolean {
   const [pattern, name] = [dnsName.toLowerCase(), host.toLowerCase()];
   return pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern;
@@ -81,8 +81,8 @@ async function addressesOf(name: string): Promise<string[]> {
 }
 
 /**
- * Looks up the names first. Members connect by these names, so that works, while the reverse lookup of
- * an address may take long when no server answers it.
+ * Reports whether one of the names resolves to `address`. Forward lookups go first: members dial these names,
+ * so they are known to work, whereas a reverse lookup can be slow if no server responds.
  */
 async function leadsTo(dnsNames: readonly string[], address: string): Promise<boolean> {
   for (const name of dnsNames.filter((one) => !one.startsWith("*."))) {
@@ -93,8 +93,8 @@ async function leadsTo(dnsNames: readonly string[], address: string): Promise<bo
 }
 
 /**
- * Checks that the certificate names `address`, directly or through a DNS name. Returns the error if it
- * does not, undefined if it does or if it names no host at all.
+ * Checks that the certificate covers `address`, directly or through a DNS name. Returns an error if it does
+ * not, and undefined if it does or if it lists no hosts at all.
  */
 export async function addressProblem(
   certificate: X509Certificate,

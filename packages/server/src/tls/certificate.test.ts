@@ -9,7 +9,7 @@ import { ensureSelfSigned } from "./self-signed.ts";
 import { Authority } from "./testing/authority.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 
-test("a certificate has the requested fields, and a valid signature of its authority", () => {
+test("a certificate has the requested fields and a valid signature from its CA", () => {
   const authority = new Authority("root");
   const hosts = ["127.0.0.1", "::1", "fe80::1:2", "::ffff:10.0.0.1", "db.example", "*.db.example"];
   const issued = authority.issue({ commonName: "Zoë", hosts });

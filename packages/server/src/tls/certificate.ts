@@ -7,19 +7,19 @@ import { contextTag, encode, encodeInteger, encodeObjectId, encodeSequence, Tag 
 export interface CertificateFields {
   /** Positive, at most 20 bytes, and unique among the certificates of an issuer. */
   readonly serial: Uint8Array;
-  /** Bytes are an encoded name. */
+  /** A Buffer holds a DER-encoded name. */
   readonly issuer: CertificateName | Buffer;
   readonly subject: CertificateName;
-  /** Milliseconds since the Unix epoch, reduced to whole seconds. */
+  /** Milliseconds since the Unix epoch, truncated to whole seconds. */
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly publicKey: KeyObject;
   /** IP addresses and DNS names that the certificate is valid for. */
   readonly hosts: readonly string[];
   readonly usages: readonly CertificateUsage[];
-  /** True if the certificate may sign others. */
+  /** True for a CA certificate. */
   readonly isAuthority: boolean;
-  /** Further extensions, each from `encodeExtension`. */
+  /** Additional extensions, each built with `encodeExtension`. */
   readonly extensions?: readonly Buffer[];
 }
 
@@ -36,7 +36,7 @@ const VERSION_3 = encode(contextTag(0, true), encodeInteger(Buffer.of(2)));
 const NAME_PARTS = { organization: "2.5.4.10", commonName: "2.5.4.3" } as const;
 const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
 const TRUE = encode(Tag.Boolean, Buffer.of(0xff));
-/** Key usage, as bits from the left: digitalSignature, and for an authority keyCertSign and cRLSign. */
+/** Key usage bit strings: digitalSignature, plus keyCertSign and cRLSign for a CA. */
 const SIGNS_DATA = Buffer.of(7, 0x80);
 const SIGNS_ALL = Buffer.of(1, 0x86);
 
@@ -50,7 +50,7 @@ export function encodeName(name: CertificateName): Buffer {
   return encodeSequence(...parts);
 }
 
-/** Years before 2050 are written with two digits, in a type of their own. */
+/** Encodes years before 2050 as UTCTime, and later years as GeneralizedTime. */
 export function encodeTime(wallMs: number): Buffer {
   const digits = `${formatTimestamp(wallMs).slice(0, 19).replaceAll(/\D/g, "")}Z`;
   if (digits >= "2050") return encode(Tag.GeneralizedTime, Buffer.from(digits));
@@ -59,7 +59,7 @@ export function encodeTime(wallMs: number): Buffer {
 
 function addressBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
-  // A URL normalizes the operator's notation: groups in hexadecimal, `::` at most once.
+  // Let URL normalize the notation to hexadecimal groups with at most one `::`.
   const plain = new URL(`http://[${address}]`).hostname.slice(1, -1);
   const [before = [], after = []] = plain
     .split("::")
@@ -103,7 +103,7 @@ function algorithmOf(issuerKey: KeyObject): Buffer {
   return issuerKey.asymmetricKeyType === "rsa" ? RSA_WITH_SHA256 : ECDSA_WITH_SHA256;
 }
 
-/** Signs `content`, and returns both in the form of certificates and revocation lists; in PEM. */
+/** Signs `content` and returns the signed structure that certificates and CRLs share, in PEM. */
 export function encodeSigned(label: string, content: Uint8Array, issuerKey: KeyObject): string {
   const signature = encode(Tag.BitString, Buffer.alloc(1), sign("sha256", content, issuerKey));
   const bytes = encodeSequence(content, algorithmOf(issuerKey), signature);
@@ -111,7 +111,7 @@ export function encodeSigned(label: string, content: Uint8Array, issuerKey: KeyO
   return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
 }
 
-/** A certificate in PEM. `issuerKey` is a private key, of RSA or on an elliptic curve. */
+/** Returns a certificate in PEM. `issuerKey` is an RSA or EC private key. */
 export function createCertificate(fields: CertificateFields, issuerKey: KeyObject): string {
   const content = encodeSequence(
     VERSION_3,

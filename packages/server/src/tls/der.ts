@@ -14,7 +14,7 @@ export const Tag = {
   Set: 0x31,
 } as const;
 
-/** The tag of a field `[number]`. It holds a value, or other elements if `isConstructed`. */
+/** Returns the context-specific tag `[number]`: primitive, or constructed if `isConstructed`. */
 export function contextTag(number: number, isConstructed: boolean): number {
   return (isConstructed ? 0xa0 : 0x80) | number;
 }
@@ -35,7 +35,7 @@ export function encodeSequence(...parts: readonly Uint8Array[]): Buffer {
   return encode(Tag.Sequence, ...parts);
 }
 
-/** An object identifier in its dotted form. */
+/** Encodes an object identifier given in dotted form. */
 export function encodeObjectId(dotted: string): Buffer {
   const [first = 0, second = 0, ...others] = dotted.split(".").map(Number);
   const bytes = [first * 40 + second, ...others].flatMap((arc) => {
@@ -46,7 +46,7 @@ export function encodeObjectId(dotted: string): Buffer {
   return encode(Tag.ObjectId, Buffer.from(bytes));
 }
 
-/** A positive integer, from its bytes. */
+/** Encodes a positive integer given as big-endian bytes. */
 export function encodeInteger(bytes: Uint8Array): Buffer {
   const start = bytes.findIndex((byte) => byte !== 0);
   const digits = start < 0 ? Buffer.alloc(1) : bytes.subarray(start);
@@ -56,25 +56,25 @@ export function encodeInteger(bytes: Uint8Array): Buffer {
 export interface Element {
   readonly tag: number;
   readonly content: Buffer;
-  /** Where the next one begins. */
+  /** The offset of the next element. */
   readonly end: number;
 }
 
-/** Reads the element that begins at `start`. Throws `RangeError` when it is incomplete. */
+/** Reads the element at offset `start`. Throws `RangeError` if it is truncated. */
 export function readElement(bytes: Buffer, start: number): Element {
   const tag = bytes.readUInt8(start);
   const short = bytes.readUInt8(start + 1);
   const lengthSize = short < 0x80 ? 0 : short & 0x7f;
-  // Four length bytes exceed any file here. An indefinite length (0x80) is not allowed in DER.
+  // Four length bytes are enough for any file here. DER does not allow an indefinite length (0x80).
   if (short === 0x80 || lengthSize > 4) throw new RangeError(`length of ${lengthSize} bytes`);
   const length = lengthSize === 0 ? short : bytes.readUIntBE(start + 2, lengthSize);
   const contentStart = start + 2 + lengthSize;
   const end = contentStart + length;
-  if (end > bytes.length) throw new RangeError("element ends behind its surroundings");
+  if (end > bytes.length) throw new RangeError("element extends past the end of its container");
   return { tag, content: bytes.subarray(contentStart, end), end };
 }
 
-/** The elements that `bytes` consist of. Throws `RangeError`. */
+/** Parses `bytes` as a sequence of elements. Throws `RangeError`. */
 export function readElements(bytes: Buffer): Element[] {
   const elements: Element[] = [];
   for (let at = 0; at < bytes.length; ) {

@@ -1,6 +1,6 @@
 /**
- * Logs a warning when a certificate is about to expire: at the start, and whenever it passes another of
- * `LIMITS_DAYS`.
+ * Logs a warning when a certificate is about to expire: at startup, and each time it crosses one of
+ * `THRESHOLDS_DAYS`.
  */
 import type { Clock, Log } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
@@ -11,8 +11,8 @@ const LIMITS_DAYS = [0, 1, 7, 14, 30] as const;
 export class ExpiryLog {
   readonly #env: { readonly clock: Pick<Clock, "wallMs">; readonly log: Log };
   /**
-   * The last limit that was logged for each certificate. The key has the expiry date, so a renewed certificate
-   * starts over.
+   * The last threshold logged for each certificate. The key includes the expiry date, so a renewed
+   * certificate starts over.
    */
   readonly #told = new Map<string, number>();
 
@@ -20,7 +20,7 @@ export class ExpiryLog {
     this.#env = env;
   }
 
-  /** Call it regularly. */
+  /** Call periodically. */
   check(certificates: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of certificates) {
@@ -39,7 +39,7 @@ export class ExpiryLog {
     { left, endMs }: { readonly left: number; readonly endMs: number },
   ): void {
     const fields = { file, use, "not-after": formatTimestamp(endMs), "days-left": left };
-    const remedy = "put a new one into the file; the member takes it while it serves";
+    const remedy = "replace the file; the member reloads it without a restart";
     if (left < 0) this.#env.log.error("a certificate has expired", { ...fields, remedy });
     else this.#env.log.warn("a certificate expires soon", { ...fields, remedy });
   }

@@ -1,4 +1,4 @@
-/** Explains failed handshakes in the words that operators know from etcd. */
+/** Maps handshake failures to the error messages that etcd logs. */
 import type { TLSSocket } from "node:tls";
 import { errorCode } from "../lib/error-code.ts";
 
@@ -24,18 +24,17 @@ const REASONS: Readonly<Record<string, string>> = {
   CERT_NOT_YET_VALID: "x509: certificate has expired or is not yet valid",
   // Node has no names for these errors.
   UNSPECIFIED:
-    "x509: certificate has a key too short, a weak signature, a forbidden name or an unknown critical extension",
+    "x509: certificate has a key that is too short, a weak signature, a forbidden name or an unknown critical extension",
   INVALID_PURPOSE: "x509: certificate specifies an incompatible key usage",
 };
 
 /** Returns undefined when the client simply disconnected. */
 export function failureReason(socket: TLSSocket, error: Error): string | undefined {
-  // When Node refuses a client's certificate, it closes the connection and keeps the code in this
-  // property.
+  // When Node rejects a client's certificate, it closes the connection and stores the code in this property.
   const verdict = socket.authorizationError as unknown;
   const code = typeof verdict === "string" ? verdict : errorCode(error);
   if (code === "ECONNRESET") return undefined;
-  // OpenSSL's own message begins with a place in its source code.
+  // OpenSSL's full message starts with a source location.
   const { reason } = error as { reason?: string };
   return REASONS[code ?? ""] ?? (typeof verdict === "string" ? verdict : (reason ?? error.message));
 }

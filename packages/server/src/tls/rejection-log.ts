@@ -7,12 +7,12 @@ import { failureReason } from "./handshake-failure.ts";
 const BURST = 10;
 const LINES_PER_SECOND = 1;
 
-/** Logs rejected clients. When there are too many, only their number is logged, with the next line. */
+/** Logs rejected clients, with a rate limit. The number of suppressed rejections is reported in the next line. */
 export class RejectionLog {
   readonly #message: string;
   readonly #env: Pick<Env, "clock" | "log">;
   readonly #lines = new TokenBucket(BURST, LINES_PER_SECOND);
-  /** Rejected clients that were not logged since the last line. */
+  /** Rejections suppressed since the last log line. */
   #untold = 0;
 
   constructor(message: string, env: Pick<Env, "clock" | "log">) {
@@ -22,7 +22,7 @@ export class RejectionLog {
 
   add({ socket, address, reason }: Rejection): void {
     const error = failureReason(socket, reason);
-    // Port scans and health checks of load balancers connect and disconnect without a handshake.
+    // Port scans and load balancer health checks connect and disconnect without a handshake.
     if (error === undefined) return;
     if (!this.#lines.take(this.#env.clock.monotonicMs())) {
       this.#untold += 1;

@@ -1,6 +1,6 @@
 /**
- * Certificates that can be renewed while they are in use. Their files are read again every second, which
- * works however they are replaced: overwritten, moved into place or linked.
+ * Hot-reloads certificates. The files are polled every second, which works regardless of how they are
+ * replaced: overwritten, renamed into place or symlinked.
  */
 import type { Env, Timer } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
@@ -21,7 +21,7 @@ import { ExpiryLog } from "./expiry-log.ts";
 const CHECK_INTERVAL_MS = 1_000;
 
 /**
- * Each group is renewed independently: new revocations must take effect even while a certificate is
+ * Each group is reloaded independently, so that new revocations take effect even while a certificate is
  * invalid.
  */
 const GROUPS: readonly (readonly FileName[])[] = [
@@ -37,9 +37,9 @@ export class RenewedCertificates {
   readonly #files: CertificateFiles;
   readonly #env: RenewalEnv;
   #current: Certificates;
-  /** The file contents that `#current` was made from. */
+  /** The file contents that `#current` was built from. */
   #contents: FileContents;
-  /** The problem last logged for a group whose files cannot be used. */
+  /** The last error logged for each group whose files are unusable. */
   readonly #problems = new Map<readonly FileName[], string>();
   readonly #expiry: ExpiryLog;
   #timer: Timer | undefined;
@@ -60,10 +60,7 @@ export class RenewedCertificates {
     return new RenewedCertificates(files, env, await readContents(env.fs, files));
   }
 
-  /**
-   * Returns a function that gives the result of `make`. After a renewal `make` is called again, at the
-   * next use.
-   */
+  /** Returns a getter for the result of `build`, which is recomputed lazily after each reload. */
   derive<T>(make: (certificates: Certificates) => T): () => T {
     let source = this.#current;
     let made = make(source);
@@ -80,7 +77,7 @@ export class RenewedCertificates {
     return this.#current.dates;
   }
 
-  /** Stops reading the files. */
+  /** Stops polling the files. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -98,7 +95,7 @@ export class RenewedCertificates {
     this.#expiry.check(this.dates);
   }
 
-  /** Throws if a renewed certificate is not valid now and the one in use is. */
+  /** Throws if a reloaded certificate is not currently valid but the one in use is. */
   #refuseWorse(renewed: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of renewed) {
@@ -126,11 +123,10 @@ export class RenewedCertificates {
       this.#problems.delete(group);
     } catch (thrown) {
       const error = toError(thrown).message;
-      // Log the same problem only once. It may also be temporary, while files are replaced one after the
-      // other.
+      // Log each error only once. It may be transient, while files are replaced one by one.
       if (error === this.#problems.get(group)) return;
       this.#problems.set(group, error);
-      const msg = "certificate files cannot be used; what was read from them before is";
+      const msg = "failed to reload certificate files; keeping the previous ones";
       this.#env.log.warn(msg, { files: paths, error });
     }
   }

@@ -15,7 +15,7 @@ function formatSerial(content: Buffer): string {
     .replace(/^(?:00)+(?=..)/, "");
 }
 
-/** Each authority has its own list; one file may hold several, in DER or in PEM. */
+/** Each CA has its own list. One file may hold several, in DER or PEM. */
 function readLists(file: Buffer): Element[] {
   const texts = [...file.toString("latin1").matchAll(PEM)].map(([, text = ""]) => text);
   if (texts.length === 0) return readElements(file);
@@ -34,8 +34,8 @@ function serialsIn(list: Element): string[] {
 }
 
 /**
- * Returns the serial numbers of all lists in a file. Throws `RangeError` if the file contains no list,
- * or anything else. As in etcd, the operator's file is trusted: signatures and dates are not checked.
+ * Returns the serial numbers of all lists in a file. Throws `RangeError` if the file contains no list, or
+ * contains other data. As in etcd, the operator's file is trusted: signatures and dates are not checked.
  */
 export function readRevokedSerials(file: Buffer): Set<string> {
   const lists = readLists(file);

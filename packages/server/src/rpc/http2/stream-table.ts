@@ -2,13 +2,13 @@ import { protocolError } from "./error-codes.ts";
 import { OpenStreams } from "./open-streams.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** How many closed streams are remembered, because frames for them may still arrive. */
+/** The number of closed streams that are tracked, because frames for them may still arrive. */
 const REMEMBERED_CLOSED = 256;
 
 /** The side that closed a stream. */
 export type ClosedBy = "us" | "client";
 
-/** The streams of a connection: the open ones, and which side closed the most recent others. */
+/** The streams of a connection: the open ones, and for recently closed ones, which side closed them. */
 export class StreamTable {
   readonly open: OpenStreams = new OpenStreams();
   readonly #closed = new Int32Array(REMEMBERED_CLOSED);
@@ -21,12 +21,16 @@ export class StreamTable {
   /** Registers the id of a new stream. Throws `ConnectionError` if the id is not allowed. */
   useId(id: number): void {
     if (id % 2 !== 1) throw protocolError(`a client may not open stream ${id}`);
-    if (id <= this.lastId) throw protocolError(`stream ${id} is behind ${this.lastId}`);
+    if (id <= this.lastId)
+      throw protocolError(`stream id ${id} is not greater than ${this.lastId}`);
     this.lastId = id;
     this.opened += 1;
   }
 
-  /** True if the stream is in the idle state. Ids below the last one are not, even if they were skipped. */
+  /**
+   * Reports whether the stream is in the idle state. Ids below the last one are not idle, even if they were
+   * skipped.
+   */
   isIdle(id: number): boolean {
     return id > this.lastId || id % 2 === 0;
   }

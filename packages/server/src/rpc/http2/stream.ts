@@ -4,22 +4,22 @@ import type { Reservation } from "../read-admission.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
 import { STREAM_WINDOW_BYTES } from "./limits.ts";
 
-/** The object that serves a stream. After `onCanceled` nothing else is called. */
+/** The object that serves a stream. No method is called after `onCanceled`. */
 export interface StreamOwner {
   /**
-   * Receives a part of the body, `bytes[start, end)`, which must be copied to be kept; `isLast` ends the
-   * request.
+   * Receives body data in `bytes[start, end)`, which must be copied to be retained. `isLast` marks the end of
+   * the request.
    */
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
-  /** The request has ended without more data. */
+  /** Called when the request ends without further data. */
   onEnd(): void;
-  /** Either side has reset the stream, or the connection has closed. */
+  /** Called when either side resets the stream or the connection closes. */
   onCanceled(): void;
-  /** For tracked streams: the socket has taken all of the stream's data that it was given. */
+  /** For tracked streams: called when the socket has accepted all of the stream's data written so far. */
   onSent(): void;
 }
 
-/** The operations of a stream. Its connection carries them out. */
+/** The operations on a stream, implemented by its connection. */
 export interface StreamHost {
   sendHeaders(stream: Http2Stream, fields: readonly OutgoingField[]): void;
   sendMessage(stream: Http2Stream, message: Uint8Array | LongMessage): void;
@@ -39,48 +39,48 @@ export class Http2Stream implements InLine {
   readonly host: StreamHost;
   owner: StreamOwner | undefined = undefined;
 
-  /** The client has ended its request. */
+  /** True once the client has ended its request. */
   isRemoteClosed = false;
   /** Bytes that the client may still send. */
   receiveWindow: number = STREAM_WINDOW_BYTES;
-  /** Bytes processed for which the client has not yet got new window. */
+  /** Bytes consumed but not yet returned to the client with a WINDOW_UPDATE. */
   unacknowledged = 0;
-  /** Extra receive window, lent for a long message. */
+  /** Extra receive window granted for a large message. */
   loan = 0;
-  /** Extra receive window that the stream waits for. */
+  /** Extra receive window that the stream is waiting for. */
   wanted = 0;
-  /** Bytes of the body that `content-length` still announces; -1 without that header. */
+  /** Body bytes still expected according to `content-length`; -1 without that header. */
   bytesLeft: number;
   emptyFrames = 0;
 
-  /** The socket has taken a part of the response's body. Kept for tracked streams only. */
+  /** True once the socket has accepted part of the response body. Maintained only for tracked streams. */
   isAnswered = false;
-  /** The last frame of the response is sent, or the stream was reset. */
+  /** True once the last frame of the response has been sent or the stream has been reset. */
   isClosed = false;
   sendWindow: number;
-  /** Data that waits for the window or the socket; it begins in `queue[0]` at `queueOffset`. */
+  /** Data blocked on flow control or on the socket, starting at `queueOffset` in `queue[0]`. */
   queue: (Uint8Array | LongMessage)[] | undefined = undefined;
   queueOffset = 0;
   queuedBytes = 0;
-  /** Memory that the queue keeps. */
+  /** Memory retained by the queue. */
   keptBytes = 0;
   /** Bytes sent from the queue so far. */
   dequeuedBytes = 0;
-  /** Set if the response counts against the budget for reads instead of that for connections. */
+  /** Set if the response is charged to the read budget instead of the connection budget. */
   reservation: Reservation | undefined = undefined;
-  /** True while the stream is in the line of those that may send; `place` is its position there. */
+  /** True while the stream is in the sender's ready queue. The next field is its position there. */
   isReady = false;
   place = 0;
-  /** True if the owner wants calls of `onSent`. */
+  /** True if the owner needs `onSent` callbacks. */
   isTracked = false;
-  /** For tracked streams: bytes given to the socket that it has not taken. */
+  /** For tracked streams: bytes written that the socket has not accepted yet. */
   unflushedBytes = 0;
   /** Trailers to be sent after the queue. */
   trailers: readonly OutgoingField[] | undefined = undefined;
 
   /** The monotonic time at which the stream was opened. */
   openedMs: number = Infinity;
-  /** Memory counted for the head and for other data kept with the stream. */
+  /** Memory charged for the headers and other data retained with the stream. */
   headBytes = 0;
 
   constructor(id: number, host: StreamHost, sendWindow: number, contentLength: number) {

@@ -1,4 +1,4 @@
-/** A rate with a burst: holds at most `burst` tokens and gains `perSecond`. */
+/** A rate limiter that holds at most `burst` tokens and refills at `perSecond`. */
 export class TokenBucket {
   readonly #burst: number;
   readonly #perMs: number;
@@ -11,7 +11,7 @@ export class TokenBucket {
     this.#tokens = burst;
   }
 
-  /** Takes one token; false when there is none. `nowMs` is monotonic. */
+  /** Takes one token, or returns false if there is none. `nowMs` is monotonic. */
   take(nowMs: number): boolean {
     const gained = (nowMs - this.#filledMs) * this.#perMs;
     this.#filledMs = nowMs;

@@ -15,7 +15,7 @@ export interface Attack {
   readonly toy: ToyServer;
   readonly attacker: RawClient;
   readonly clock: ManualClock;
-  /** Fails when the bystander is not served. */
+  /** Fails if the well-behaved client is not served. */
   readonly checkBystander: () => Promise<void>;
 }
 
@@ -34,19 +34,19 @@ async function startBystander(toy: ToyServer): Promise<[RawClient, () => Promise
   return [client, check];
 }
 
-/** No test takes so long. A test that waits in vain fails after this time instead of hanging. */
+/** Longer than any test needs. A stuck test fails after this time instead of hanging. */
 const PATIENCE_MS = 20_000;
 
 function withPatience<T>(work: Promise<T>): Promise<T> {
   const { promise, reject } = createDeferred<never>();
-  const text = "the test waits in vain";
+  const text = "the test timed out";
   const timer = nodeClock.setTimer(PATIENCE_MS, () => reject(new Error(text)));
   return Promise.race([work, promise]).finally(() => timer.cancel());
 }
 
 /**
- * Runs an attack beside a well-behaved client, which must be served before and after it. In the end the
- * server must keep no memory for either, except `hungBytes` of requests whose handlers never return.
+ * Runs an attack alongside a well-behaved client, which must be served before and after it. Afterwards the
+ * server must retain no memory for either, except `hungBytes` for requests whose handlers never return.
  */
 export async function attack(
   body: (attack: Attack) => Promise<void>,
@@ -68,12 +68,16 @@ export async function attack(
     await closed;
   }
   await turn();
-  assert.equal(toy.server.keptBytes, options.hungBytes ?? 0, "bytes are kept without a client");
+  assert.equal(
+    toy.server.keptBytes,
+    options.hungBytes ?? 0,
+    "memory is still retained after all clients disconnected",
+  );
 }
 
 /**
- * A client that does not read, as its server sees it: the server's end of the connection cannot send.
- * Returns both ends.
+ * Simulates a client that does not read: writes on the server's end of the connection block. Returns both
+ * ends.
  */
 export function openHeld(toy: ToyServer): [RawClient, HeldSocket] {
   const [ours, theirs] = heldSocketPair();
@@ -84,7 +88,7 @@ export function openHeld(toy: ToyServer): [RawClient, HeldSocket] {
 
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Sends chunks until the server hangs up. */
+/** Sends chunks until the server closes the connection. */
 export async function flood(
   attacker: RawClient,
   chunk: (round: number) => Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * One session of a misbehaving client against a server in this process: well-formed frames, some of them
- * damaged, split anywhere. The server may answer, refuse or close the connection. It must not throw,
- * keep a call open, or send invalid HTTP/2.
+ * One session of a misbehaving client against an in-process server: well-formed frames, some of them
+ * corrupted, split at random offsets. The server may respond, reject, or close the connection. It must not
+ * throw, leak a call, or send invalid HTTP/2.
  */
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
@@ -95,12 +95,12 @@ class Script {
     return block.subarray(0, this.#encoder.write(block, 0, fields));
   }
 
-  /** Some are over the limit. */
+  /** Returns a large field that is sometimes over the limit. */
   #longField(): OutgoingField {
     return new OutgoingField("x-long", "v".repeat(this.#random.nextInt(90_000)));
   }
 
-  /** A block in frames of random sizes. */
+  /** Returns a header block split into frames of random sizes. */
   #headers(id: number): Buffer[] {
     const block = this.#block();
     const frames: Buffer[] = [];
@@ -114,7 +114,7 @@ class Script {
     return frames;
   }
 
-  /** One or two messages, flagged as compressed now and then, gzip or not. */
+  /** Returns one or two messages. Each is randomly gzipped and, independently, randomly flagged as compressed. */
   #body(): Buffer {
     const message = (): Buffer => {
       const noise = this.#noise(300);
@@ -158,7 +158,7 @@ class Script {
     }
   }
 
-  /** The frames of a whole session, some of them damaged. */
+  /** Returns the frames of a whole session, some of them corrupted. */
   frames(): Buffer[] {
     const count = 1 + this.#random.nextInt(20);
     const frames = Array.from({ length: count }, () => this.#frame()).flat();
@@ -191,7 +191,7 @@ class Script {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Runs the session of a seed; rejects if the server misbehaves. */
+/** Runs the session for `seed`. Rejects if the server misbehaves. */
 export async function runFuzzSession(seed: number): Promise<void> {
   const random = new Prng(BigInt(seed));
   const clock = new ManualClock();
@@ -222,11 +222,11 @@ export async function runFuzzSession(seed: number): Promise<void> {
   }
   await turn();
   await turn();
-  assert.ok(socket.bytesWritten > 0, "the server said nothing");
+  assert.ok(socket.bytesWritten > 0, "the server sent nothing");
   socket.destroy();
   await turn();
-  assert.equal(server.openCalls, 0, "calls are open without a connection");
-  assert.equal(server.keptBytes, 0, "bytes are kept without a client");
+  assert.equal(server.openCalls, 0, "calls are still open after the connection closed");
+  assert.equal(server.keptBytes, 0, "memory is still retained after the client disconnected");
   const stopped = server.stop(0);
   clock.advance(10_000);
   await stopped;

@@ -1,4 +1,4 @@
-/** A connection without a kernel in between. While one end is held, the data that it writes stays there. */
+/** An in-memory connection. While one end is held, its writes stay buffered. */
 import { Duplex } from "node:stream";
 import type { Socket } from "node:net";
 
@@ -61,7 +61,7 @@ export class HeldSocket extends Duplex {
   }
 }
 
-/** Two ends of one wire. */
+/** Returns the two ends of a connection. */
 export function heldSocketPair(): [HeldSocket, HeldSocket] {
   const [one, other] = [new HeldSocket(), new HeldSocket()];
   one.peer = other;

@@ -1,4 +1,4 @@
-/** A client that sends any frames a test wants, and records the frames it receives. */
+/** A client that sends arbitrary frames and records the frames it receives. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { FrameReader } from "../http2/frame-reader.ts";
@@ -35,7 +35,7 @@ export const GRPC_HEADERS: Readonly<Record<string, string>> = {
   te: "trailers",
 };
 
-/** A message with its prefix. */
+/** Returns a message with its gRPC prefix. */
 export function grpcMessage(text: string | Uint8Array, flags = 0): Buffer {
   const bytes = Buffer.from(text as string);
   const prefix = Buffer.alloc(5);
@@ -97,7 +97,7 @@ export class RawClient {
     return block.subarray(0, this.#encoder.write(block, 0, fields));
   }
 
-  /** HEADERS, and CONTINUATIONs if one frame is not enough. */
+  /** Sends HEADERS, followed by CONTINUATION frames if the block does not fit in one. */
   headers(streamId: number, headers = GRPC_HEADERS, flags = 0): void {
     this.sendBlock(streamId, this.block(headers), flags);
   }
@@ -117,14 +117,14 @@ export class RawClient {
     this.send(FrameType.DATA, isLast ? Flag.END_STREAM : 0, streamId, payload);
   }
 
-  /** A whole unary call. */
+  /** Sends a complete unary request. */
   call(streamId: number, text: string, headers = GRPC_HEADERS): void {
     this.headers(streamId, headers);
     this.data(streamId, grpcMessage(text));
   }
 
   /**
-   * Resolves to the first matching frame, received already or later; rejects if the connection closes
+   * Resolves to the first matching frame, whether already received or not. Rejects if the connection closes
    * without one.
    */
   hear(matches: (frame: HeardFrame) => boolean): Promise<HeardFrame> {
@@ -134,14 +134,14 @@ export class RawClient {
         if (found === undefined && !this.#isClosed) return;
         this.#waiting.delete(check);
         if (found !== undefined) resolve(found);
-        else reject(new Error(`closed; heard ${this.summary()}`));
+        else reject(new Error(`connection closed; received ${this.summary()}`));
       };
       this.#waiting.add(check);
       check();
     });
   }
 
-  /** The fields of a stream's last HEADERS, once the stream has ended. */
+  /** Resolves to the fields of a stream's final HEADERS frame. */
   async trailers(streamId: number): Promise<Readonly<Record<string, string>>> {
     const frame = await this.hear(
       (one) =>
@@ -152,7 +152,7 @@ export class RawClient {
     return frame.fields;
   }
 
-  /** Code of the RST_STREAM of a stream. */
+  /** Resolves to the error code of a stream's RST_STREAM. */
   async resetCode(streamId: number): Promise<number> {
     const frame = await this.hear(
       (one) => one.type === FrameType.RST_STREAM && one.streamId === streamId,
@@ -160,19 +160,19 @@ export class RawClient {
     return readUint32(frame.payload, 0);
   }
 
-  /** Code and debug data of the GOAWAY, once the connection is closed. */
+  /** Resolves to the code and debug data of the GOAWAY, once the connection is closed. */
   async goaway(): Promise<{ code: number; text: string }> {
     await this.closed;
     const { payload } = await this.hear((one) => one.type === FrameType.GOAWAY);
     return { code: readUint32(payload, 4), text: payload.toString("utf8", 8) };
   }
 
-  /** Resolves when the server has handled everything sent so far, which it shows by answering a PING. */
+  /** Resolves when the server has processed everything sent so far, as shown by a PING ack. */
   async settled(): Promise<void> {
     const token = Buffer.alloc(8);
     token.writeUInt32BE(this.frames.length + 1, 4);
     this.send(FrameType.PING, 0, 0, token);
-    // The server delays its answer to PING, but not to SETTINGS; both answers leave together.
+    // The server delays its PING ack but not its SETTINGS ack, so this flushes both together.
     this.send(FrameType.SETTINGS, 0, 0);
     await this.hear((one) => one.type === FrameType.PING && token.equals(one.payload));
   }

@@ -1,4 +1,4 @@
-/** A service of three methods over plain text, and a client for it. */
+/** A test service with three methods and plain-text messages, and a client for it. */
 import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { nodeClock } from "../../env/node-env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
@@ -31,16 +31,13 @@ export const Toy = {
   chat: method("Chat", true, true),
 } as const;
 
-/**
- * Echo with responses that are encoded while they are sent. Throws if more bytes are taken than there
- * are.
- */
+/** Echo with responses that are encoded incrementally as they are sent. Throws on a read past the end. */
 export const LONG_ECHO: UnaryMethod<string, string> = {
   ...Toy.echo,
   responseType: { encode: (message) => new LongText(message) },
 };
 
-/** Memory that such a response keeps in addition to its bytes. */
+/** Memory that such a response retains in addition to its bytes. */
 export const EXTRA_KEPT_BYTES = 64 * 1024;
 
 class LongText implements LongMessage {
@@ -57,7 +54,8 @@ class LongText implements LongMessage {
 
   take(target: Buffer, start: number, end: number): void {
     const till = this.#taken + end - start;
-    if (end <= start || till > this.length) throw new Error(`${end - start} bytes are not there`);
+    if (end <= start || till > this.length)
+      throw new Error(`cannot take ${end - start} bytes: out of range`);
     this.#bytes.copy(target, start, this.#taken, till);
     this.#taken = till;
   }
@@ -70,7 +68,7 @@ export interface ToyServer {
   close(): Promise<void>;
 }
 
-/** Closed when the test ends, if not before. */
+/** Starts a server that is closed automatically when the test ends. */
 export async function startToy(
   methods: readonly MethodRegistration[],
   more: Partial<RpcServerOptions> & { interceptors?: readonly Interceptor[] } = {},
@@ -105,7 +103,7 @@ export interface Answer {
 const asBuffer = (message: string | Buffer): Buffer => Buffer.from(message as string);
 const asText = (bytes: Buffer): string => bytes.toString("utf8");
 
-/** One unary call; never rejects. */
+/** Makes one unary call. Never rejects. */
 export function ask(
   client: Client,
   path: string,
@@ -121,12 +119,12 @@ export function ask(
   });
 }
 
-/** Opens a bidi stream of texts. */
+/** Opens a bidi stream of strings. */
 export function openChat(client: Client, path: string) {
   return client.makeBidiStreamRequest<string | Buffer, string>(path, asBuffer, asText);
 }
 
-/** Opens a server stream of texts. */
+/** Opens a server stream of strings. */
 export function openCount(client: Client, path: string, request: string) {
   return client.makeServerStreamRequest<string, string>(path, asBuffer, asText, request);
 }

@@ -1,4 +1,4 @@
-/** Decodes header blocks, RFC 7541. One for each direction of a connection. */
+/** Decodes header blocks (RFC 7541). Each direction of a connection needs its own decoder. */
 import { ConnectionError, Http2Code } from "../error-codes.ts";
 import { HeaderField } from "./header-field.ts";
 import { DynamicTable } from "./dynamic-table.ts";
@@ -19,7 +19,7 @@ function compressionError(message: string): ConnectionError {
 
 export class HpackDecoder {
   readonly #table: DynamicTable;
-  /** The limit that our SETTINGS_HEADER_TABLE_SIZE sets. */
+  /** The limit set by our SETTINGS_HEADER_TABLE_SIZE. */
   readonly #tableBytesMax: number;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
@@ -47,7 +47,7 @@ export class HpackDecoder {
     while (this.#at < this.#end) sink.add(this.#field());
   }
 
-  /** Updates of the table's size are allowed at the start of a block only. */
+  /** Dynamic table size updates are allowed only at the start of a block. */
   #tableSizes(): void {
     while (this.#at < this.#end && (this.#bytes[this.#at]! & 0xe0) === 0x20) {
       const size = this.#integer(5);
@@ -66,7 +66,7 @@ export class HpackDecoder {
       this.#table.add(field);
       return field;
     }
-    if ((first & 0x20) !== 0) throw compressionError("table size update inside of a block");
+    if ((first & 0x20) !== 0) throw compressionError("table size update in the middle of a block");
     return this.#literal(this.#integer(4));
   }
 
@@ -90,7 +90,7 @@ export class HpackDecoder {
     let value = prefix;
     let factor = 1;
     for (;;) {
-      if (this.#at >= this.#end) throw compressionError("integer is cut off");
+      if (this.#at >= this.#end) throw compressionError("truncated integer");
       const byte = this.#bytes[this.#at++]!;
       value += (byte & 0x7f) * factor;
       if (value > INTEGER_MAX || factor > INTEGER_MAX) throw compressionError("integer overflow");
@@ -100,12 +100,12 @@ export class HpackDecoder {
   }
 
   #string(): string {
-    if (this.#at >= this.#end) throw compressionError("string is cut off");
+    if (this.#at >= this.#end) throw compressionError("truncated string");
     const isHuffman = (this.#bytes[this.#at]! & 0x80) !== 0;
     const length = this.#integer(7);
     const start = this.#at;
     const end = start + length;
-    if (end > this.#end) throw compressionError("string is cut off");
+    if (end > this.#end) throw compressionError("truncated string");
     this.#at = end;
     if (!isHuffman) return this.#bytes.toString("latin1", start, end);
     const text = decodeHuffman(this.#bytes, start, end);

@@ -5,14 +5,14 @@ import type { HeaderField } from "./header-field.ts";
  * evicted first.
  */
 export class DynamicTable {
-  /** A ring; its length is a power of two. */
+  /** A ring buffer whose length is a power of two. */
   #slots: (HeaderField | undefined)[] = Array.from({ length: 64 });
   #newest = 0;
   #count = 0;
   #bytes = 0;
   #bytesMax: number;
   /**
-   * Grows with every change of the table. While it stays the same, the same bytes decode to the same
+   * Incremented on every change to the table. While it is unchanged, the same bytes decode to the same
    * fields.
    */
   version = 0;
@@ -30,7 +30,7 @@ export class DynamicTable {
     return this.#slots[(this.#newest - index) & (this.#slots.length - 1)];
   }
 
-  /** A field larger than the whole table empties it. The protocol allows that. */
+  /** A field larger than the whole table empties it, as the protocol specifies. */
   add(field: HeaderField): void {
     this.version += 1;
     this.#evict(this.#bytesMax - field.size);

@@ -1,7 +1,7 @@
 /**
- * Encodes header blocks (RFC 7541). Only fields with a `pin` enter the dynamic table, at their first use
- * and while there is room. Nothing is ever evicted: such a field takes one byte from then on, and only
- * first uses change the table.
+ * Encodes header blocks (RFC 7541). Only fields with a `pin` enter the dynamic table, on first use and while
+ * there is space. Nothing is ever evicted, so such a field takes one byte from then on, and only first uses
+ * change the table.
  */
 import { staticIndex, staticNameIndex } from "./static-table.ts";
 import { STATIC_LENGTH } from "./static-table.ts";
@@ -9,7 +9,7 @@ import { huffmanLength, encodeHuffman } from "./huffman.ts";
 
 const PINS_MAX = 32;
 const ENTRY_OVERHEAD_BYTES = 32;
-/** The table size that the protocol starts with, and the most that we use. */
+/** The protocol's initial table size, which is also the most that we use. */
 const TABLE_BYTES_MAX = 4096;
 
 function integer(value: number, prefixBits: number, flags: number): number[] {
@@ -32,20 +32,17 @@ function string(text: string): Buffer {
   return Buffer.concat([Buffer.from(integer(short, 7, 0x80)), encodeHuffman(raw)]);
 }
 
-/** A field to send, with its encoded forms prepared. Names are lower case, texts latin1. */
+/** An outgoing field with precomputed encodings. Names are lowercase, and strings are Latin-1. */
 export class OutgoingField {
   readonly name: string;
   readonly value: string;
-  /**
-   * Identifies a field that may enter the dynamic table, unique in the program; -1 for a field that may
-   * not.
-   */
+  /** A process-wide unique id for a field that may enter the dynamic table, or -1 if it may not. */
   readonly pin: number;
   readonly size: number;
   readonly staticIndex: number;
-  /** Encoded as a literal that enters the dynamic table. */
+  /** Encoded as a literal with incremental indexing. */
   readonly indexing: Buffer;
-  /** Encoded as a literal that does not enter the dynamic table. */
+  /** Encoded as a literal without indexing. */
   readonly plain: Buffer;
 
   constructor(name: string, value: string, pin = -1) {
@@ -62,7 +59,10 @@ export class OutgoingField {
 }
 
 export class HpackEncoder {
-  /** By pin: the size of the table right after this entry was added; 0 if the entry is not in the table. */
+  /**
+   * Indexed by pin: the number of table entries right after the field was added, or 0 if it is not in the
+   * table.
+   */
   readonly #places = new Uint8Array(PINS_MAX);
   #count = 0;
   #bytes = 0;
@@ -71,8 +71,8 @@ export class HpackEncoder {
   #announced = TABLE_BYTES_MAX;
 
   /**
-   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. If the entries exceed it, the encoder gives up its
-   * table for good.
+   * Applies the peer's SETTINGS_HEADER_TABLE_SIZE. If the current entries exceed it, the encoder permanently
+   * stops using the dynamic table.
    */
   setTableBytesMax(bytesMax: number): void {
     if (bytesMax >= this.#bytesMax) return;
@@ -83,14 +83,14 @@ export class HpackEncoder {
     }
   }
 
-  /** Upper bound of the bytes that `write` needs. */
+  /** Returns an upper bound on the bytes that `write` needs. */
   bound(fields: readonly OutgoingField[]): number {
     let bytes = 8;
     for (const field of fields) bytes += field.plain.length + 1;
     return bytes;
   }
 
-  /** Writes one block at `at`; returns where it ends. */
+  /** Writes one block at offset `at` and returns the end offset. */
   write(output: Buffer, at: number, fields: readonly OutgoingField[]): number {
     let end = at;
     if (this.#announced !== this.#bytesMax) end = this.#announce(output, end);

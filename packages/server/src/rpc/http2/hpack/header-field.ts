@@ -5,11 +5,11 @@ export const FieldKind = {
   Scheme: 2,
   Authority: 3,
   Path: 4,
-  /** `te`, which may only say `trailers`. */
+  /** `te`, whose only allowed value is `trailers`. */
   Te: 5,
   ContentLength: 6,
   Host: 7,
-  /** Makes its request malformed: an unknown pseudo-header, a bad name or value, `connection` etc. */
+  /** Makes the request malformed: an unknown pseudo-header, an invalid name or value, `connection`, etc. */
   Malformed: 8,
 } as const;
 
@@ -43,12 +43,12 @@ function kindOf(name: string, value: string): number {
   return NAME.test(name) ? FieldKind.Regular : FieldKind.Malformed;
 }
 
-/** A received header field, one character for each byte. Immutable, because dynamic tables share it. */
+/** A received header field, decoded as Latin-1. Immutable, because dynamic tables share it. */
 export class HeaderField {
   readonly name: string;
   readonly value: string;
   readonly kind: number;
-  /** Size as HPACK and the limits count it. */
+  /** The size as defined by HPACK, which the limits also use. */
   readonly size: number;
 
   constructor(name: string, value: string) {

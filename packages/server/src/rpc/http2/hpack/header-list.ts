@@ -3,20 +3,20 @@ import { BOMB_FACTOR, HEADER_FIELDS_MAX, HEADER_LIST_BYTES_MAX } from "../limits
 import { calm } from "../error-codes.ts";
 
 /**
- * The fields of one block, counted as they are decoded. Fields over the limit are dropped, but decoding
- * continues: the dynamic table must stay in step with the client's.
+ * The fields of one block, measured as they are decoded. Fields over the limit are dropped, but decoding
+ * continues to keep the dynamic table in sync with the client's.
  */
 export class HeaderList {
   readonly fields: HeaderField[] = [];
   #bytes = 0;
   #count = 0;
 
-  /** Size of all fields as HPACK counts it, including the dropped ones. */
+  /** The HPACK size of all fields, including dropped ones. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** True if fields were dropped: the request must be refused. */
+  /** True if fields were dropped. The request must be rejected. */
   get isOverLimit(): boolean {
     return this.#bytes > HEADER_LIST_BYTES_MAX || this.#count > HEADER_FIELDS_MAX;
   }

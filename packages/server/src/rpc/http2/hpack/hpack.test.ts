@@ -63,7 +63,7 @@ test("the requests of RFC 7541, appendix C.3", () => {
   for (const [hex, pairs] of REQUESTS) assert.deepEqual(decode(decoder, fromHex(hex)), pairs);
 });
 
-test("the responses of RFC 7541, appendix C.6, in a table of 256 bytes that evicts", () => {
+test("the responses of RFC 7541, appendix C.6, with eviction from a 256-byte table", () => {
   const decoder = new HpackDecoder(256);
   const date = "Mon, 21 Oct 2013 20:13:21 GMT";
   const location = "https://www.example.com";
@@ -119,7 +119,7 @@ const MALFORMED: [what: string, hex: string][] = [
 ];
 
 for (const [what, hex] of MALFORMED) {
-  test(`refused as COMPRESSION_ERROR: ${what}`, () => {
+  test(`rejected with COMPRESSION_ERROR: ${what}`, () => {
     assert.throws(
       () => decode(new HpackDecoder(4096), fromHex(hex)),
       (error) => error instanceof ConnectionError && error.code === Http2Code.COMPRESSION_ERROR,
@@ -127,14 +127,14 @@ for (const [what, hex] of MALFORMED) {
   });
 }
 
-test("the table may be emptied and opened again at the start of a block", () => {
+test("the table can be emptied and resized at the start of a block", () => {
   const decoder = new HpackDecoder(4096);
   decode(decoder, fromHex(REQUESTS[0]![0]));
   assert.deepEqual(decode(decoder, fromHex("20 3fe11f 82")), [[":method", "GET"]]);
   assert.throws(() => decode(decoder, fromHex("be")));
 });
 
-test("random bytes are decoded or refused with a ConnectionError", () => {
+test("random bytes are either decoded or rejected with a ConnectionError", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const decoder = new HpackDecoder(4096);
@@ -162,7 +162,7 @@ const fields = fc.oneof(
   fc.tuple(names, values).map(([name, value]) => new OutgoingField(name, value)),
 );
 
-test("encoded fields decode to the same fields, whatever the size of the peer's table", () => {
+test("encoded fields round-trip for any peer table size", () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.array(fields, { maxLength: 8 }) },
     { weight: 1, arbitrary: fc.nat(4096) },
@@ -187,7 +187,7 @@ test("encoded fields decode to the same fields, whatever the size of the peer's 
   );
 });
 
-test("a pinned field is one byte from its second use on", () => {
+test("a pinned field takes one byte after its first use", () => {
   const encoder = new HpackEncoder();
   const output = Buffer.alloc(200);
   const [status, type, ok] = [shared[0]!, shared[1]!, shared[2]!];

@@ -23,7 +23,7 @@ test("the strings of RFC 7541, appendix C.4 and C.6", () => {
   }
 });
 
-test("every byte string survives encoding and decoding", () => {
+test("every byte string round-trips through encoding and decoding", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
       const encoded = encodeHuffman(bytes);
@@ -34,7 +34,7 @@ test("every byte string survives encoding and decoding", () => {
   );
 });
 
-test("padding of more than seven bits, or of other bits than ones, is malformed", () => {
+test("padding that is longer than seven bits or contains a zero bit is malformed", () => {
   // "0" is five zeros.
   assert.equal(decode(Buffer.from([0b0000_0111])), "0");
   assert.equal(decode(Buffer.from([0b0000_0110])), undefined);
@@ -48,7 +48,7 @@ test("the end-of-string symbol is malformed", () => {
   assert.equal(decode(Buffer.from([0xff, 0xff, 0xff, 0xfc])), undefined);
 });
 
-test("random bytes are decoded or refused, and decoded text encodes to the same bytes", () => {
+test("random bytes are either decoded or rejected, and decoded text encodes to the same bytes", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
       const text = decode(bytes);

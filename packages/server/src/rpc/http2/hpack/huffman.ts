@@ -21,7 +21,7 @@ const LENGTHS: readonly number[] = [
   24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 const END_OF_STRING = 256;
-/** Padding is at most seven ones. */
+/** Padding is at most seven 1 bits. */
 const PADDING_BITS_MAX = 7;
 
 /** Layout of a table entry: the next node in the low bits, then flags, then the symbol. */
@@ -105,10 +105,10 @@ const TABLE = buildTable(TREE);
 const ACCEPTING = buildAccepting(TREE);
 
 const SHORT_BYTES_MAX = 256;
-/** Output buffer for short strings, which are nearly all. Its content is valid only within one call. */
+/** Output buffer for short strings, the common case. Its contents are valid only within one call. */
 const scratch = Buffer.allocUnsafeSlow(2 * SHORT_BYTES_MAX);
 
-/** The string in `bytes[start, end)`, a character for each byte; `undefined` if it is malformed. */
+/** Decodes `bytes[start, end)` to a Latin-1 string. Returns `undefined` if it is malformed. */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
   const short = end - start <= SHORT_BYTES_MAX;
   const output = short ? scratch : Buffer.allocUnsafe(Math.ceil(((end - start) * 8) / 5));
