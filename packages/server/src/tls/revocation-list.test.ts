@@ -7,7 +7,7 @@ import { Authority, toDer } from "./testing/authority.ts";
 
 const authority = new Authority();
 
-test("reads the serial numbers as node writes them, from PEM and from DER", () => {
+test("reads serial numbers in Node's format, from PEM and from DER", () => {
   const issued = Array.from({ length: 300 }, () => authority.issue());
   const list = authority.revoke(issued.map(({ serial }) => serial));
   const expected = new Set(issued.map(({ cert }) => new X509Certificate(cert).serialNumber));
@@ -15,7 +15,7 @@ test("reads the serial numbers as node writes them, from PEM and from DER", () =
   assert.deepEqual(readRevokedSerials(toDer(list)), expected);
 });
 
-test("one file may hold the lists of several authorities", () => {
+test("one file may hold the lists of several CAs", () => {
   const serials = [Buffer.of(1), Buffer.of(2)];
   const lists = serials.map((serial, index) => new Authority(`${index}`).revoke([serial]));
   const expected = new Set(["01", "02"]);
@@ -29,7 +29,7 @@ test("a list may be empty", () => {
   assert.deepEqual(readRevokedSerials(Buffer.from(authority.revoke([]))), new Set());
 });
 
-test("anything else in the file is refused", () => {
+test("any other data in the file is rejected", () => {
   assert.throws(() => readRevokedSerials(Buffer.from(authority.cert)), RangeError);
   const whole = toDer(authority.revoke([Buffer.of(1)]));
   fc.assert(

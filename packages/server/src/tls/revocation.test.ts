@@ -11,7 +11,7 @@ const [rootCertificate, branchCertificate] = [root, branch].map(
 );
 const REVOKED = new Set(["01"]);
 
-/** A certificate without its issuers, as some releases of Node show it. */
+/** Returns a certificate without its issuers, as some Node releases expose it. */
 function alone(issuer: Authority): X509Certificate {
   return new X509Certificate(issuer.issue().cert);
 }
@@ -28,7 +28,7 @@ const hidden: [what: string, issuer: Authority, trusted: X509Certificate, isRefu
   ],
 ];
 for (const [what, issuer, trusted, isRefused] of hidden) {
-  test(`a certificate ${what} without its issuers is ${isRefused ? "refused" : "accepted"}`, () => {
+  test(`a certificate ${what} without its issuers is ${isRefused ? "rejected" : "accepted"}`, () => {
     const problem = revocationProblem(alone(issuer), REVOKED, [trusted]);
     const expected = "tls: cannot tell whether an intermediate certificate is revoked";
     assert.equal(problem?.message, isRefused ? expected : undefined);

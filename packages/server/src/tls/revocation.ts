@@ -1,12 +1,15 @@
 /** Checks whether a certificate or one of its intermediate certificates was revoked. */
 import { X509Certificate } from "node:crypto";
 
-/** A certificate with its issuers: an `X509Certificate`, or Node's other form for outgoing connections. */
+/**
+ * A certificate linked to its issuers: an `X509Certificate`, or the legacy object that Node uses for outgoing
+ * connections.
+ */
 export interface ChainLink {
   readonly serialNumber: string;
   /** In DER. */
   readonly raw: Buffer;
-  /** The certificate of a root authority may refer to itself. */
+  /** A root CA certificate may refer to itself. */
   readonly issuerCertificate?: ChainLink | undefined;
 }
 
@@ -24,7 +27,7 @@ function isSignedBy(certificate: X509Certificate, authority: X509Certificate): b
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
-/** True if the chain reaches one of the authorities. */
+/** Reports whether the chain reaches one of the trusted CAs. */
 function isWhole(chain: readonly ChainLink[], authorities: readonly X509Certificate[]): boolean {
   return chain.some(({ raw }) => {
     const certificate = new X509Certificate(raw);
@@ -33,9 +36,8 @@ function isWhole(chain: readonly ChainLink[], authorities: readonly X509Certific
 }
 
 /**
- * `revoked` contains serial numbers. Without `authorities`, those of the system are trusted. If Node
- * does not show a certificate's whole chain, the certificate is refused: the missing part may be
- * revoked.
+ * `revoked` contains serial numbers. If `caCertificates` is empty, the system CAs are trusted. A certificate
+ * whose full chain Node does not expose is rejected, because the missing part may be revoked.
  */
 export function revocationProblem(
   certificate: ChainLink,

@@ -1,4 +1,4 @@
-/** Creates a member's own certificate (`--auto-tls`, `--peer-auto-tls`). */
+/** Creates a member's self-signed certificate (`--auto-tls`, `--peer-auto-tls`). */
 import { generateKeyPair, type KeyObject } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { replaceFile, tryStat } from "../env/file-io.ts";
@@ -31,7 +31,7 @@ function createKeyPair(): Promise<KeyPair> {
   });
 }
 
-/** Returns the files of an earlier start, however old they are, or creates new ones. */
+/** Returns the files from an earlier start, regardless of their age, or creates new ones. */
 export async function ensureSelfSigned(
   options: SelfSignedOptions,
   env: Pick<Env, "clock" | "fs" | "log" | "random">,
@@ -53,7 +53,7 @@ export async function ensureSelfSigned(
       publicKey,
       hosts: options.hosts,
       usages: ["server", "client"],
-      // Lets clients use the file as their trusted authority.
+      // Lets clients use the file as their trusted CA.
       isAuthority: true,
     },
     privateKey,
@@ -62,6 +62,6 @@ export async function ensureSelfSigned(
   await createPrivateDirectory(env.fs, directory);
   await replaceFile(env.fs, directory, "key.pem", Buffer.from(key));
   await replaceFile(env.fs, directory, "cert.pem", Buffer.from(certificate));
-  env.log.info("made a certificate", { path: pair.certFile, hosts: options.hosts });
+  env.log.info("created a self-signed certificate", { path: pair.certFile, hosts: options.hosts });
   return pair;
 }

@@ -1,4 +1,4 @@
-/** An authority whose key this member has, so that it can sign the certificates of new members. */
+/** A CA whose private key this member holds, so that it can sign the certificates of joining members. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
@@ -10,14 +10,14 @@ import { contextTag, encode, readElement, readElements } from "./der.ts";
 
 const SERIAL_BYTES = 16;
 const OTHERS = 0o007;
-/** Clocks differ a little, and a certificate is used at once. */
+/** Certificates are backdated, because they are used immediately and clocks may be skewed. */
 const EARLIER_MS = 60 * 60 * 1000;
 
 export interface Signing {
   readonly publicKey: KeyObject;
   readonly commonName: string;
   readonly hosts: readonly string[];
-  /** By default, the certificate is valid as long as the authority's. */
+  /** Defaults to the expiry of the CA certificate. */
   readonly notAfterMs?: number;
 }
 
@@ -37,8 +37,8 @@ export class SigningAuthority {
   }
 
   /**
-   * Reads the key, and finds its certificate in the files of trusted authorities. Rejects with
-   * `CertificateError`. `isOwnCopy` is true for the key that the member stored when it joined.
+   * Reads the key and finds its certificate in the trusted CA files. Rejects with `CertificateError`.
+   * `isOwnCopy` is true for the key that the member stored when it joined.
    */
   static async open(
     keyFile: string,
@@ -57,21 +57,21 @@ export class SigningAuthority {
       if (own !== undefined) return new SigningAuthority(own, key, env);
     }
     throw new CertificateError(
-      `${keyFile} is not the key of an authority in --trusted-ca-file or --peer-trusted-ca-file`,
+      `${keyFile} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,
     );
   }
 
-  /** Its certificate in PEM. */
+  /** The CA certificate in PEM. */
   get certificate(): string {
     return this.#certificate.toString();
   }
 
-  /** Its key in PEM. */
+  /** The CA private key in PEM. */
   get key(): string {
     return this.#key.export({ type: "pkcs8", format: "pem" }).toString();
   }
 
-  /** Signs a certificate for a server that is a client, too. In PEM. */
+  /** Signs a certificate for both server and client authentication, and returns it in PEM. */
   sign({ publicKey, commonName, hosts, notAfterMs }: Signing): string {
     const { clock, random } = this.#env;
     const authoritysEndMs = parseOpensslTime(this.#certificate.validTo);
@@ -102,8 +102,9 @@ const NO_FILES = {
 };
 
 /**
- * Refuses only a key that the operator supplies and every user can access. Kubernetes' `fsGroup` grants the group
- * access to each secret, and the member's own copy gets whatever mode is applied to its volume.
+ * Rejects only an operator-supplied key that all users can access; other loose modes get a warning.
+ * Kubernetes' `fsGroup` grants group access to every secret, and the member's own copy gets whatever mode is
+ * applied to its volume.
  */
 async function checkPermissions(
   keyFile: string,
@@ -112,7 +113,7 @@ async function checkPermissions(
 ): Promise<void> {
   const shared = sharedPermissions(await fs.stat(keyFile));
   if (shared === 0) return;
-  const problem = `other users can read the authority's key ${keyFile}: run chmod 600 ${keyFile}`;
+  const problem = `other users can read the CA key ${keyFile}: run chmod 600 ${keyFile}`;
   if ((shared & OTHERS) !== 0 && !isOwnCopy) {
     throw new CertificateError(`${problem} (for a Kubernetes secret, set defaultMode: 0400)`);
   }
@@ -124,17 +125,23 @@ async function readKey(keyFile: string, { fs }: Pick<Env, "fs">): Promise<KeyObj
   try {
     return createPrivateKey(contents.keyFile ?? "");
   } catch (cause) {
-    throw new CertificateError(`${keyFile} has no private key in PEM without a password`, {
-      cause,
-    });
+    throw new CertificateError(
+      `${keyFile} does not contain an unencrypted private key in PEM format`,
+      {
+        cause,
+      },
+    );
   }
 }
 
-/** The subject as the certificate has it: a signed certificate must repeat it byte by byte. */
+/**
+ * Returns the subject exactly as encoded, because the issuer of a signed certificate must match it byte for
+ * byte.
+ */
 function subjectOf({ raw }: X509Certificate): Buffer {
   const fields = readElements(readElement(readElement(raw, 0).content, 0).content);
   // version?, serial, signature, issuer, validity, subject
   const subject = fields[fields[0]?.tag === contextTag(0, true) ? 5 : 4];
-  if (subject === undefined) throw new CertificateError("the authority has no subject");
+  if (subject === undefined) throw new CertificateError("the CA certificate has no subject");
   return encode(subject.tag, subject.content);
 }

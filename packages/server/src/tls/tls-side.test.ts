@@ -1,4 +1,4 @@
-/** Clients of every kind at a TLS port: which are admitted, and what is logged about the others. */
+/** Which clients a TLS port admits, and what it logs about the others. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
@@ -64,7 +64,7 @@ const SETTINGS: TlsSettings = {
   maxVersion: "TLSv1.3",
 };
 
-/** Issues a certificate from an intermediate authority, together with that authority's certificate. */
+/** Issues a certificate from an intermediate CA, bundled with that CA's certificate. */
 function issueBelow(issuer: Authority, options: IssueOptions = {}): ConnectionOptions {
   const { cert, key } = issuer.issue(options);
   return { cert: cert + issuer.cert, key };
@@ -72,7 +72,7 @@ function issueBelow(issuer: Authority, options: IssueOptions = {}): ConnectionOp
 
 interface Port {
   readonly fs: MemoryFileSystem;
-  /** The clock for the files; timeouts of sockets use the real one. */
+  /** The clock for reloading files. Socket timeouts use the real clock. */
   readonly clock: ManualClock;
   readonly rejections: LogFields[];
   readonly number: number;
@@ -170,7 +170,7 @@ const clients: [name: string, options: ConnectionOptions, error: RegExp | undefi
 ];
 for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   for (const [name, options, error] of clients) {
-    test(`${maxVersion}: a client ${name} is ${error ? "refused" : "served"}`, async () => {
+    test(`${maxVersion}: a client ${name} is ${error ? "rejected" : "served"}`, async () => {
       const port = await open();
       assert.equal(await port.greets({ ...options, maxVersion }), error === undefined);
       assert.equal(port.rejections.length, error ? 1 : 0);
@@ -210,7 +210,7 @@ const restrictions: [Partial<TlsSettings>, options: ConnectionOptions, isServed:
 ];
 for (const [index, [settings, options, isServed]] of restrictions.entries()) {
   const [restriction] = Object.entries(settings);
-  test(`restriction ${index}, ${restriction?.join(" ")}: ${isServed ? "served" : "refused"}`, async () => {
+  test(`restriction ${index}, ${restriction?.join(" ")}: ${isServed ? "served" : "rejected"}`, async () => {
     const port = await open(settings);
     assert.equal(await port.greets(options), isServed);
     await port.close();
@@ -232,7 +232,7 @@ const dials: [what: string, settings: Partial<TlsSettings>, isGreeted: boolean][
   ],
 ];
 for (const [what, settings, isGreeted] of dials) {
-  test(`a member connects with ${what}: ${isGreeted ? "greeted" : "refused"}`, async () => {
+  test(`a member connects with ${what}: ${isGreeted ? "accepted" : "rejected"}`, async () => {
     const port = await open({ side: "peer", allowedNames: ["dialler"] });
     const env = { clock: new ManualClock(), fs: await createFiles(), log: silentLog };
     const side = await TlsSide.open({ ...SETTINGS, side: "peer", ...settings }, env);
@@ -256,7 +256,7 @@ test("a member does not connect to one whose intermediate certificate is revoked
   await port.close();
 });
 
-test("clients cannot present another certificate in a second handshake", async () => {
+test("clients cannot present a different certificate by renegotiating", async () => {
   const port = await open({}, (socket) => socket.resume());
   const host = { host: "127.0.0.1", port: port.number, ca: authority.cert };
   const socket = connect({ ...host, ...authority.issue(), maxVersion: "TLSv1.2" });
@@ -272,7 +272,7 @@ test("clients cannot present another certificate in a second handshake", async (
 });
 
 for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-  test(`${maxVersion}: a client must present its certificate again in every connection`, async () => {
+  test(`${maxVersion}: a client must present its certificate on every connection`, async () => {
     const port = await open();
     const client = { ...authority.issue(), maxVersion };
     const sessions: Buffer[] = [];
@@ -289,7 +289,7 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   });
 }
 
-/** A connection that sends only the first write at once. `sendAndReset` sends the rest and resets it. */
+/** A connection that sends only its first write immediately. `sendAndReset` sends the rest and resets it. */
 function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset: () => void } {
   const raw = connectTcp(port, "127.0.0.1");
   const held: Buffer[] = [];
@@ -311,7 +311,7 @@ function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset:
   return { pipe, sendAndReset };
 }
 
-test("the client's address is checked even if the client disconnects at once", async () => {
+test("the client's address is checked even if the client disconnects immediately", async () => {
   const port = await open({ checksAddress: true });
   const { pipe, sendAndReset } = holdBack(port.number);
   const stranger = authority.issue({ hosts: ["10.0.0.1"] });
@@ -328,7 +328,7 @@ test("the client's address is checked even if the client disconnects at once", a
   await port.close();
 });
 
-test("certificates, authorities and revocations are renewed while clients connect", async () => {
+test("certificates, CAs and CRLs are reloaded while clients connect", async () => {
   const port = await open();
   const [client, other] = [authority.issue(), new Authority()];
   const renew = async (files: Record<string, string>, until: () => Promise<boolean>) => {
@@ -349,7 +349,7 @@ test("certificates, authorities and revocations are renewed while clients connec
   await port.close();
 });
 
-test("many refused clients do not flood the log", async () => {
+test("many rejected clients do not flood the log", async () => {
   const port = await open();
   await Promise.all(Array.from({ length: 50 }, () => port.greets()));
   assert.equal(port.rejections.length, 10);

@@ -1,4 +1,4 @@
-/** The TLS configuration of one side, clients or peers: options for serving and for connecting to members. */
+/** The client or peer TLS configuration: options for serving and for dialing members. */
 import { constants, X509Certificate } from "node:crypto";
 import { isIPv6 } from "node:net";
 import {
@@ -22,12 +22,12 @@ import { type ChainLink, revocationProblem } from "./revocation.ts";
 const NOT_ALLOWED = new Error("client certificate authentication failed");
 
 /**
- * Node's default ciphers, without RSA key exchange. Go excludes it too: whoever obtains the key later
- * could decrypt recorded traffic, and decrypting a client's random bytes costs as much as a signature.
+ * Node's default ciphers, minus RSA key exchange. Go excludes it too: it lacks forward secrecy, and
+ * decrypting a client's random bytes costs as much as a signature.
  */
 const USUAL_CIPHERS = `${DEFAULT_CIPHERS}:!kRSA`;
 
-/** Without this option a client could present another certificate in a second handshake, unchecked. */
+/** Without this option, a client could renegotiate and present a different certificate that is never checked. */
 const ONE_HANDSHAKE = constants.SSL_OP_NO_RENEGOTIATION;
 
 export interface CertificateLeft {
@@ -43,9 +43,9 @@ export class TlsSide implements SecurePort {
   readonly #certificates: RenewedCertificates;
   readonly #rejections: RejectionLog;
   readonly #revocationProblem: (certificate: ChainLink) => Error | undefined;
-  /** Options of the listening ports. */
+  /** Options for listeners. */
   readonly options: () => TlsOptions;
-  /** Options of connections to members. */
+  /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
   readonly refusal: SecurePort["refusal"];
 
@@ -68,7 +68,7 @@ export class TlsSide implements SecurePort {
     if (this.#asksForCertificate) this.refusal = (client) => this.#refuse(client);
   }
 
-  /** Rejects with `CertificateError` when the files that `settings` name cannot be used. */
+  /** Rejects with `CertificateError` if the files in `settings` are unusable. */
   static async open(
     settings: TlsSettings,
     env: Pick<Env, "clock" | "fs" | "log">,
@@ -83,7 +83,7 @@ export class TlsSide implements SecurePort {
     this.#rejections.add(rejection);
   }
 
-  /** The days left for each certificate in use. */
+  /** Returns the days until expiry for each certificate in use. */
   certificatesLeft(): CertificateLeft[] {
     const { side } = this.#settings;
     const nowMs = this.clock.wallMs();
@@ -102,8 +102,7 @@ export class TlsSide implements SecurePort {
 
   #context(pair: CertificatePair | undefined, { ca }: Certificates): SecureContextOptions {
     const { ciphers, minVersion, maxVersion } = this.#settings;
-    // Go trusts every certificate in the file, even one signed by another authority; by default Node
-    // trusts only root certificates.
+    // Go trusts every certificate in the file, even an intermediate CA. By default, Node trusts only roots.
     const trust = { ca, allowPartialTrustChain: true, secureOptions: ONE_HANDSHAKE };
     return { ...pair, ...trust, minVersion, maxVersion, ciphers: ciphers || USUAL_CIPHERS };
   }
@@ -113,8 +112,7 @@ export class TlsSide implements SecurePort {
       ...this.#context(latest.served, latest),
       requestCert: this.#asksForCertificate,
       rejectUnauthorized: true,
-      // A resumed session would skip the checks of the certificate's dates and of its intermediate
-      // certificates.
+      // A resumed session would skip the checks on the certificate's validity period and its intermediates.
       ...(this.#asksForCertificate && {
         secureOptions: ONE_HANDSHAKE | constants.SSL_OP_NO_TICKET,
       }),
@@ -124,7 +122,7 @@ export class TlsSide implements SecurePort {
   #dial(latest: Certificates): ConnectionOptions {
     return {
       secureContext: createSecureContext(this.#context(latest.dialled, latest)),
-      // No authority vouches for a member's self-signed certificate.
+      // A member's self-signed certificate has no CA to verify it against.
       rejectUnauthorized: !this.#settings.isSelfMade,
       checkServerIdentity: (host, certificate) => {
         const parsed = new X509Certificate(certificate.raw);
@@ -139,7 +137,7 @@ export class TlsSide implements SecurePort {
     };
   }
 
-  /** Decides about a client whose certificate is signed by a trusted authority. */
+  /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */
   async #refuse({ certificate, host }: SecureClient): Promise<Error | undefined> {
     if (certificate === undefined) return NOT_ALLOWED;
     const revocation = this.#revocationProblem(certificate);

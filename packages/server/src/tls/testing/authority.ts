@@ -1,4 +1,4 @@
-/** An authority for tests: issues and revokes certificates. */
+/** A CA for tests that issues and revokes certificates. */
 import {
   generateKeyPairSync,
   type KeyObject,
@@ -37,7 +37,7 @@ export interface IssueOptions {
   readonly hosts?: readonly string[];
   /** Default both. */
   readonly usages?: readonly CertificateUsage[];
-  /** Default a new pair on P-256. */
+  /** Defaults to a new P-256 pair. */
   readonly keys?: KeyPairKeyObjectResult;
   /** Validity in days, beginning yesterday or at `startMs`. Default 30. */
   readonly days?: number;
@@ -56,16 +56,16 @@ function constraint(domain: string): Buffer {
 }
 
 export class Authority {
-  /** Its own certificate, in PEM. */
+  /** The CA certificate, in PEM. */
   readonly cert: string;
-  /** Serial number of its certificate. */
+  /** The serial number of the CA certificate. */
   readonly serial: Buffer = randomBytes(8);
   readonly #name: { readonly commonName: string };
   readonly #privateKey: KeyObject;
 
   /**
-   * Without `above`, the authority signs its own certificate. With `domain` it may issue certificates
-   * only for DNS names in that domain.
+   * Without `parent`, the CA is self-signed. With `domain`, it may issue certificates only for DNS names in
+   * that domain.
    */
   constructor(commonName = "an authority", above?: Authority, domain?: string) {
     const { publicKey, privateKey } = createKeys();
@@ -77,7 +77,7 @@ export class Authority {
     this.cert = (above ?? this).#sign({ ...fields, serial: this.serial }, 30);
   }
 
-  /** Its private key, in PEM. */
+  /** The CA private key, in PEM. */
   get key(): string {
     return this.#privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   }
@@ -92,12 +92,12 @@ export class Authority {
     return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(), serial };
   }
 
-  /** Issues into `folder/<name>.pem` and `folder/<name>-key.pem`. */
+  /** Issues a certificate and writes it to `directory/<name>.pem` and `directory/<name>-key.pem`. */
   issueFiles(folder: string, name: string, options: IssueOptions = {}): IssuedFiles {
     return writePair(folder, name, this.issue(options));
   }
 
-  /** Writes its own certificate to a file. */
+  /** Writes the CA certificate to a file and returns its path. */
   writeFile(folder: string): string {
     const file = join(folder, `${this.#name.commonName.replaceAll(" ", "-")}.pem`);
     writeFileSync(file, this.cert);
