@@ -103,7 +103,7 @@ test("no image is written if the store is not fully checkpointed", async () => {
   assert.equal(t.store.currentRevision, 302);
 });
 
-test("no image is written during a long write", async () => {
+test("no image is written during an incremental write", async () => {
   const t = await openFilled();
   t.store.beginLongWrite().deleteSome("k1", undefined, 10);
   await t.restart();
