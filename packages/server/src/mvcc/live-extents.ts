@@ -1,6 +1,6 @@
 /**
- * Measures the live data of a store, range by range. An LSM engine knows only how large its tables are; the difference
- * is garbage. No record is read, because bucket key-meta has their sizes.
+ * Measures the live data of a store, range by range. An LSM engine only knows its table sizes; the difference
+ * between the two is garbage. No records are read, because the key-meta bucket has their sizes.
  */
 import type { BucketSpan, FrozenView } from "../storage/backend.ts";
 import { RECORD_OVERHEAD_BYTES } from "../storage/blocks/record-block.ts";
@@ -14,11 +14,11 @@ export interface LiveExtent extends BucketSpan {
   readonly entries: number;
 }
 
-/** An extent ends when it has this much live data: about two of the engine's tables. */
+/** Live bytes per extent: about two of the engine's tables. */
 const EXTENT_BYTES = 2 * 1024 * 1024;
 const RECORD_KEY_BYTES = encodeRevision(1, 0).length;
 
-/** Cuts one bucket into adjacent extents. */
+/** Splits one bucket into adjacent extents. */
 class ExtentBuilder {
   readonly extents: LiveExtent[] = [];
   readonly #bucket: Bucket;
@@ -47,8 +47,8 @@ class ExtentBuilder {
 }
 
 /**
- * The extents of all buckets, each bucket's in order. The view must contain `revision`. Later revisions are in no
- * extent, so that they are not mistaken for garbage.
+ * Returns the extents of all buckets, in key order per bucket. The view must contain `revision`. Revisions
+ * written after the view are outside all extents, so that they are not mistaken for garbage.
  */
 export async function liveExtents(view: FrozenView, revision: number): Promise<LiveExtent[]> {
   const records = new ExtentBuilder(buckets.keyValue);

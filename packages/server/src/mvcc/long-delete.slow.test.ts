@@ -7,7 +7,10 @@ import { describe, hastyClock, TestStore } from "./testing/test-store.ts";
 
 const KEYS = 5000;
 
-/** `k…` and one key on each side; every tenth has been deleted before, every third has a lease. */
+/**
+ * Creates the `k…` keys and one key on each side. Every tenth is already deleted, and every third has a
+ * lease.
+ */
 async function filled(): Promise<TestStore> {
   const t = await TestStore.open({ clock: hastyClock(), cacheBytesMax: 50_000 });
   t.put("j", "stays");
@@ -30,7 +33,7 @@ function begin(t: TestStore, request = deletion()): LongDelete {
   return long;
 }
 
-/** Calls `each` between the turns of `work`; returns how often. */
+/** Calls `each` on every event-loop iteration until `work` finishes. Returns the number of calls. */
 async function during(work: Promise<void>, each: (turn: number) => unknown): Promise<number> {
   let isOver = false;
   let turns = 0;
@@ -43,7 +46,7 @@ async function during(work: Promise<void>, each: (turn: number) => unknown): Pro
   return turns;
 }
 
-test("a long deletion is invisible before its end, which removes all keys at once", async () => {
+test("an incremental delete is invisible until it finishes, then removes all keys at once", async () => {
   const t = await filled();
   const before = t.range("", "\0");
   const revision = t.store.currentRevision;
@@ -70,7 +73,7 @@ test("a long deletion is invisible before its end, which removes all keys at onc
   await t.close();
 });
 
-test("a crash in the middle of a long deletion leaves everything as it was", async () => {
+test("a crash during an incremental delete leaves the store unchanged", async () => {
   const t = await filled();
   const before = t.range("", "\0");
   await begin(t).run();
@@ -80,7 +83,7 @@ test("a crash in the middle of a long deletion leaves everything as it was", asy
   await t.close();
 });
 
-test("a long deletion is stored as a short one is", async () => {
+test("an incremental delete stores the same data as a synchronous one", async () => {
   const [long, short] = await Promise.all([filled(), filled()]);
   const work = begin(long);
   await work.run();
@@ -96,7 +99,7 @@ test("a long deletion is stored as a short one is", async () => {
   await Promise.all([long.close(), short.close()]);
 });
 
-test("a long deletion goes on beside a compaction and a backup's view", async () => {
+test("an incremental delete runs concurrently with a compaction and a backup view", async () => {
   const t = await filled();
   const revision = t.store.currentRevision;
   const long = begin(t);
@@ -115,7 +118,7 @@ test("a long deletion goes on beside a compaction and a backup's view", async ()
   await t.close();
 });
 
-test("a long deletion answers with the previous versions that were asked for", async () => {
+test("an incremental delete returns the previous versions if requested", async () => {
   const t = await filled();
   const expected = t.range("k", "l").kvs;
   const long = begin(t, deletion(true));
@@ -129,7 +132,7 @@ async function waitForWrite({ store }: TestStore): Promise<void> {
   await store.longWrite;
 }
 
-test("other transactions can wait for the end of a long one", async () => {
+test("other transactions can wait for an incremental write to finish", async () => {
   const t = await filled();
   assert.ok(t.store.longWrite === undefined);
   const long = begin(t);
@@ -144,7 +147,7 @@ test("other transactions can wait for the end of a long one", async () => {
   await t.close();
 });
 
-test("deletions of few keys are not long", async () => {
+test("small deletes are not incremental", async () => {
   const t = await filled();
   const one = DeleteRangeRequest.create({ key: Buffer.from("k1") });
   const few = DeleteRangeRequest.create({ key: Buffer.from("k1"), rangeEnd: Buffer.from("k2") });

@@ -1,8 +1,8 @@
 /**
- * A deletion of more keys than one turn of the event loop should take. It is one write transaction like any
- * other, but lasts many turns, and nothing else is applied meanwhile. Readers never see it half done: they read
- * at a revision, and the deletion's revision does not exist before its end. Its records are kept out of
- * checkpoints until then, so that a crash leaves the store as it was.
+ * Deletes more keys than fit in one event-loop iteration. The delete is an ordinary write transaction that
+ * spans many iterations, during which nothing else is applied. Readers never see it partially done, because
+ * its revision does not exist until it finishes. Until then its records are also excluded from checkpoints,
+ * so a crash leaves the store unchanged.
  */
 import {
   type DeleteRangeRequest,
@@ -20,21 +20,20 @@ import type { Store } from "./store.ts";
 import { TurnSlicer } from "./turn.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** A deletion of fewer keys is applied in one turn, within a few milliseconds. */
+/** Deletes of fewer keys are applied synchronously, within a few milliseconds. */
 export const LONG_DELETE_KEYS_MIN = 2048;
-/** Keys deleted between looks at the clock; fewer if `keysMin` is small. */
+/** Keys deleted between clock checks; fewer if `keysMin` is small. */
 const SLICE_KEYS = 128;
-/** Previous versions read at a time. */
+/** Previous versions read per batch. */
 const READ_KEYS = 500;
 
-/** Defines which deletions are long. */
 export interface LongBounds {
   readonly clock: Clock;
-  /** The smallest number of keys of a long deletion; usually `LONG_DELETE_KEYS_MIN`. */
+  /** The minimum number of keys for an incremental delete; usually `INCREMENTAL_DELETE_KEYS_MIN`. */
   readonly keysMin: number;
 }
 
-/** A deletion that apply runs over many turns. */
+/** A delete that is applied over many event-loop iterations. */
 export class LongDelete {
   readonly #store: Store;
   readonly #request: DeleteRangeRequest;
@@ -53,7 +52,7 @@ export class LongDelete {
     this.#slicer = new TurnSlicer(clock);
   }
 
-  /** Undefined if the range is short: the deletion can then be applied in one turn. */
+  /** Returns undefined if the range is small enough to delete synchronously. */
   static tryBegin(
     store: Store,
     request: DeleteRangeRequest,
@@ -66,7 +65,10 @@ export class LongDelete {
     return isLong ? new LongDelete(store, request, bounds) : undefined;
   }
 
-  /** Does the slow part. Until `finish`, nothing else may be applied, and the deletion must stay invisible. */
+  /**
+   * Performs the slow part. The delete stays invisible until `finish`, and nothing else may be applied in
+   * between.
+   */
   async run(): Promise<void> {
     if (this.#request.prevKv) {
       await this.#readPrevious().catch((error: unknown) => this.#noteDamage(error));
@@ -81,12 +83,12 @@ export class LongDelete {
   }
 
   /**
-   * Publishes the deletion, in this turn. Throws `UnansweredError` if a previous version for the response is
-   * damaged.
+   * Commits the delete synchronously. Throws `ResponseUnavailableError` if a previous version needed for the
+   * response is corrupt.
    */
   finish(): DeleteRangeResponse {
     const txn = this.#txn;
-    assert(txn !== undefined, "a long deletion is finished before it has run");
+    assert(txn !== undefined, "an incremental delete was finished before it ran");
     txn.end();
     if (this.#damage !== undefined) throw new UnansweredError(txn.revision, this.#damage);
     return DeleteRangeResponse.create({
@@ -96,7 +98,7 @@ export class LongDelete {
     });
   }
 
-  /** The deletion goes on despite damage here, because the other members delete the keys too. */
+  /** The delete proceeds despite local corruption, because the other members delete the keys too. */
   #noteDamage(error: unknown): void {
     if (!(error instanceof DamagedRecordError)) throw error;
     this.#damage = error;

@@ -15,7 +15,7 @@ async function filled(): Promise<TestStore> {
   return t;
 }
 
-/** The message, taken in pieces that end anywhere. */
+/** Reads the whole message in chunks with arbitrary boundaries. */
 function whole(message: LongMessage): Buffer {
   const bytes = Buffer.alloc(message.length);
   for (let start = 0, step = 1; start < bytes.length; step = (step * 7) % 1009) {
@@ -26,7 +26,7 @@ function whole(message: LongMessage): Buffer {
   return bytes;
 }
 
-test("a long range equals the plain response, and is encoded", async () => {
+test("a large range is pre-encoded and equals the plain response", async () => {
   const t = await filled();
   for (const limit of [0, 1000, KEYS, KEYS + 1]) {
     const request = rangeRequest("", "\0", { limit });
@@ -40,7 +40,7 @@ test("a long range equals the plain response, and is encoded", async () => {
   await t.close();
 });
 
-test("a long range of small records keeps little memory, and says how much", async () => {
+test("a large range of small records retains little memory and reports the amount", async () => {
   const t = await filled();
   const long = await t.store.range(rangeRequest("", "\0", { limit: 513 }));
   assert.ok(long instanceof LongRangeResponse);
@@ -49,7 +49,7 @@ test("a long range of small records keeps little memory, and says how much", asy
   await t.close();
 });
 
-test("versions that lie far apart do not keep all that lies between them", async () => {
+test("widely scattered versions do not retain the memory between them", async () => {
   const t = await TestStore.open({ cacheBytesMax: 1 });
   for (let i = 0; i < 200; i++) {
     t.put(`wanted${i}`, "value");
@@ -64,7 +64,7 @@ test("versions that lie far apart do not keep all that lies between them", async
   await t.close();
 });
 
-test("a long range that is sorted, filtered or stripped is encoded too", async () => {
+test("a large range that is sorted, filtered or keys-only is also pre-encoded", async () => {
   const t = await filled();
   const requests = [
     { sortOrder: RangeRequest_SortOrder.DESCEND },
@@ -84,7 +84,7 @@ test("a long range that is sorted, filtered or stripped is encoded too", async (
   await t.close();
 });
 
-test("long records are read a few at a time, because reading them holds the event loop", async () => {
+test("large records are read a few at a time, because reading them blocks the event loop", async () => {
   const t = await TestStore.open({ cacheBytesMax: 1 });
   for (let i = 0; i < 80; i++) t.put(`k${i}`, "v".repeat(200_000));
   await t.checkpoint();

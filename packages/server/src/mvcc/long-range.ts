@@ -1,7 +1,7 @@
 /**
- * Long results are encoded while they are sent. Encoding a hundred thousand versions at once would block the
- * event loop for much of an election timeout, and take as much memory again as their records. Stored records
- * already have the wire form, so that sending only adds the field headers.
+ * Large range responses are encoded while they are sent. Encoding 100,000 versions at once would block the
+ * event loop for much of an election timeout and double the memory use. Stored records are already in wire
+ * format, so sending only adds the field headers.
  */
 import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
@@ -11,7 +11,7 @@ import type { RangePlan, Selection } from "./range.ts";
 import { RangeMessage } from "./range-message.ts";
 import type { TurnSlicer } from "./turn.ts";
 
-/** Versions encoded between looks at the clock. */
+/** Versions encoded between clock checks. */
 const SLICE_KEYS = 128;
 
 export class LongRangeResponse implements RangeResponse {
@@ -41,7 +41,7 @@ export class LongRangeResponse implements RangeResponse {
     return this.#kvs;
   }
 
-  /** The key of the last version; there must be one. */
+  /** The key of the last version. The response must not be empty. */
   get lastKey(): Uint8Array {
     return KeyValue.decode(this.#records.at(this.#records.size - 1)).key;
   }
@@ -50,18 +50,18 @@ export class LongRangeResponse implements RangeResponse {
     return this.#records.size;
   }
 
-  /** Bytes of all `kvs` in wire form. */
+  /** Wire size of all `kvs`. */
   get bytes(): number {
     return this.#records.fieldBytes;
   }
 
-  /** The same versions with other fields beside them, in place of this response. */
+  /** Returns a response with the same records and the given fields. It replaces this response. */
   with(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LongRangeResponse {
     const { header, more = false, count = 0 } = fields;
     return new LongRangeResponse(header, { more, count }, this.#records);
   }
 
-  /** The whole message in wire form. Call it only once, because sending the message releases its records. */
+  /** Returns the message in wire format. Call it only once, because sending the message releases its records. */
   encode(): LongMessage {
     const { header, more, count } = this;
     const head = RangeResponse.encode(RangeResponse.create(header === undefined ? {} : { header }));
@@ -70,7 +70,7 @@ export class LongRangeResponse implements RangeResponse {
   }
 }
 
-/** The response to a plan that `isAsStored`, whose records have all been read. */
+/** Builds the response for an `isPassThrough` plan whose records have all been read. */
 export function finishLongRange(
   { currentRevision }: RangePlan,
   { total, hasMore }: Selection,
@@ -81,7 +81,7 @@ export function finishLongRange(
   return new LongRangeResponse(header, { more: hasMore, count: total }, records);
 }
 
-/** Makes a long response of one that was sorted, filtered or stripped of its values. */
+/** Encodes, in time slices, a response that was sorted, filtered or stripped of its values. */
 export async function encodeLongRange(
   response: RangeResponse,
   pool: SlabPool,

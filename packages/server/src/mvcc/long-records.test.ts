@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SlabArena } from "../lib/slab-arena.ts";
 import { LongRecords, recordSlabs } from "./long-records.ts";
 
-test("records of all lengths are found at their places, whatever the order they are set in", () => {
+test("records of any length can be read by index, regardless of the order in which they are set", () => {
   const lengths = [10, 0, 300_000, 200_000, 100_000, 1];
   const record = (at: number) => Buffer.alloc(lengths[at]!, at + 1);
   const records = new LongRecords(recordSlabs());
@@ -15,13 +15,13 @@ test("records of all lengths are found at their places, whatever the order they 
   }
 });
 
-test("a record of no bytes is found behind one that fills its slab", () => {
+test("an empty record can be read after one that fills its slab", () => {
   const records = new LongRecords(recordSlabs());
   for (const bytes of [256 * 1024, 0, 300_000, 0]) records.push(Buffer.alloc(bytes));
   for (const at of [1, 3]) assert.equal(records.at(at).length, 0);
 });
 
-test("trimming leaves records at their places, and keeps little more memory than they need", () => {
+test("trimming preserves the records and retains little extra memory", () => {
   const pool = recordSlabs();
   const records = new LongRecords(pool);
   for (const bytes of [100, 200_000, 60_000, 30_000]) records.push(Buffer.alloc(bytes, bytes));
@@ -36,7 +36,7 @@ test("trimming leaves records at their places, and keeps little more memory than
   assert.ok(records.keptBytes < 20_000);
 });
 
-test("records are copied, whether they are there at once or set later", () => {
+test("records are copied whether they are pushed or set later", () => {
   const records = new LongRecords(recordSlabs());
   const given = Buffer.from("given");
   records.push(given);
@@ -53,7 +53,7 @@ test("records are copied, whether they are there at once or set later", () => {
   assert.deepEqual(texts, ["given", "read", ""]);
 });
 
-test("there is room for any number of them", () => {
+test("the buffer grows to any number of records", () => {
   const records = new LongRecords(recordSlabs());
   const text = (at: number): string => `record ${at}`;
   for (let at = 0; at < 5000; at++) records.push(at % 2 === 0 ? Buffer.from(text(at)) : undefined);
@@ -61,7 +61,7 @@ test("there is room for any number of them", () => {
   for (let at = 0; at < 5000; at++) assert.equal(Buffer.from(records.at(at)).toString(), text(at));
 });
 
-test("released memory is used again, and its records cannot be read", () => {
+test("released memory is reused, and its records cannot be read", () => {
   const pool = recordSlabs();
   const records = new LongRecords(pool);
   records.push(Buffer.from("record"));
@@ -77,7 +77,7 @@ test("reading a record that was never set fails", () => {
   assert.throws(() => records.at(0), /not there/);
 });
 
-test("a large record that is in memory is not copied, unless it would keep much more there", () => {
+test("a large in-memory record is not copied, unless it would retain much more memory", () => {
   const pool = recordSlabs();
   const records = new LongRecords(pool);
   const page = Buffer.alloc(100_000, 7);
@@ -94,7 +94,7 @@ test("a large record that is in memory is not copied, unless it would keep much 
   assert.deepEqual(own, Buffer.alloc(19_000, 1));
 });
 
-/** Records of a read, each in a piece of `memory` that has `gap` bytes more. */
+/** Simulates a read: each record is in an allocation from `memory` with `gap` extra bytes. */
 function readInto(memory: SlabArena, gap: number): Uint8Array[] {
   return Array.from({ length: 100 }, (_none, at) =>
     memory
@@ -104,7 +104,7 @@ function readInto(memory: SlabArena, gap: number): Uint8Array[] {
   );
 }
 
-test("records stay where they were read if they fill half of that memory", () => {
+test("records are not copied if they fill half of the memory they were read into", () => {
   for (const [gap, isKept] of [
     [100, true],
     [20_000, false],

@@ -1,8 +1,8 @@
 /**
- * The records of a long result, by position, in a few large buffers that are reused. A hundred thousand small
- * buffers would live until the response is complete. Each garbage collection until then would copy them all, and
- * block the event loop for milliseconds. Small records are copied into these buffers. Large ones stay where they
- * were read, or where they are in memory anyway, and are sent from there.
+ * Holds the records of a large result, by index, in a few large pooled buffers. With one buffer per record,
+ * 100,000 small buffers would stay alive until the response is complete, and every garbage collection would
+ * copy them and block the event loop for milliseconds. Small records are copied into the slabs. Large ones
+ * are sent from the memory that they were read into or already occupy.
  */
 import { assert } from "../lib/assert.ts";
 import { asBuffer } from "../lib/bytes.ts";
@@ -10,21 +10,21 @@ import type { SlabArena } from "../lib/slab-arena.ts";
 import { SlabPool } from "../lib/slab-pool.ts";
 import { lengthDelimitedBytes } from "./change.ts";
 
-/** A longer record has a slab of its own. */
+/** A larger record gets its own slab. */
 const SLAB_BYTES = 256 * 1024;
-/** Kept for the next long result: 32 MiB. */
+/** Up to 32 MiB is pooled for later results. */
 const POOLED_SLABS_MAX = 128;
 
-/** By default, a pool for all long results of a store. */
+/** Creates a slab pool. The default size suits a pool shared by all large results of a store. */
 export function recordSlabs(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
   return new SlabPool(SLAB_BYTES, slabsMax);
 }
 
-/** Shorter records are copied when they are already in memory. */
+/** Smaller in-memory records are copied rather than referenced. */
 const KEPT_RECORD_BYTES_MIN = 8 * 1024;
-/** Shorter parts are copied when they are sent. */
+/** Smaller ranges of bytes are copied when sent. */
 const LENT_BYTES_MIN = 4 * 1024;
-/** Records that fill a smaller part of their memory are copied, so that the rest is free again. */
+/** Records that fill less than this fraction of their arena are copied, so that the arena can be released. */
 const FILLED_MIN = 0.5;
 
 const PLACES_MIN = 64;
@@ -33,21 +33,21 @@ const MISSING = -1;
 
 export class LongRecords {
   readonly #pool: SlabPool;
-  /** Slabs, and records that lie elsewhere. */
+  /** Slabs and externally owned records. */
   readonly #slabs: Buffer[] = [];
-  /** Numbers of the records that lie elsewhere. */
+  /** Indexes of the externally owned entries in `#slabs`. */
   readonly #foreign = new Set<number>();
-  /** Number of the slab that takes the next record; −1 if there is none. */
+  /** Index of the slab that receives the next record; −1 if there is none. */
   #open = -1;
-  /** By place: number of the slab × SLAB_BYTES + offset in it; or `MISSING`. */
+  /** Per record: slab index × SLAB_BYTES + offset in the slab, or `MISSING`. */
   #starts = new Float64Array(PLACES_MIN);
   #lengths = new Uint32Array(PLACES_MIN);
   #size = 0;
-  /** Bytes that the records take as fields of a message. */
+  /** Total size of the records encoded as protobuf fields. */
   fieldBytes = 0;
   /** Used bytes of the open slab. */
   #used = 0;
-  /** True if `lend` has returned a view of a slab, which must then not be released before it is sent. */
+  /** True once a view of a slab has been borrowed. The slabs must then be retained until the view is sent. */
   isLent = false;
 
   constructor(pool: SlabPool) {
@@ -58,15 +58,13 @@ export class LongRecords {
     return this.#size;
   }
 
-  /** Bytes of memory that slabs and tables take. */
+  /** Memory used by the slabs and offset tables. */
   get keptBytes(): number {
     const placeBytes = this.#starts.byteLength + this.#lengths.byteLength;
     return this.#slabs.reduce((bytes, slab) => bytes + slab.length, placeBytes);
   }
 
-  /**
-   * Adds a position with its record, whose bytes never change; undefined if `set` gives the record later.
-   */
+  /** Appends a record, which must be immutable. Pass undefined to provide it later with `set`. */
   push(record: Uint8Array | undefined): void {
     if (this.#size === this.#starts.length) this.#grow();
     const at = this.#size++;
@@ -82,7 +80,7 @@ export class LongRecords {
     }
   }
 
-  /** The positions that have no record yet. */
+  /** Returns the indexes that have no record yet. */
   missing(): number[] {
     const places: number[] = [];
     for (let at = 0; at < this.#size; at++) {
@@ -91,10 +89,11 @@ export class LongRecords {
     return places;
   }
 
-  /** Copies the record to a position. */
+  /** Copies the record to index `at`. */
   set(at: number, record: Uint8Array): void {
     const slab = this.#slabs[this.#open];
-    // No record, not even an empty one, begins at the end of a slab: `at` would look for it in the next slab.
+    // Not even an empty record may start at the end of a slab, because `at` would look for it in the next
+    // slab.
     const hasRoom = this.#used < SLAB_BYTES;
     const fits = slab !== undefined && hasRoom && this.#used + record.length <= slab.length;
     const target = fits ? slab : this.#addSlab(record.length);
@@ -105,8 +104,8 @@ export class LongRecords {
   }
 
   /**
-   * Sets the records of some positions. Records that lie in `memory`, and fill half of it, stay there: its slabs
-   * then belong to this object. Otherwise `memory` can be released.
+   * Sets the records at `indexes`. If they fill at least half of `memory`, this object takes ownership of its
+   * slabs instead of copying. Otherwise the caller can release `memory`.
    */
   setAll(places: readonly number[], records: readonly Uint8Array[], memory: SlabArena): void {
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
@@ -134,16 +133,16 @@ export class LongRecords {
     return this.#lengths[at]!;
   }
 
-  /** A view of the record, valid until `release`. */
+  /** Returns a view of the record, valid until `release`. */
   at(at: number): Uint8Array {
     const start = this.#starts[at]!;
     const slab = this.#slabs[Math.floor(start / SLAB_BYTES)];
-    assert(slab !== undefined, "a record is not there");
+    assert(slab !== undefined, "the record is missing");
     const offset = start % SLAB_BYTES;
     return slab.subarray(offset, offset + this.#lengths[at]!);
   }
 
-  /** Copies `count` bytes of a record, from its `offset` on, to `target` at `start`. */
+  /** Copies `count` bytes of a record, starting at `offset`, into `target` at `start`. */
   copy(at: number, offset: number, count: number, target: Uint8Array, start: number): void {
     const place = this.#starts[at]!;
     const slab = this.#slabs[Math.floor(place / SLAB_BYTES)]!;
@@ -152,8 +151,8 @@ export class LongRecords {
   }
 
   /**
-   * A view of up to `count` bytes of a record, from its `offset` on, valid until `release` if `isLent` is true
-   * afterwards, or else for ever. Undefined if a copy is cheaper.
+   * Returns a view of `count` bytes of a record starting at `offset`, or undefined if copying is cheaper. The
+   * view is valid until `release` if `isBorrowed` is true afterward, and indefinitely otherwise.
    */
   lend(at: number, offset: number, count: number): Buffer | undefined {
     if (count < LENT_BYTES_MIN) return undefined;
@@ -164,7 +163,7 @@ export class LongRecords {
     return this.#slabs[number]!.subarray(start, start + count);
   }
 
-  /** To be called after the last record. Replaces an open slab that is mostly empty by a smaller copy. */
+  /** Call after the last record. Replaces a mostly empty open slab with a smaller copy. */
   trim(): void {
     const slab = this.#slabs[this.#open];
     if (slab !== undefined && this.#used < slab.length / 2) {
@@ -175,7 +174,7 @@ export class LongRecords {
     }
   }
 
-  /** Gives the memory back to the pool; no view that `at` returned may be in use. */
+  /** Returns the memory to the pool. No view returned by `at` may still be in use. */
   release(): void {
     for (const [number, slab] of this.#slabs.entries()) {
       if (!this.#foreign.has(number)) this.#pool.give(slab);
@@ -203,7 +202,7 @@ export class LongRecords {
   }
 }
 
-/** True if the record is large, and keeps little more than itself in memory. */
+/** True if the record is large and referencing it retains little additional memory. */
 function isLendable({ length, buffer }: Uint8Array): boolean {
   return length >= KEPT_RECORD_BYTES_MIN && buffer.byteLength <= 2 * length;
 }

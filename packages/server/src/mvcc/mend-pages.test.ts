@@ -20,7 +20,7 @@ async function openStore(): Promise<TestStore> {
 
 const all = (t: TestStore): string[] => describe(t.range("a", "z").kvs);
 
-test("a running store writes damaged metadata anew before others read it", async () => {
+test("a running store repairs corrupt metadata before it is read", async () => {
   const [t, whole] = [await openStore(), await openStore()];
   for (const first of [2, 6]) {
     await t.damagePage(first);
@@ -38,7 +38,7 @@ test("a running store writes damaged metadata anew before others read it", async
   await whole.close();
 });
 
-test("a key whose value is damaged, too, is still deleted with its lease", async () => {
+test("a key whose value is also corrupt is still deleted with its lease", async () => {
   const t = await openStore();
   await t.damage(4);
   await t.damagePage(2);
@@ -49,7 +49,7 @@ test("a key whose value is damaged, too, is still deleted with its lease", async
   await t.close();
 });
 
-test("a compaction with damaged metadata has the same result as without damage", async () => {
+test("a compaction gives the same result with corrupt and intact metadata", async () => {
   for (const first of [2, 6]) {
     const [t, whole] = [await openStore(), await openStore()];
     await t.damagePage(first);
@@ -67,10 +67,10 @@ test("a compaction with damaged metadata has the same result as without damage",
   }
 });
 
-test("a start restores compacted metadata from the records, and is refused where deletions may be missing", async () => {
+test("startup rebuilds compacted metadata from the records, and fails if tombstones may be missing", async () => {
   const t = await openStore();
   await t.store.compact(9);
-  // Pages are joined, so that one is below the compaction only if another follows.
+  // Pages are merged, so a page is below the compaction only if another page follows it.
   t.put("e", "e1");
   t.put("f", "f1");
   await t.checkpoint();

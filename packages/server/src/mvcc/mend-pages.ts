@@ -1,7 +1,7 @@
 /**
- * Writes damaged pages of bucket key-meta anew. A running member takes their content from its index and from
- * the records. A start has only the records, which are sufficient for a time without deletions: that is the
- * time before the last compaction.
+ * Rebuilds corrupt pages of the key-meta bucket. A running member rebuilds them from its index and the
+ * records. At startup only the records are available. They suffice for revisions without tombstones, that is,
+ * those below the last compaction.
  */
 import { KeyValue } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
@@ -21,7 +21,7 @@ const SLICE_KEYS = 256;
 const READ_RECORDS = 256;
 const PAGE_BYTES = 8 * 1024;
 
-/** A damaged page. It held all revisions from its key up to the next page. */
+/** A corrupt page. It held all revisions from its key up to the next page. */
 interface Gap {
   readonly key: Uint8Array;
   readonly below: Uint8Array | undefined;
@@ -34,7 +34,7 @@ interface Version {
   /** Both are 0 for a tombstone. */
   readonly createRevision: number;
   readonly version: number;
-  /** Known only of a key's newest version. */
+  /** Known only for a key's newest version. */
   readonly lease: bigint;
 }
 
@@ -44,8 +44,8 @@ interface Entry {
 }
 
 /**
- * Does work that reads pages. If damaged pages make it fail, mends them and does the work again. No compaction
- * may change pages meanwhile.
+ * Runs `work`, which reads pages. If it fails on corrupt pages, repairs them and retries once. No compaction
+ * may modify pages concurrently.
  */
 export async function mendingPages<T>(
   state: StoreState,
@@ -60,7 +60,7 @@ export async function mendingPages<T>(
   }
 }
 
-/** True if any page is damaged. */
+/** True if any page is corrupt. */
 export async function needsMending(tools: CompactionTools): Promise<boolean> {
   const view = await tools.freeze();
   try {
@@ -70,14 +70,17 @@ export async function needsMending(tools: CompactionTools): Promise<boolean> {
   }
 }
 
-/** Mends damaged pages; false if nothing was mended. No compaction may change pages meanwhile. */
+/**
+ * Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages
+ * concurrently.
+ */
 export async function mendPages(state: StoreState, tools: CompactionTools): Promise<boolean> {
   const slicer = new TurnSlicer(tools.clock, tools.foreground);
   for (;;) {
     const { currentRevision } = state;
     const view = await tools.freeze();
     try {
-      // A version that was written meanwhile is in the last page, or in a page that the view does not have.
+      // A concurrently written version is either in the last page or in a page outside the view.
       const isExact = currentRevision === state.currentRevision;
       const gaps = await findGaps(view, slicer);
       if (gaps.length === 0 || tools.isAbandoned()) return false;
@@ -90,7 +93,7 @@ export async function mendPages(state: StoreState, tools: CompactionTools): Prom
         const known = new Set(entries.map(({ revision }) => bytesToKey(revision)));
         const { records } = await recordsIn(view, gap);
         writePages(state.backend, gap, entries);
-        // A compaction has removed the other records from the index, so they are deleted.
+        // Delete the remaining records, which a compaction has already removed from the index.
         for (const [revision] of records) {
           if (!known.has(bytesToKey(revision))) state.backend.delete(buckets.keyValue, revision);
         }
@@ -102,7 +105,10 @@ export async function mendPages(state: StoreState, tools: CompactionTools): Prom
   }
 }
 
-/** Mends pages before there is an index. False if the records do not have all that the damaged pages held. */
+/**
+ * Repairs pages before the index is loaded. Resolves to false if the records are insufficient to rebuild
+ * them.
+ */
 export async function mendPagesFromRecords(backend: Backend): Promise<boolean> {
   const applied = backend.loadApplied();
   const compacted = readCompactRevision(backend, finishedCompactKey);
@@ -173,8 +179,8 @@ async function entriesOf(state: StoreState, versions: readonly Version[]): Promi
 }
 
 /**
- * The length of a damaged record is unknown, but no reader gets it. The newest version must keep its lease: all members
- * delete the key when that ends.
+ * The length of a corrupt record is unknown, which is harmless because it is never served. The newest version
+ * must keep its lease, because all members delete the key when the lease expires.
  */
 function entryOf(put: Version, record: Uint8Array | undefined): Entry {
   const { main, sub } = put;

@@ -2,10 +2,10 @@ import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { RecordWalk } from "../storage/backend.ts";
 import { isRevisionAt, revisionMain, revisionSub } from "./revision.ts";
 
-/** Walks bucket key-value for a caller that knows, in order, which records must exist. */
+/** Scans the key-value bucket for a caller that looks up the expected records in order. */
 export class OrderedRecords {
   readonly #walk: RecordWalk;
-  /** A record that was read but not asked for yet. */
+  /** A record that has been read but not yet requested. */
   #next: EntrySlice | undefined = undefined;
   #isOver = false;
 
@@ -14,8 +14,8 @@ export class OrderedRecords {
   }
 
   /**
-   * The record of a revision above all earlier ones; undefined if it is damaged. A promise if it must be read
-   * first.
+   * Returns the record at a revision, or undefined if it is corrupt. Revisions must be requested in ascending
+   * order. Returns a promise if a read is needed.
    */
   find(main: number, sub: number): EntrySlice | undefined | Promise<EntrySlice | undefined> {
     let next = this.#next ?? this.#walk.take();

@@ -1,6 +1,6 @@
 /**
- * A range response while it is sent: the fields before `kvs`, one field for each record, then the remaining
- * fields. Protobuf allows any order.
+ * Streams an encoded range response: the fields before `kvs`, one field per record, then the remaining
+ * fields. Protobuf allows fields in any order.
  */
 import type { LentMemory, LongMessage } from "../lib/long-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
@@ -14,15 +14,15 @@ export class RangeMessage implements LongMessage {
   readonly keptBytes: number;
   readonly #records: LongRecords;
   readonly #tail: Uint8Array;
-  /** What comes before the next byte of a record: fields beside `kvs`, or a tag and a length. */
+  /** Bytes to emit before the next record byte: either non-`kvs` fields or a tag and length. */
   #part: Uint8Array;
-  /** Number of the next record. */
+  /** Index of the next record. */
   #next = 0;
-  /** Bytes that are left of the record before it. */
+  /** Bytes of the current record that have not been emitted yet. */
   #rest = 0;
   #left: number;
 
-  /** Owns the records from here on, and releases them when the last byte is taken, unless some are lent. */
+  /** Takes ownership of the records and releases them after the last byte, unless some have been borrowed. */
   constructor(head: Uint8Array, records: LongRecords, tail: Uint8Array) {
     this.length = head.length + records.fieldBytes + tail.length;
     this.keptBytes = records.keptBytes;
@@ -80,7 +80,7 @@ export class RangeMessage implements LongMessage {
     return start + count;
   }
 
-  /** Writes tag and length of the next record, or turns to the fields after the last one. */
+  /** Writes the tag and length of the next record, or moves on to the trailing fields after the last record. */
   #begin(target: Buffer, start: number, end: number): number {
     if (this.#next === this.#records.size) {
       this.#part = this.#tail;

@@ -1,6 +1,6 @@
 /**
- * Runs a planned range: synchronously for apply, or in slices that leave the event loop free. A
- * sliced read pins its revision, so writes and compactions may go on between the slices.
+ * Executes a range plan, either synchronously for apply or in time slices that yield to the event loop. A
+ * sliced read pins its revision, so writes and compactions can proceed between slices.
  */
 import type { KeyValue, RangeRequest, RangeResponse } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
@@ -15,25 +15,25 @@ import { readOrder } from "./read-order.ts";
 import type { StoreState } from "./store-state.ts";
 import { type Foreground, TurnSlicer } from "./turn.ts";
 
-/** Keys that a read may visit before it is cut into slices. */
+/** A read that visits more keys than this continues in time slices. */
 const SYNC_KEYS_MAX = 512;
-/** Keys visited between looks at the clock. */
+/** Keys visited between clock checks. */
 const SLICE_KEYS = 512;
-/** Records asked of the engine at a time, fewer if they are long: half a millisecond. */
+/** Records per engine read, fewer if they are large. A batch takes about half a millisecond. */
 const READ_BATCH = 256;
 const READ_BYTES = 2 * 1024 * 1024;
-/** The first batch is small, because nobody knows yet how long the records are. */
+/** The first batch is small, because the record size is still unknown. */
 const FIRST_BATCH = 2;
 const BATCH_GROWTH = 16;
-/** An estimate selects so many keys, and reads so many of their records. */
+/** The number of keys that an estimate selects, and the number of records that it samples. */
 const ESTIMATE_KEYS = 2048;
 const ESTIMATE_RECORDS = 16;
-/** Records decoded between looks at the clock. */
+/** Records decoded between clock checks. */
 const DECODE_KEYS = 128;
-/** Larger results do not enter the cache: one scan would empty it. */
+/** Larger results are not cached, because a single scan would flush the cache. */
 const CACHED_RECORDS_MAX = 16;
 
-/** Reads the whole range in this turn; values not in memory are read from the engine synchronously. */
+/** Reads the whole range synchronously, including values that must come from the engine. */
 export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse {
   const selection = new Selection(plan, state.cache);
   selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
@@ -48,7 +48,7 @@ export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse
   return finishRange(plan, selection, decodeAll(selection));
 }
 
-/** Estimates the memory for a result of `readRangeSync` from the number of keys and a sample of their records. */
+/** Estimates the memory needed by `readRangeSync` from the key count and a sample of the records. */
 export function estimateRange(state: StoreState, request: RangeRequest): number {
   const keysMax = request.limit > 0 ? request.limit : Infinity;
   const whole = planRange(state, request, state.currentRevision, keysMax > ESTIMATE_KEYS);
@@ -66,7 +66,10 @@ export function estimateRange(state: StoreState, request: RangeRequest): number 
   return decodedBytes(count, count * meanBytes);
 }
 
-/** Measures the memory that `estimateRange` estimates. Keeps no record, and stops once the sum exceeds `bytesMax`. */
+/**
+ * Measures the memory that `estimateRange` estimates. Retains no records and stops once the sum exceeds
+ * `bytesMax`.
+ */
 export function measureRange(state: StoreState, request: RangeRequest, bytesMax: number): number {
   const plan = planRange(state, request, state.currentRevision, false);
   const selection = new Selection(plan, state.cache);
@@ -80,14 +83,14 @@ export function measureRange(state: StoreState, request: RangeRequest, bytesMax:
   return bytes;
 }
 
-/** A read that did not end in its first slice. */
+/** A read that did not finish in its first slice. */
 interface BegunRead {
   readonly selection: Selection;
   readonly next: string | undefined;
   readonly budget: ReadMemory | undefined;
 }
 
-/** Returns a promise only if the range is long or a value is not in memory. Passes on what `budget` throws. */
+/** Returns a promise only if the range is large or a value is not in memory. Propagates errors from `budget`. */
 export function readRange(
   state: StoreState,
   plan: RangePlan,
@@ -150,7 +153,7 @@ function decodeAll(selection: Selection): KeyValue[] {
   return selection.keys.map((_key, i) => selection.keyValueAt(i));
 }
 
-/** Returns the key at which to go on; undefined when the selection is complete. */
+/** Returns the key to resume from, or undefined if the selection is complete. */
 function selectSome(
   state: StoreState,
   plan: RangePlan,
@@ -175,7 +178,7 @@ function selectSome(
     left -= keyIndex.weight;
     return selection.visit(key, keyIndex);
   };
-  // A slice can only end at a key, so that the group in which it ends is visited.
+  // A slice can only end at a key, so the group in which it ends must be visited.
   const passes = (keys: KeyGroup): boolean => left-- > 0 && selection.passes(keys);
   index.visit(start, range.end, visit, passes);
   return next;
@@ -196,7 +199,7 @@ async function readMissing(
           () => slicer.pause(),
         )
       : missing;
-  // Memory that a long selection does not keep is free again after each batch.
+  // Memory that a large selection does not retain is released after each batch.
   const memory = selection.long === undefined ? undefined : new SlabArena(state.slabs);
   const read = state.repeatedReads.begin();
   try {
@@ -227,14 +230,15 @@ async function readMissing(
   }
 }
 
-/** Returns how many records to read next if they are as long as these. */
+/** Returns the size of the next batch, assuming records of the same average length. */
 function nextBatch(records: number, bytes: number): number {
   const count = Math.floor((READ_BYTES * records) / Math.max(bytes, 1));
   return Math.max(1, Math.min(count, records * BATCH_GROWTH, READ_BATCH));
 }
 
 /**
- * The key and revision of a position. A long selection keeps no keys, so that the range is walked to find one.
+ * Returns the key and revision at a position. A large selection stores no keys, so this scans the range for
+ * it.
  */
 async function versionAt(
   state: StoreState,
@@ -255,7 +259,7 @@ async function versionAt(
   return { key: key ?? "", main, sub };
 }
 
-/** Keeps the records of a small result that are still the newest of their keys. */
+/** Caches the records of a small result that are still the newest version of their key. */
 function cacheSome(state: StoreState, selection: Selection): void {
   if (selection.missing === 0 || selection.records.length > CACHED_RECORDS_MAX) return;
   selection.keys.forEach((key, i) => {
@@ -267,7 +271,7 @@ function cacheSome(state: StoreState, selection: Selection): void {
   });
 }
 
-/** The newest version of one key at a revision, or undefined; for apply. Throws `DamagedRecordError`. */
+/** Synchronously reads a key's record at a revision, if any, for apply. Throws `CorruptRecordError`. */
 export function recordAt(
   state: StoreState,
   key: string,

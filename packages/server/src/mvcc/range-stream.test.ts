@@ -20,7 +20,7 @@ async function filled(count: number): Promise<TestStore> {
   return t;
 }
 
-test("chunks of one revision: ten keys first, then doubling towards the size wanted", async () => {
+test("chunks share one revision, start at ten keys and double toward the target size", async () => {
   const t = await filled(200);
   const stream = rangeStream(t.store, rangeRequest("k", "l"), 10_000);
   const chunks: RangeResponse[] = [];
@@ -40,7 +40,7 @@ test("chunks of one revision: ten keys first, then doubling towards the size wan
   assert.deepEqual([last.header?.revision, last.more, last.count], [201, false, 200]);
 });
 
-test("a limit cuts the stream, and count goes on", async () => {
+test("a limit truncates the stream but not the count", async () => {
   const t = await filled(30);
   const chunks = await collect(rangeStream(t.store, rangeRequest("k", "l", { limit: 13 }), 1e6));
   assert.deepEqual(
@@ -50,7 +50,7 @@ test("a limit cuts the stream, and count goes on", async () => {
   assert.deepEqual([chunks[1]?.more, chunks[1]?.count], [true, 30]);
 });
 
-test("an empty range and count_only are one chunk", async () => {
+test("an empty range and count_only each produce one chunk", async () => {
   const t = await filled(30);
   const [empty, ...none] = await collect(rangeStream(t.store, rangeRequest("x", "y"), 1e6));
   assert.deepEqual([empty?.kvs.length, empty?.count, none.length], [0, 0, 0]);
@@ -60,7 +60,7 @@ test("an empty range and count_only are one chunk", async () => {
   assert.deepEqual([counted.length, counted[0]?.count, counted[0]?.header?.revision], [1, 30, 31]);
 });
 
-test("a compaction between chunks ends the stream", async () => {
+test("a compaction between chunks fails the stream", async () => {
   const t = await filled(30);
   const stream = rangeStream(t.store, rangeRequest("k", "l"), 1e6);
   await stream.next();

@@ -7,9 +7,9 @@ import type { Store } from "./store.ts";
 const FIRST_CHUNK_KEYS = 10;
 
 /**
- * A range in chunks, all of one revision: ten keys first, then twice or half as many as before, to
- * come near `chunkBytes`. Only the last chunk has header, more and count. The request must have
- * passed `checkRangeStreamRequest`. A compaction between two chunks ends the stream with compacted.
+ * Yields a range in chunks, all at one revision. The first chunk has ten keys, and the count then doubles or
+ * halves to approach `chunkBytes`. Only the last chunk has header, more and count. The request must have
+ * passed `checkRangeStreamRequest`. A compaction between chunks fails the stream with the compacted error.
  */
 export async function* rangeStream(
   store: Store,
@@ -60,7 +60,7 @@ async function lastChunk(
   return withFields(chunk, { header, more: chunk.more, count });
 }
 
-/** The versions of a chunk, whose own other fields are dropped. */
+/** Returns a response with the chunk's `kvs` and only the given other fields. */
 function withFields(
   chunk: RangeResponse,
   fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>,
@@ -74,7 +74,7 @@ function bytesOf(chunk: RangeResponse): number {
   return RangeResponse.encode(chunk).length;
 }
 
-/** The rest of the range, after the last key of `chunk`. */
+/** Returns the request for the remainder of the range after `chunk`. */
 function restOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
   const last = chunk instanceof LongRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
   return { ...request, key: keyToBytes(`${bytesToKey(last)}\0`) };

@@ -1,10 +1,11 @@
 /**
- * Range: the index selects revisions, and their records are read. Then, in etcd's order, come revision filters,
- * sorting and the limit. `count` comes from the index and ignores filters and limit.
+ * Implements Range. The index selects revisions and their records are read. Revision filters, sorting and the
+ * limit are then applied in the same order as in etcd. `count` comes from the index and ignores filters and
+ * limit.
  *
- * Two etcd subtleties are kept on purpose. With a sort target other than KEY and order NONE the limit
- * is applied before sorting, although the result is then sorted ascending. And keys_only answers from
- * the index alone (lease 0), unless sorting by value.
+ * Two etcd quirks are preserved on purpose. With a sort target other than KEY and order NONE, the limit is
+ * applied before the result is sorted ascending. And keys_only is served from the index alone (with lease 0),
+ * unless sorting by value.
  */
 import {
   EtcdError,
@@ -33,7 +34,7 @@ export interface RangePlan {
   readonly atRevision: number;
   /** Revision for the response header. */
   readonly currentRevision: number;
-  /** Keys to select at most; 0 for all. */
+  /** Maximum number of keys to select; 0 for no limit. */
   readonly limit: number;
   /** True if the result is the selected records, unchanged and in key order. */
   readonly isAsStored: boolean;
@@ -42,7 +43,10 @@ export interface RangePlan {
   readonly needsRecords: boolean;
 }
 
-/** Throws compacted or future revision. `currentRevision` is the newest revision that the reader sees. */
+/**
+ * Throws the compacted or future-revision error. `currentRevision` is the newest revision visible to the
+ * reader.
+ */
 export function planRange(
   state: StoreState,
   request: RangeRequest,
@@ -95,8 +99,8 @@ function isIndexOnly(request: RangeRequest): boolean {
 }
 
 /**
- * 0, for all, if filters or sorting come first. One key more than requested is sorted along if the order is not
- * that of the keys.
+ * Returns 0 (no limit) if filtering or sorting must happen first. Selects one extra key if the result is not
+ * in key order.
  */
 function selectLimit(request: RangeRequest): number {
   const isCutLate = !isDefaultOrder(request) || hasRevisionFilters(request);
@@ -104,42 +108,42 @@ function selectLimit(request: RangeRequest): number {
   return isByKey(request) ? request.limit : request.limit + 1;
 }
 
-/** A result with more keys is sent as it is stored, if it can be: that is cheaper than to decode and encode it. */
+/** Larger results are sent as stored if possible, which is cheaper than decoding and re-encoding them. */
 const DECODED_KEYS_MAX = 8;
 
-/** Memory for each selected key besides its record: in the columns, and as a decoded message. */
+/** Per-key memory overhead, excluding the record: in the columns, and as a decoded message. */
 const STORED_KEY_BYTES = 32;
 const DECODED_KEY_BYTES = 256;
 
-/** Memory for a result that is decoded: its records, its messages, and its encoding. */
+/** Returns the memory needed for a decoded result: its records, its messages and its encoding. */
 export function decodedBytes(keys: number, recordBytes: number): number {
   return Math.ceil(keys * DECODED_KEY_BYTES + 2 * recordBytes);
 }
 
-/** The versions that the index found, in columns, so that a large range needs no object per key. */
+/** The versions selected from the index, stored in columns so that a large range needs no object per key. */
 export class Selection {
   keys: string[] = [];
   readonly mains: number[] = [];
   readonly subs: number[] = [];
   readonly createds: number[] = [];
   readonly versions: number[] = [];
-  /** Cached records; undefined where the store must be read. Empty if `long` holds the records. */
+  /** Cached records; undefined where the store must be read. Empty if `buffer` holds the records. */
   records: (Uint8Array | undefined)[] = [];
   long: LongRecords | undefined = undefined;
   readonly #plan: RangePlan;
   readonly #cache: RecordCache;
-  /** Where a long result may keep its records. */
+  /** The pool for the records of a large result. */
   readonly #slabs: SlabPool | undefined;
-  /** Keys found, those beyond the limit included. */
+  /** Number of keys found, including those beyond the limit. */
   total = 0;
   /** True if there are keys beyond the limit. */
   hasMore = false;
-  /** How many records are still to be read. */
+  /** Number of records that still have to be read. */
   missing = 0;
-  /** Bytes of `records`. */
+  /** Total size of `records`. */
   #recordBytes = 0;
 
-  /** Without `slabs` the result is decoded, however long it is. */
+  /** Without `slabs`, the result is always decoded, regardless of its size. */
   constructor(plan: RangePlan, cache: RecordCache, slabs?: SlabPool) {
     this.#plan = plan;
     this.#cache = cache;
@@ -151,7 +155,7 @@ export class Selection {
     return this.mains.length;
   }
 
-  /** Memory for the result, if the records that are still to be read have `unreadBytes`. */
+  /** Returns the memory needed for the result, assuming that the unread records total `unreadBytes`. */
   memoryBytes(unreadBytes = 0): number {
     if (this.long !== undefined) {
       return Math.ceil(this.size * STORED_KEY_BYTES + this.long.fieldBytes + unreadBytes);
@@ -162,7 +166,7 @@ export class Selection {
     return decodedBytes(this.size, (this.#recordBytes + unreadBytes) / (isCutLate ? 2 : 1));
   }
 
-  /** From here on keeps records in slabs of the pool, and no keys. */
+  /** Switches to storing records in pooled slabs, without keys. */
   #becomeLong(pool: SlabPool): void {
     this.long = new LongRecords(pool);
     for (const record of this.records) {
@@ -172,7 +176,7 @@ export class Selection {
     this.keys = [];
   }
 
-  /** Takes the key if it exists at the revision of the plan. False: no more keys are needed. */
+  /** Selects the key if it exists at the plan's revision. Returns false if no more keys are needed. */
   visit(key: string, keyIndex: KeyIndex): boolean {
     const position = keyIndex.livePositionAt(this.#plan.atRevision);
     if (position < 0) return true;
@@ -185,7 +189,7 @@ export class Selection {
     return true;
   }
 
-  /** Counts the keys of a group that lies completely in range; false if they must be visited. */
+  /** Counts the keys of a group that is entirely in range. Returns false if they must be visited individually. */
   passes({ live, newest }: KeyGroup): boolean {
     const { atRevision, limit, request, withTotal } = this.#plan;
     const isFull = withTotal && limit > 0 && this.size >= limit;
@@ -224,7 +228,7 @@ export class Selection {
     return isNewest ? this.#cache.get(keyIndex) : undefined;
   }
 
-  /** The positions whose records are to be read. */
+  /** Returns the positions whose records still have to be read. */
   missingPositions(): number[] {
     if (this.long !== undefined) return this.long.missing();
     const positions: number[] = [];
@@ -234,14 +238,14 @@ export class Selection {
     return positions;
   }
 
-  /** Sets the records of some positions. Only a long result may keep them in `memory`, where they were read. */
+  /** Sets the records at `positions`. Only a large result may retain `memory`, into which they were read. */
   setRecords(places: readonly number[], records: readonly Uint8Array[], memory?: SlabArena): void {
     if (this.long !== undefined && memory !== undefined) {
       this.long.setAll(places, records, memory);
       return;
     }
     for (const [at, place] of places.entries()) {
-      // A view would keep its whole block in memory for as long as the result lives.
+      // Copy, because a view would retain its whole block for the lifetime of the result.
       this.records[place] = copyBytes(records[at]!);
       this.#recordBytes += records[at]!.length;
     }
@@ -260,7 +264,7 @@ export class Selection {
   }
 }
 
-/** The response; `found` are the versions of `selection`, in its order. */
+/** Builds the response. `found` holds the versions of `selection`, in the same order. */
 export function finishRange(
   plan: RangePlan,
   selection: Selection,

@@ -5,7 +5,7 @@ import { fullOrder, readOrder } from "./read-order.ts";
 
 const pause = (): Promise<void> => Promise.resolve();
 
-test("positions are sorted by revision, and equal ones keep their order", async () => {
+test("positions are sorted stably by revision", async () => {
   const revision = fc.oneof(fc.nat({ max: 5000 }), fc.maxSafeNat());
   await fc.assert(
     fc.asyncProperty(fc.array(revision, { maxLength: 300 }), fc.nat(10), async (mains, skip) => {
@@ -18,7 +18,7 @@ test("positions are sorted by revision, and equal ones keep their order", async 
   );
 });
 
-test("many positions are sorted in pieces", async () => {
+test("sorting many positions yields periodically", async () => {
   const mains = Array.from({ length: 50_000 }, (_none, at) => 7 + ((at * 61_543) % 50_000));
   let pauses = 0;
   const order = await fullOrder(

@@ -1,19 +1,18 @@
 /**
- * Sorts positions by revision before their records are read. The store keeps records in order of revision, many
- * to a block. Reading in key order may fetch a block for each record; reading in order of revision fetches each
- * block once. A radix sort, least significant digit first, takes few passes and can pause anywhere.
+ * Sorts positions by revision before their records are read. The store packs records into blocks in revision
+ * order, so reading in key order may fetch a block per record, while reading in revision order fetches each
+ * block once. An LSD radix sort needs few passes and can yield at any point.
  */
 import type { Pause } from "../lib/key-order.ts";
 
-/** Number of values of a digit. */
 const DIGITS = 2048;
-/** Positions handled between pauses, in a fraction of a millisecond. */
+/** Positions processed between yields, which takes a fraction of a millisecond. */
 const PIECE = 4096;
 
-/** The number that a position is sorted by, not below 0. */
+/** Returns the non-negative sort key of a position. */
 type NumberAt = (position: number) => number;
 
-/** `positions` in ascending order of their main revisions; the sort is stable. */
+/** Returns `positions` stably sorted by ascending main revision. */
 export async function readOrder(
   positions: Uint32Array,
   mainAt: NumberAt,
@@ -57,8 +56,8 @@ async function bounds(
 }
 
 async function sortedBy(order: Uint32Array, digitOf: NumberAt, pause: Pause): Promise<Uint32Array> {
-  // For each digit, the place of the next position with that digit; at first, how many positions have a lower
-  // one.
+  // A counting sort. After the prefix sum, `offsets[digit]` is the output index of the next position with
+  // that digit.
   const places = new Uint32Array(DIGITS + 1);
   await inPieces(order, pause, (position) => {
     places[digitOf(position) + 1]!++;

@@ -1,8 +1,8 @@
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 
 /**
- * The revisions that running reads still need. A compaction to revision N removes nothing until no pin is below
- * N. Reads that begin later are at or above N, so the wait ends with the reads that were running.
+ * Tracks the revisions that in-flight reads need. A compaction to revision N removes nothing while a pin is
+ * below N. Later reads are at or above N, so it only waits for reads that were already running.
  */
 export class ReadPins {
   readonly #counts = new Map<number, number>();

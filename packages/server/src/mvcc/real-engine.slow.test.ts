@@ -1,6 +1,7 @@
 /**
- * The store on LevelDB beside the store on the engine in memory, which every other test and the simulation
- * use: the same history, with compactions and restarts, long enough for tables to be merged underneath.
+ * Compares the store on LevelDB with the store on the in-memory engine, which the other tests and the
+ * simulation use. Both run the same workload, with compactions and restarts, for long enough that LevelDB
+ * merges tables.
  */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -18,10 +19,10 @@ const ROUNDS = cases(6, 12);
 const WRITES = 5_000;
 const KEYS = 3_000;
 const VALUE_BYTES_MAX = 600;
-/** Revisions that stay readable behind a compaction, at the most. */
+/** Maximum number of revisions that stay readable after a compaction. */
 const KEPT = 4_000;
 
-/** One round of writes, which depends only on `random`. */
+/** Runs one round of writes, determined entirely by `random`. */
 function write(store: TestStore, random: Prng): void {
   for (let i = 0; i < WRITES; i++) {
     const key = `key ${random.nextInt(KEYS)}`;
@@ -32,7 +33,7 @@ function write(store: TestStore, random: Prng): void {
   }
 }
 
-/** A member makes checkpoints all the time; a compaction waits for them when it has removed much. */
+/** A member checkpoints continuously, and a compaction that removes a lot waits for those checkpoints. */
 async function compact(store: TestStore, revision: number): Promise<void> {
   let isDone = false;
   const done = store.store.compact(revision).finally(() => {
@@ -45,7 +46,7 @@ async function compact(store: TestStore, revision: number): Promise<void> {
   await done;
 }
 
-test("LevelDB holds what the engine in memory holds, through compactions and restarts", async (t) => {
+test("LevelDB and the in-memory engine hold the same data across compactions and restarts", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-mvcc-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
   const stores = [

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { KeyIndex } from "./index/key-index.ts";
 import { RecordCache } from "./record-cache.ts";
 
-test("a place from before the page numbers wrapped around gives nothing", () => {
+test("a handle from before the page numbers wrapped around is a miss", () => {
   const cache = new RecordCache(256);
   const early = new KeyIndex();
   early.put(2, 0);
@@ -11,7 +11,7 @@ test("a place from before the page numbers wrapped around gives nothing", () => 
   const late = new KeyIndex();
   const record = Buffer.alloc(10, 3);
   let foundSamePlace = 0;
-  // A page has room for one such record; there are 2^20 numbers of pages.
+  // A page fits one such record, and there are 2^20 page numbers.
   for (let round = 0; round < 2 ** 20 + 10; round++) {
     late.put(3 + round, 0);
     cache.keep(late, record);

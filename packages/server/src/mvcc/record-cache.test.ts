@@ -6,7 +6,7 @@ import { RecordCache } from "./record-cache.ts";
 
 const recordOf = (main: number, bytes: number): Buffer => Buffer.alloc(bytes, main);
 
-test("it gives the record that was kept, or none; never more bytes than allowed", () => {
+test("the cache returns the stored record or nothing, and stays within its limit", () => {
   const step = fc.record({
     key: fc.nat(9),
     bytes: fc.constantFrom(0, 1, 30, 100, 400, 3000),
@@ -45,7 +45,7 @@ test("it gives the record that was kept, or none; never more bytes than allowed"
   );
 });
 
-test("a record stays as it is although it has left the cache", () => {
+test("a returned record stays intact after eviction", () => {
   const cache = new RecordCache(1000);
   const keyIndex = new KeyIndex();
   keyIndex.put(2, 0);
@@ -59,7 +59,7 @@ test("a record stays as it is although it has left the cache", () => {
   assert.deepEqual(record, recordOf(2, 90));
 });
 
-test("keys that are written again and again take little memory", () => {
+test("frequently overwritten keys use little memory", () => {
   const cache = new RecordCache(1_000_000);
   const keys = Array.from({ length: 10 }, () => new KeyIndex());
   for (let main = 2; main < 10_000; main++) {
@@ -71,7 +71,7 @@ test("keys that are written again and again take little memory", () => {
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
 });
 
-test("it grows for records that long reads come back to, up to its limit", () => {
+test("the cache grows up to its limit for records that large reads request repeatedly", () => {
   const cache = new RecordCache(10_000, 50_000);
   const keepRepeated = (main: number): KeyIndex => {
     const keyIndex = new KeyIndex();

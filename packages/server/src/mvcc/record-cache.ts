@@ -1,40 +1,38 @@
 /**
- * Keeps the newest records of keys in memory, up to a number of bytes, which grows for repeated lists. First in, first
- * out: the record that was added longest ago leaves first.
+ * A size-limited FIFO cache of the newest record of each key. The limit grows for repeated range reads.
  *
- * Records are copied into pages, and a `KeyIndex` holds the place of its record as a number, because one object
- * per record would burden the garbage collector most of all. A page leaves with all its records, and keys may
- * keep a place that is no longer valid. Each record carries its revision: a lookup that finds another revision,
- * or nothing, is a miss.
+ * Records are copied into pages, and a `KeyIndex` refers to its record by a numeric handle, because one
+ * object per record would dominate garbage collection. Pages are evicted whole, so handles can become stale.
+ * Each record is stored with its revision, and a lookup that finds a different revision or nothing is a miss.
  *
- * A page of which all records are obsolete gives its memory back at once, so that a few keys that are written again
- * and again take little.
+ * A page whose records are all obsolete releases its memory immediately, so a few frequently overwritten keys
+ * use little memory.
  */
 import { RingBuffer } from "../lib/ring-buffer.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import { PLACES_PER_PAGE, RecordPage } from "./record-page.ts";
 
 const PAGE_BYTES = 16 * 1024;
-/** A small cache has smaller pages, so that it is not empty when one leaves. */
+/** A small cache uses smaller pages, so that evicting one does not empty it. */
 const PAGES_MIN = 8;
-/** Page numbers wrap around here, so that page number and place together fit into 31 bits. */
+/** Page numbers wrap around here, so that the page number and slot together fit in 31 bits. */
 const PAGE_NUMBERS = 2 ** 31 / PLACES_PER_PAGE;
 
 export class RecordCache {
   #bytesMax: number;
   readonly #grownBytesMax: number;
-  /** Bytes of records that it can hold for repeated lists. */
+  /** Extra capacity available for repeated range reads, in bytes. */
   readonly listBytesMax: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
-  /** Number of the oldest page. No page has the number 0 at first, because keys without a record have the place 0. */
+  /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
   #first = 1;
   #last: RecordPage | undefined = undefined;
-  /** Bytes of the pages, with what they have given back: so a page leaves no later than it would otherwise. */
+  /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
   #bytes = 0;
   #heldBytes = 0;
 
-  /** It may grow to `grownBytesMax`. */
+  /** The cache may grow to `grownBytesMax`. */
   constructor(bytesMax: number, grownBytesMax: number = bytesMax) {
     this.#bytesMax = bytesMax;
     this.#grownBytesMax = grownBytesMax;
@@ -46,14 +44,14 @@ export class RecordCache {
     return this.#heldBytes;
   }
 
-  /** The newest version's record, if it is cached. Its bytes never change, so that callers may keep it. */
+  /** Returns the newest version's record if it is cached. The bytes are immutable, so callers may retain them. */
   get({ recordPlace, main, sub }: KeyIndex): Uint8Array | undefined {
     return this.#pageOf(recordPlace)?.get(recordPlace % PLACES_PER_PAGE, main, sub);
   }
 
   /**
-   * Caches the record of the key's newest version. Returns a copy that never changes, even if the record is too
-   * long to be cached.
+   * Caches the record of the key's newest version. Returns an immutable copy, even if the record is too large
+   * to cache.
    */
   keep(keyIndex: KeyIndex, record: Uint8Array): Uint8Array {
     const bytes = RecordPage.bytesFor(record);
@@ -69,7 +67,10 @@ export class RecordCache {
     return this.#last.recordAt(place);
   }
 
-  /** Like `keep`, for a record that long reads come back to. If it may, the cache grows rather than drop others. */
+  /**
+   * Like `put`, for a record that large reads request repeatedly. Grows the cache, if allowed, instead of
+   * evicting.
+   */
   keepRepeated(keyIndex: KeyIndex, record: Uint8Array): void {
     const bytes = this.#bytes + Math.max(this.#pageBytes, RecordPage.bytesFor(record));
     this.#bytesMax = Math.max(this.#bytesMax, Math.min(this.#grownBytesMax, bytes));

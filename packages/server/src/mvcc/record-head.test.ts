@@ -14,7 +14,7 @@ const record = fc.record({
   lease: fc.constantFrom(0n, 0n, 7n, -1n),
 });
 
-/** Reads the record from the middle of other bytes. */
+/** Parses the record from the middle of a larger buffer. */
 function readHead(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undefined {
   const head = new RecordHead();
   const bytes = Buffer.concat([Buffer.alloc(5, 0x10), record, Buffer.alloc(40, 0x20)]);
@@ -23,7 +23,7 @@ function readHead(record: Uint8Array): (PutMeta & { key: Uint8Array }) | undefin
   return { key: Uint8Array.from(bytes.subarray(keyStart, keyEnd)), createRevision, version, lease };
 }
 
-test("a head equals what decoding finds, or is refused", () => {
+test("parsing either matches a full decode or is rejected", () => {
   let read = 0;
   fc.assert(
     fc.property(record, (fields) => {
@@ -37,7 +37,7 @@ test("a head equals what decoding finds, or is refused", () => {
   assert.ok(read > 10);
 });
 
-test("bytes that are not a whole record in etcd's order are refused", () => {
+test("truncated records and fields out of etcd's order are rejected", () => {
   const whole = KeyValue.encode(
     KeyValue.create({ key: Buffer.from("k"), createRevision: 2, modRevision: 300, version: 1 }),
   );

@@ -1,6 +1,6 @@
 /**
- * Reads the fields that an index needs from an encoded `mvccpb.KeyValue`, without the value and with fewer
- * objects than decoding. A restore does this for every record of a backup.
+ * Parses the fields that the index needs from an encoded `mvccpb.KeyValue`, skipping the value and allocating
+ * less than a full decode. A restore does this for every record of a backup.
  */
 import type { PutMeta } from "./key-meta.ts";
 
@@ -15,9 +15,9 @@ const TAG = {
 /** Each byte carries seven bits. */
 const VARINT_BYTES_MAX = 8;
 
-/** One object is reused for a whole import, hence mutable. */
+/** Mutable, so that one instance can be reused for a whole import. */
 export class RecordHead implements PutMeta {
-  /** The user's key is at `[keyStart, keyEnd)` of the bytes that were read last. */
+  /** The user key is at `[keyStart, keyEnd)` in the most recently parsed bytes. */
   keyStart = 0;
   keyEnd = 0;
   createRevision = 0;
@@ -28,9 +28,9 @@ export class RecordHead implements PutMeta {
   #isBad = false;
 
   /**
-   * Reads the head of the record in `bytes[start, end)` as etcd writes it: fields in order, each at most once.
-   * Returns false for any other form, and for a record with a lease. The caller then decodes the record, which
-   * also reports what is wrong with it.
+   * Parses the record in `bytes[start, end)` if it is encoded as etcd writes it: fields in order, each at
+   * most once. Returns false for any other encoding and for a record with a lease. The caller then falls back
+   * to a full decode, which also reports any error.
    */
   read(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start] !== TAG.key) return false;
@@ -49,7 +49,7 @@ export class RecordHead implements PutMeta {
     return this.#at === end && !this.#isBad;
   }
 
-  /** Skips a length and the content it counts; returns where the content begins. */
+  /** Skips a length-delimited value and returns the offset of its content. */
   #skipField(): number {
     const length = this.#varint();
     const start = this.#at;
@@ -57,7 +57,7 @@ export class RecordHead implements PutMeta {
     return start;
   }
 
-  /** The number of the next field if it has this tag, 0 otherwise. */
+  /** Reads the next varint field if it has this tag, and returns 0 otherwise. */
   #field(tag: number): number {
     if (this.#bytes[this.#at] !== tag) return 0;
     this.#at++;

@@ -1,24 +1,24 @@
 import { getUint32, getUint64, putUint32, putUint64 } from "../lib/bytes.ts";
 
-/** Main revision, sub revision, and where the record ends. */
+/** Main revision, sub revision and the record's end offset. */
 const HEAD_BYTES = 16;
-/** Bytes of a record's start offset, in the table at the end of the page. */
+/** Size of one entry in the offset table at the end of the page. */
 const START_BYTES = 4;
 export const PLACES_PER_PAGE = 2048;
 
 const NO_BYTES = Buffer.alloc(0);
 
 /**
- * A page of the cache. Records fill it from the front, their start offsets from the back; no record is
+ * A slotted cache page. Records fill it from the front and their offsets from the back. Records are never
  * overwritten.
  */
 export class RecordPage {
-  /** Bytes that the page was made with. */
+  /** The page's original size. */
   readonly bytes: number;
   #page: Buffer;
   #used = 0;
   #count = 0;
-  /** Records that were not forgotten. */
+  /** Number of records that have not been invalidated. */
   #live = 0;
 
   constructor(bytes: number) {
@@ -26,24 +26,24 @@ export class RecordPage {
     this.#page = Buffer.allocUnsafeSlow(bytes);
   }
 
-  /** Bytes that a record takes in a page. */
+  /** Returns the space that a record occupies in a page. */
   static bytesFor(record: Uint8Array): number {
     return HEAD_BYTES + record.length + START_BYTES;
   }
 
-  /** Bytes that it still takes. */
+  /** Currently allocated bytes; 0 after `clear`. */
   get heldBytes(): number {
     return this.#page.length;
   }
 
-  /** Free bytes, to be compared with `bytesFor`. */
+  /** Free bytes, comparable with `bytesFor`. */
   get room(): number {
     return this.#count === PLACES_PER_PAGE
       ? 0
       : this.#page.length - this.#used - this.#count * START_BYTES;
   }
 
-  /** Copies a record, for which there must be room. Returns its place. */
+  /** Copies a record, which must fit, and returns its slot. */
   add(main: number, sub: number, record: Uint8Array): number {
     const page = this.#page;
     const place = this.#count;
@@ -60,7 +60,7 @@ export class RecordPage {
     return place;
   }
 
-  /** Marks a record as obsolete, by taking its revision. True if no other one is left. */
+  /** Marks a record as obsolete by zeroing its revision. Returns true if it was the last live record. */
   forget(place: number): boolean {
     if (place >= this.#count) return false;
     const start = getUint32(this.#page, this.#startAt(place));
@@ -70,7 +70,7 @@ export class RecordPage {
     return this.#live === 0;
   }
 
-  /** Gives the memory back, unless somebody still uses a record of it. The page holds nothing any more. */
+  /** Empties the page. Its memory is freed once no caller references any of its records. */
   clear(): void {
     this.#page = NO_BYTES;
     this.#count = 0;
@@ -81,7 +81,7 @@ export class RecordPage {
     return this.#page.subarray(start + HEAD_BYTES, getUint32(this.#page, start + 12));
   }
 
-  /** The record at a place, if there is one and it is of this revision. */
+  /** Returns the record in a slot if it has this revision. */
   get(place: number, main: number, sub: number): Uint8Array | undefined {
     if (place >= this.#count) return undefined;
     const start = getUint32(this.#page, this.#startAt(place));

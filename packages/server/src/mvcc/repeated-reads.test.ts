@@ -16,7 +16,7 @@ async function filled(cacheBytesMax: number): Promise<TestStore> {
   return t;
 }
 
-/** Returns the number of records that a list reads from the engine. */
+/** Returns the number of records that a range request reads from the engine. */
 async function recordsReadBy(t: TestStore): Promise<number> {
   const { backend } = t;
   const getMany = backend.getMany.bind(backend);
@@ -31,7 +31,7 @@ async function recordsReadBy(t: TestStore): Promise<number> {
   return read;
 }
 
-test("a list that is repeated is read from memory", async () => {
+test("a repeated range is served from memory", async () => {
   const t = await filled((KEYS * RECORD_BYTES) / 2);
   const first = await recordsReadBy(t);
   assert.ok(first > KEYS / 3, `${first} records`);
@@ -43,13 +43,13 @@ test("a list that is repeated is read from memory", async () => {
   await t.close();
 });
 
-/** Several clients ask for the list at the same time. */
+/** Several clients request the range concurrently. */
 async function listTogether(t: TestStore): Promise<void> {
   const list = async (): Promise<RangeResponse> => t.store.range(rangeRequest("k", "l"));
   await Promise.all(Array.from({ length: 8 }, list));
 }
 
-test("a list that several clients repeat at the same time is read from memory", async () => {
+test("a range that several clients repeat concurrently is served from memory", async () => {
   const t = await filled((KEYS * RECORD_BYTES) / 2);
   await listTogether(t);
   await listTogether(t);
@@ -57,7 +57,7 @@ test("a list that several clients repeat at the same time is read from memory", 
   await t.close();
 });
 
-test("a repeated list that does not fit leaves the rest of the cache alone", async () => {
+test("a repeated range that does not fit does not evict the rest of the cache", async () => {
   const t = await filled((KEYS * RECORD_BYTES) / 5);
   const { cache } = t.store.state;
   const { bytes } = cache;

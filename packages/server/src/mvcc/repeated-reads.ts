@@ -1,9 +1,10 @@
 /**
- * Keeps the records that long reads come back to in memory. Lists are often repeated, and one whose values must be read
- * from the disk takes twice as long.
+ * The cache admission policy for large reads. Range reads are often repeated, and one that must read its
+ * values from disk takes twice as long.
  *
- * A record is worth its memory if it is read again before many others have been read. So a list that would not fit is
- * left alone, however often it is repeated. One record of sixteen is remembered, and stands for its neighbours.
+ * A record is worth caching if it is read again before many others have been read, so a range that would not
+ * fit is never cached, however often it is repeated. One record in 16 is sampled and represents its
+ * neighbors.
  */
 import { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../lib/bytes.ts";
@@ -14,33 +15,33 @@ import type { RecordCache } from "./record-cache.ts";
 const SAMPLED_PART = 16;
 /** The samples take about a megabyte. */
 const SAMPLES_MAX = 2 ** 14;
-/** Makes one number of a revision's two. Versions whose numbers are the same do little harm. */
+/** The multiplier that packs main and sub into one number. Collisions are mostly harmless. */
 const SUBS = 2 ** 12;
 
-/** Tells which reads were under way at the same time: begins and ends of all reads are numbered. */
+/** The start and end of a read on a logical clock, used to detect concurrent reads. */
 export interface LongRead {
   readonly begun: number;
-  /** Infinity while it is under way. */
+  /** Infinity while the read is in progress. */
   ended: number;
   hasSample: boolean;
 }
 
-/** The last read of a version. */
+/** The most recent read of a version. */
 interface Sample {
   readonly by: LongRead;
-  /** Bytes that long reads had taken from the disk. */
+  /** Total bytes that large reads had read from disk at that time. */
   readonly bytes: number;
 }
 
 export class RepeatedReads {
   readonly #index: TreeIndex;
   readonly #cache: RecordCache;
-  /** Bytes that long reads have taken from the disk. */
+  /** Total bytes that large reads have read from disk. */
   #bytes = 0;
-  /** By version, the oldest first. */
+  /** Keyed by version, oldest first. */
   readonly #samples = new Map<number, Sample>();
   #areRepeated = false;
-  /** Begins and ends of reads so far. */
+  /** The logical clock, which ticks whenever a read starts or ends. */
   #events = 0;
 
   constructor(index: TreeIndex, cache: RecordCache) {
@@ -57,7 +58,7 @@ export class RepeatedReads {
     read.ended = ++this.#events;
   }
 
-  /** Takes note of records that a long read has taken from the disk. */
+  /** Observes records that a large read fetched from disk, and caches them if they are read repeatedly. */
   note(
     read: LongRead,
     mains: readonly number[],
@@ -69,7 +70,8 @@ export class RepeatedReads {
     let shared = 0;
     for (const [at, main] of mains.entries()) {
       const sub = subs[at]!;
-      // The first record is always sampled, because the first batch is small and has no earlier one to go by.
+      // Always sample the first record, because the first batch is small and there is no earlier batch to go
+      // by.
       if (read.hasSample && (main + sub) % SAMPLED_PART !== 0) continue;
       read.hasSample = true;
       sampled++;
@@ -82,10 +84,10 @@ export class RepeatedReads {
       if (last !== undefined && this.#bytes - last.bytes <= this.#cache.listBytesMax) repeated++;
       this.#remember(version, { by: read, bytes: this.#bytes });
     }
-    // Clients often ask for the same list at the same time, which does not tell whether they will come back to it.
+    // Clients often request the same range concurrently, which does not mean that they will request it again.
     if (shared * 2 > sampled) return;
     for (const { length } of records) this.#bytes += length;
-    // Few records may have no sample. They mostly belong to the same list as those before.
+    // A small batch may contain no sample. It usually belongs to the same range as the previous batch.
     if (sampled > 0) this.#areRepeated = repeated * 2 > sampled;
     if (this.#areRepeated) this.#keep(mains, subs, records);
   }
@@ -102,7 +104,7 @@ export class RepeatedReads {
     for (const [at, record] of records.entries()) {
       const keepNewest = (_key: string, keyIndex: KeyIndex): void => {
         const isNewest = keyIndex.main === mains[at] && keyIndex.sub === subs[at];
-        // Another read of the same list may have been quicker.
+        // A concurrent read of the same range may have cached it already.
         const isKept = this.#cache.get(keyIndex) !== undefined;
         if (isNewest && !isKept) this.#cache.keepRepeated(keyIndex, record);
       };

@@ -1,8 +1,8 @@
 /**
- * Takes the index from its image and adds later changes, or builds it from bucket key-meta. The result equals the index
- * before the restart, with two traps avoided: a key whose only record is a tombstone is in the index too
- * (a watch from its revision needs it), and the current revision is never below a compaction that was
- * scheduled, although the records up to it may all be gone.
+ * Loads the index from its image and replays later changes, or rebuilds it from the key-meta bucket. The
+ * result equals the index before the restart, including two edge cases. A key whose only entry is a tombstone
+ * stays in the index, because a watch from that revision needs it. And the current revision is never below a
+ * scheduled compaction, even if all records up to it have been removed.
  */
 import type { Clock, Log } from "../env/env.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -25,10 +25,10 @@ const LOAD_PAGES = 16;
 
 export interface RestoredState {
   readonly state: StoreState;
-  /** A compaction that was scheduled and did not finish. */
+  /** The revision of a compaction that was scheduled but did not finish. */
   readonly unfinishedCompaction: number | undefined;
   readonly image: LoadedImage | undefined;
-  /** True if the last compaction is later than the image: the index has revisions that the store has not. */
+  /** True if the image predates the last compaction, so the index has revisions that the store has removed. */
   readonly isCompactedLess: boolean;
 }
 
@@ -36,11 +36,11 @@ export interface RestoreOptions {
   /** Must have no pending changes. */
   readonly backend: Backend;
   readonly cacheLimits: CacheLimits;
-  /** The lessor must know its leases already. */
+  /** The lessor must have loaded its leases already. */
   readonly leases: LeaseHooks;
   readonly clock: Clock;
   readonly log: Log | undefined;
-  /** Where an image of the index may be. */
+  /** The location of the index image, if any. */
   readonly images: IndexImages | undefined;
 }
 
@@ -66,7 +66,7 @@ export async function restoreState(options: RestoreOptions): Promise<RestoredSta
   };
 }
 
-/** Undefined if the later changes cannot be read. Reading everything is more patient with damage. */
+/** Resolves to undefined if the later changes are corrupt. A full rebuild tolerates more corruption. */
 async function tryImage(
   state: StoreState,
   { header, blocks }: LoadedImage,
@@ -79,7 +79,10 @@ async function tryImage(
     await readPages(loader, await pagesFrom(state.backend, revision), state.backend, pause);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
-    images?.env.log.warn("cannot add to the index image; reading all keys instead", { error });
+    images?.env.log.warn(
+      "failed to replay changes onto the index image; reading all keys instead",
+      { error },
+    );
     return undefined;
   }
   await takeIndex(state, loader, newest, leases, pause);
@@ -87,7 +90,7 @@ async function tryImage(
   return state;
 }
 
-/** Returns the range that begins with the page of the next revision, which may begin with earlier ones. */
+/** Returns the range starting at the page that holds the next revision. That page may also hold earlier ones. */
 async function pagesFrom(backend: Backend, revision: number): Promise<BucketRange> {
   const lt = encodeRevision(revision + 1, 0);
   const iterator = backend.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true });
@@ -113,7 +116,7 @@ async function loadMendedIndex(state: StoreState, leases: LeaseHooks, pause: Pau
   await takeIndex(state, loader, 0, leases, pause);
 }
 
-/** Reads the next pages while the loader takes the current ones. */
+/** Prefetches the next pages while the loader processes the current ones. */
 async function readPages(
   loader: IndexLoader,
   range: BucketRange,
@@ -141,7 +144,10 @@ async function gather(
   for (const [, page] of pages) await loader.add(page, pause);
 }
 
-/** Gives the state everything that the loader has. No revision is above `newest` and the loader's last one. */
+/**
+ * Installs the loader's index in the state. The current revision is the maximum of `newest` and the loader's
+ * last.
+ */
 async function takeIndex(
   state: StoreState,
   loader: IndexLoader,

@@ -1,8 +1,8 @@
 /**
- * A revision is {main, sub}: `main` counts write transactions, `sub` the operations within one.
+ * A revision is {main, sub}. `main` counts write transactions, and `sub` counts the operations within one.
  *
- * As a key of the stored buckets it has etcd's form, whose byte order is the order of revisions:
- * BE64(main) `_` BE64(sub), and a trailing `t` for a tombstone.
+ * Bucket keys use etcd's encoding, which sorts in revision order: BE64(main) `_` BE64(sub), with a trailing
+ * `t` for a tombstone.
  */
 import { getUint64, putUint64, tryGetUint64 } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -31,7 +31,7 @@ export function encodeTombstone(main: number, sub: number): Buffer {
   return key;
 }
 
-/** Throws `CorruptionError` when `bytes[start, end)` is no revision key. */
+/** Throws `CorruptionError` if `bytes[start, end)` is not a revision key. */
 export function checkRevisionKey(
   bytes: Uint8Array,
   start: number = 0,
@@ -48,7 +48,7 @@ export function checkRevisionKey(
   }
 }
 
-/** The main revision in the revision key that begins at `start`. */
+/** Returns the main revision of the revision key at `start`. */
 export function revisionMain(bytes: Uint8Array, start: number = 0): number {
   return getUint64(bytes, start);
 }
@@ -57,7 +57,7 @@ export function revisionSub(bytes: Uint8Array, start: number = 0): number {
   return getUint64(bytes, start + 9);
 }
 
-/** Whether the key that begins at `start` is of this revision. */
+/** True if the key at `start` encodes this revision. */
 export function isRevisionAt(bytes: Uint8Array, start: number, main: number, sub: number): boolean {
   return tryGetUint64(bytes, start) === main && tryGetUint64(bytes, start + 9) === sub;
 }

@@ -1,4 +1,7 @@
-/** Stores that make index images all the time and crash at any point, against the same stores without an image. */
+/**
+ * Crashes stores at random points while they continuously write index images, and compares each with the same
+ * store loaded without an image.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { tryStat } from "../env/file-io.ts";
@@ -16,7 +19,7 @@ async function turns(count: number): Promise<void> {
   for (let left = count; left > 0; left--) await nextTurn(clock);
 }
 
-/** Starts without the image, which is the slow way, and compares. */
+/** Restarts without the image, which forces a full rebuild, and compares the result. */
 async function assertLikeSlowStart(t: TestStore, message: string): Promise<void> {
   await t.store.compacted;
   const fast = everything(t);
@@ -31,7 +34,7 @@ async function assertLikeSlowStart(t: TestStore, message: string): Promise<void>
   assert.deepEqual(await t.store.hashByRevision(0), hash, message);
 }
 
-test("a crash at any time leaves an image that tells what the store has, or none", async () => {
+test("a crash at any point leaves either an image consistent with the store or none", async () => {
   let taken = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const prng = new Prng(seed);

@@ -13,13 +13,13 @@ async function open(imageChangesMin = 20): Promise<TestStore> {
   return TestStore.open({ images: true, imageChangesMin, clock });
 }
 
-/** Waits until the store has made the images that are due. */
+/** Waits until the store has written all images that are due. */
 async function imagesMade(t: TestStore): Promise<void> {
   await t.store.compacted;
   assert.deepEqual(t.errors, []);
 }
 
-test("a key that was deleted and compacted away after the image does not come back", async () => {
+test("a key that was deleted and compacted after the image does not reappear", async () => {
   const t = await open();
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v");
   await imagesMade(t);
@@ -36,7 +36,7 @@ test("a key that was deleted and compacted away after the image does not come ba
   assert.equal(t.range("k7").count, 0);
 });
 
-test("a stop goes on without an image of its own if the one there is has everything", async () => {
+test("shutdown writes no image if the existing one is current", async () => {
   const t = await open();
   for (let i = 0; i < 20; i++) t.put(`k${i}`, "v");
   await imagesMade(t);
@@ -47,7 +47,7 @@ test("a stop goes on without an image of its own if the one there is has everyth
   assert.equal(t.range("k", "l").count, 20);
 });
 
-test("an image that the store does not name is not believed", async () => {
+test("an image that the store does not reference is not trusted", async () => {
   const [t, other] = [await open(), await open()];
   for (let i = 0; i < 20; i++) {
     t.put(`k${i}`, "v");
@@ -63,7 +63,7 @@ test("an image that the store does not name is not believed", async () => {
   assert.equal(t.range("other", "p").count, 0);
 });
 
-test("a disk without room for an image only costs the next start its time", async () => {
+test("running out of space for an image only slows down the next startup", async () => {
   const t = await open();
   t.faults = (fs) =>
     new FaultFileSystem(fs, ({ kind }) =>
@@ -83,7 +83,7 @@ test("a disk without room for an image only costs the next start its time", asyn
   assert.equal(t.range("k", "l").count, 49);
 });
 
-test("a key does not come back from an image whose name was not synced", async () => {
+test("a key does not reappear from an image whose rename was not synced", async () => {
   const t = await open();
   t.faults = (fs) =>
     new FaultFileSystem(fs, ({ kind }) =>
@@ -101,13 +101,14 @@ test("a key does not come back from an image whose name was not synced", async (
   assert.deepEqual(everything(t), before);
 });
 
-test("a key that has lost its lease since the image stays without, whatever is damaged", async () => {
+test("a lease removed from a key after the image is not restored, regardless of corruption", async () => {
   const t = await open();
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v", 5n);
   await imagesMade(t);
   t.put("k7", "without a lease");
   await t.store.compact(t.store.currentRevision);
-  // The records tell what a damaged page had if it is below the last compaction, and another page follows.
+  // A corrupt page can be rebuilt from the records if it is below the last compaction and another page
+  // follows.
   t.put("next", "v");
   await t.checkpoint();
   await t.store.compact(t.store.currentRevision);

@@ -1,14 +1,15 @@
 /**
- * Makes index images while the member runs, so that a start after a crash need not read every version either.
+ * Writes index images while the member is running, so that startup after a crash does not have to read every
+ * version.
  *
- *   walk the index in slices, while it changes      the image has all changes up to the revision at the beginning, and
- *                                                   some later ones
- *   name it in the store, with a checkpoint         that has all changes which may be in the image
- *   rename the file                                 the image before is named until then
+ * 1. Scan the index in time slices while it keeps changing. The image contains all changes up to the revision
+ *    at the start of the scan, and some later ones.
+ * 2. Reference the image in the store, with a checkpoint that includes every change that may be in the image.
+ * 3. Rename the file. The previous image stays referenced until then.
  *
- * A start adds the changes since the beginning from bucket key-meta (`restore.ts`). A compaction may remove from there what
- * the image does not tell: that a key is gone. Before it does, another image is made, or the store no longer names the one
- * there is.
+ * Startup replays the changes since the start of the scan from the key-meta bucket (`restore.ts`). A
+ * compaction may remove the only evidence that a key in the image has been deleted. Before it does, a new
+ * image is written or the reference to the current one is dropped.
  */
 import { sleep } from "../env/sleep.ts";
 import type { CompactionTools } from "./compaction.ts";
@@ -25,24 +26,24 @@ import { discardPreparedImage, prepareIndexImage, publishIndexImage } from "./in
 import type { StoreState } from "./store-state.ts";
 import { TurnSlicer } from "./turn.ts";
 
-/** A start adds this many changes to the index in a few seconds. */
+/** Startup replays this many changes in a few seconds. */
 const CHANGES_MIN = 1_000_000;
-/** An image is made anew when this part of the keys has changed, if that is more. */
+/** For a large index, a new image is due once the changes reach the key count divided by this. */
 const CHANGED_PART = 4;
 const LONG_WRITE_RETRY_MS = 10;
-/** On a busy member, shorter slices would make an image so late that a start has much to add. */
+/** On a busy member, shorter slices would delay the image so much that startup would have a lot to replay. */
 const SLICE_MS_MAX = 8;
 
-/** The image that the store names. */
+/** The image that the store references. */
 interface NamedImage {
   readonly id: Uint8Array;
-  /** It has all changes up to this revision. */
+  /** The image contains all changes up to this revision. */
   readonly revision: number;
 }
 
 export interface ImageTools
   extends Pick<CompactionTools, "clock" | "foreground" | "freeze" | "isAbandoned"> {
-  /** True while a write transaction takes many turns. Some of its changes are in the index. */
+  /** True during an incremental write, when only some of its changes are in the index. */
   readonly isWriting: () => boolean;
 }
 
@@ -51,16 +52,16 @@ export class RunningImages {
   readonly #state: StoreState;
   readonly #changesMin: number;
   #named: NamedImage | undefined = undefined;
-  /** Changes since the last image was begun. */
+  /** Number of changes since the last image was started. */
   #changes = 0;
   #writing: Promise<void> = Promise.resolve();
 
-  /** `found` is the image that the state was made from. */
+  /** `found` is the image that the state was loaded from. */
   constructor(images: IndexImages, state: StoreState, found: LoadedImage | undefined) {
     this.#images = images;
     this.#state = state;
     this.#changesMin = images.changesMin ?? CHANGES_MIN;
-    // The image that a clean stop has left of a small store is not worth a record.
+    // For a small store, the image from a clean shutdown is not worth referencing.
     const isRunning = found?.header.newest !== undefined;
     if (found !== undefined && (isRunning || state.index.size >= this.#changesMin)) {
       this.#named = { id: found.id, revision: found.header.currentRevision };
@@ -71,17 +72,17 @@ export class RunningImages {
     }
   }
 
-  /** To be called after a start: removes an image that is of no more use. */
+  /** Removes an unreferenced image. Call this after startup. */
   async tidy(): Promise<void> {
     if (this.#named === undefined) await dropImage(this.#images);
   }
 
-  /** True if a start after a crash would find everything in the image. */
+  /** True if the image contains every change, so that startup after a crash would replay nothing. */
   get isCurrent(): boolean {
     return this.#named?.revision === this.#state.currentRevision;
   }
 
-  /** Takes note of changes; true if it is time for a new image. */
+  /** Counts changes and returns true if a new image is due. */
   isDueAfter(changes: number): boolean {
     this.#changes += changes;
     if (this.#changes < this.#changesMin) return false;
@@ -91,8 +92,8 @@ export class RunningImages {
   }
 
   /**
-   * To be called when a compaction to `revision` is through with the index and has changed nothing else. `newestGone` is
-   * the highest revision of a key that is gone.
+   * Call this after a compaction to `revision` has updated the index and before it changes anything else.
+   * `maxRemovedKeyRevision` is the highest revision of any key that it removed entirely.
    */
   async beforeRemoval(revision: number, newestGone: number, tools: ImageTools): Promise<void> {
     if (this.#named === undefined || newestGone <= this.#named.revision) return;
@@ -104,8 +105,8 @@ export class RunningImages {
   }
 
   /**
-   * Makes an image. No compaction may run meanwhile; the last one went to `compactRevision`. Rejects only if the backend
-   * fails.
+   * Writes an image. No compaction may run concurrently; `compactRevision` is that of the last one. Rejects
+   * only if the backend fails.
    */
   write(compactRevision: number, tools: ImageTools): Promise<void> {
     const writing = this.#write(compactRevision, tools);
@@ -113,7 +114,7 @@ export class RunningImages {
     return writing;
   }
 
-  /** Resolves when no image is being made. That is soon after the store was closed. */
+  /** Resolves when no image is being written, which happens soon after the store is closed. */
   get written(): Promise<void> {
     return this.#writing;
   }
@@ -144,7 +145,8 @@ export class RunningImages {
       await publishIndexImage(place);
     } catch (error) {
       warnOfFailure(log, error);
-      // The file may have its new name all the same. Without an earlier image, no compaction would see to it.
+      // The rename may have succeeded anyway. Without an earlier image, no compaction would invalidate this
+      // one.
       if (this.#named === undefined) forgetImages(backend);
       return;
     }

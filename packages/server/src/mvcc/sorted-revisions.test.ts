@@ -4,7 +4,7 @@ import { LongNumbers } from "../lib/long-list.ts";
 import { Prng } from "../lib/prng.ts";
 import { sortedRevisions } from "./sorted-revisions.ts";
 
-test("revisions are sorted in pieces, equal and very large ones too", async () => {
+test("revisions are sorted incrementally, including duplicate and very large ones", async () => {
   const random = new Prng(7);
   const mains = Array.from({ length: 50_000 }, () => random.nextInt(2 ** 31) * 1000);
   mains.push(mains[0]!, 1, Number.MAX_SAFE_INTEGER);

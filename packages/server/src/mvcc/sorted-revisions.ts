@@ -2,10 +2,13 @@ import type { Pause } from "../lib/key-order.ts";
 import type { LongNumbers } from "../lib/long-list.ts";
 import { fullOrder } from "./read-order.ts";
 
-/** Revisions copied between pauses, in a fraction of a millisecond. */
+/** Revisions copied between yields, which takes a fraction of a millisecond. */
 const PIECE = 8192;
 
-/** The revisions in ascending order. To sort a million at once would block the event loop for a tenth of a second. */
+/**
+ * Sorts revisions in ascending order, yielding periodically. Sorting a million at once would block for 100
+ * ms.
+ */
 export async function sortedRevisions(mains: LongNumbers, pause: Pause): Promise<Float64Array> {
   const order = await fullOrder(mains.length, (position) => mains.at(position), pause);
   const sorted = new Float64Array(order.length);

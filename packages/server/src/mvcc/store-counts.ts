@@ -1,11 +1,11 @@
-/** Operations carried out since the start. The fields are mutable because the counts change often. */
+/** Operation counters since startup. The fields are mutable because they are updated often. */
 export class StoreCounts {
   puts = 0;
-  /** Bytes of all keys and values put. */
+  /** Total bytes of all keys and values written. */
   putBytes = 0;
-  /** Delete operations, whatever the number of keys each deleted. */
+  /** Delete operations, regardless of how many keys each one deleted. */
   deletes = 0;
   ranges = 0;
-  /** Transactions that clients sent. */
+  /** Transactions sent by clients. */
   txns = 0;
 }
