@@ -1,4 +1,4 @@
-/** Changes what the cluster has set for all its members, and tells it beside this member's own flags. */
+/** Changes cluster-wide settings, and lists them alongside this member's own flag values. */
 import {
   CLUSTER_SETTINGS,
   type SettingsChangeRequest,
@@ -17,7 +17,7 @@ export interface SettingsServiceOptions {
   readonly state: StateMachine;
   readonly proposals: Proposals;
   readonly reads: Pick<LinearizableReads, "wait">;
-  /** The member's own. */
+  /** This member's own flag values. */
   readonly flags: SettingValues;
 }
 
@@ -28,12 +28,12 @@ export class SettingsService {
     this.#options = options;
   }
 
-  /** The cluster has set these, by name. */
+  /** The cluster-wide settings that are set, by name. */
   get ofCluster(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#options.state.settings.texts);
   }
 
-  /** Needs the role `root`, which is checked when the entry is applied. */
+  /** Requires the root role, which is checked when the entry is applied. */
   async change(request: SettingsChangeRequest, who: Who): Promise<SettingsChangeResponse> {
     const { state, proposals, reads } = this.#options;
     await reads.wait();

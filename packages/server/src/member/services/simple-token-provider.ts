@@ -15,7 +15,7 @@ export interface SimpleTokenProviderOptions {
 }
 
 /**
- * Issues random tokens. All members learn of them through the log, because a client may use its token at
+ * Issues simple (random) tokens. They are replicated through the log, because a client can use its token on
  * any member.
  */
 export class SimpleTokenProvider implements TokenProvider {
@@ -33,14 +33,14 @@ export class SimpleTokenProvider implements TokenProvider {
     return token;
   }
 
-  /** Changes of users and roles do not sign anybody out: the caller gets the current revision. */
+  /** Returns the caller at the current auth revision, so a revision change does not invalidate the token. */
   callerOf(token: string): Caller | undefined {
     const { auth, tokens } = this.#options.state;
     const user = tokens.userOf(token);
     return user === undefined ? undefined : { user, authRevision: auth.revision };
   }
 
-  /** Waits if the token is unknown: another member may have issued it a moment ago. */
+  /** Waits if the token is unknown, because another member may have just issued it. */
   recognize(token: string): Later<void> | undefined {
     const { reads, state } = this.#options;
     return state.tokens.userOf(token) === undefined ? reads.wait() : undefined;

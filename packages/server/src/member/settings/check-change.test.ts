@@ -28,14 +28,14 @@ function refusal(change: Change, present?: Texts): string {
   }
 }
 
-test("equal values are stored alike", () => {
+test("equal values are normalized to the same text", () => {
   for (const text of ["8GiB", "8 gib", "8192MiB", "8589934592"]) {
     const { set } = checked({ set: { "quota-backend-bytes": text } });
     assert.deepEqual(set, { "quota-backend-bytes": "8GiB" });
   }
 });
 
-test("a wrong name or value gets a sentence that says what is right", () => {
+test("the error for an invalid name or value explains what is expected", () => {
   const cases: readonly (readonly [Texts, RegExp])[] = [
     [
       { "quota-backend-byte": "8GiB" },
@@ -60,13 +60,13 @@ test("a wrong name or value gets a sentence that says what is right", () => {
   assert.match(refusal(both), /max-txn-ops is named twice/);
 });
 
-test("mode and retention of the compaction come and go together", () => {
+test("compaction mode and retention are set and unset together", () => {
   const [mode, retention] = ["auto-compaction-mode", "auto-compaction-retention"] as const;
   const hourly = { [mode]: "periodic", [retention]: "1h" };
   for (const text of ["1", "+1", "60m"]) {
     assert.deepEqual(checked({ set: { [retention]: text } }).set, hourly);
   }
-  // As the flag of the same name.
+  // An empty value behaves as it does for the flag.
   assert.equal(checked({ set: { [retention]: "" } }).set?.[retention], "0");
   assert.match(refusal({ set: { [mode]: "revision" } }), /-mode needs auto-compaction-retention/);
   assert.match(
@@ -83,7 +83,7 @@ test("mode and retention of the compaction come and go together", () => {
   });
 });
 
-test("days and weeks go into the log as hours, which release 0.2.0 can read", () => {
+test("days and weeks are logged as hours, which release 0.2.0 can parse", () => {
   const set = { "history-retention": "1w", "auto-compaction-retention": "1d12h" };
   assert.deepEqual(checked({ set }).set, {
     "auto-compaction-mode": "periodic",

@@ -1,4 +1,4 @@
-/** Checks what a client wants to set, before it goes into the log. */
+/** Validates a settings change before it is proposed. */
 import {
   CLUSTER_SETTINGS,
   type ClusterSetting,
@@ -17,22 +17,22 @@ const MODE = "auto-compaction-mode";
 const RETENTION = "auto-compaction-retention";
 
 /**
- * Returns the change in the form that the log stores. Throws an `EtcdError` that says what is wrong. `present` is what
- * the cluster has set already.
+ * Returns the change in the normalized form stored in the log, or throws an `EtcdError` if it is invalid.
+ * `current` holds the existing cluster settings.
  */
 export function checkChange(
   { set, unset }: SettingsChangeRequest,
   present: SettingTexts,
 ): SettingsChangeRequest {
   const names = [...set.map(({ flag }) => flag), ...unset];
-  if (names.length === 0) throw invalid("the change names no setting");
+  if (names.length === 0) throw invalid("the request specifies no settings");
   for (const [at, name] of names.entries()) {
     if (!isSetting(name)) throw unknown(name);
-    if (names.indexOf(name) !== at) throw invalid(`${name} is named twice`);
+    if (names.indexOf(name) !== at) throw invalid(`${name} is specified twice`);
   }
   for (const { flag, value } of set) {
     const { takes, accepts } = SETTING_RULES[flag as ClusterSetting];
-    if (!accepts(value)) throw invalid(`${flag} takes ${takes}, not ${quote(value)}`);
+    if (!accepts(value)) throw invalid(`${flag} must be ${takes}, got ${quote(value)}`);
   }
   const asked = new Map(set.map(({ flag, value }) => [flag, value]));
   const isCompactionUnset = unset.includes(MODE) || unset.includes(RETENTION);
@@ -44,15 +44,15 @@ export function checkChange(
   });
 }
 
-/** Mode and retention mean something only together, so they come and go together. */
+/** The compaction mode and retention are only meaningful together, so they are set and unset together. */
 function withCompaction(asked: SettingTexts, present: SettingTexts): SettingTexts {
   if (!asked.has(MODE) && !asked.has(RETENTION)) return asked;
   const mode = asked.get(MODE) ?? present.get(MODE) ?? "periodic";
   const retention = asked.get(RETENTION) ?? present.get(RETENTION);
-  if (retention === undefined) throw invalid(`${MODE} needs ${RETENTION} beside it`);
+  if (retention === undefined) throw invalid(`${MODE} requires ${RETENTION}`);
   if (parseCompaction({ mode, retention }) === undefined) {
-    const takes = mode === "revision" ? "a number of revisions" : "a time such as 1h";
-    throw invalid(`in the mode ${mode}, ${RETENTION} takes ${takes}, not ${quote(retention)}`);
+    const takes = mode === "revision" ? "a number of revisions" : "a duration such as 1h";
+    throw invalid(`in ${mode} mode, ${RETENTION} must be ${takes}, got ${quote(retention)}`);
   }
   return new Map([...asked, [MODE, mode], [RETENTION, retention]]);
 }
@@ -64,8 +64,10 @@ function isSetting(name: string): name is ClusterSetting {
 function unknown(name: string): EtcdError {
   const nearest = nearestName(name.replace(/^--/, ""), CLUSTER_SETTINGS);
   const hint =
-    nearest === undefined ? `it has ${CLUSTER_SETTINGS.join(", ")}` : `did you mean ${nearest}?`;
-  return invalid(`a cluster has no setting ${quote(name)}: ${hint}`);
+    nearest === undefined
+      ? `valid settings are ${CLUSTER_SETTINGS.join(", ")}`
+      : `did you mean ${nearest}?`;
+  return invalid(`unknown cluster setting ${quote(name)}: ${hint}`);
 }
 
 function invalid(reason: string): EtcdError {

@@ -1,4 +1,4 @@
-/** The settings of a cluster outlast crashes and snapshots of one member. */
+/** Cluster settings survive a member's crashes and snapshots. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PutRequest, Setting, SettingsChangeRequest } from "@kvorum/proto";
@@ -20,7 +20,7 @@ async function open(wallMs = (): number => 0): Promise<Replica> {
   return replica;
 }
 
-test("settings survive a restart, and a crash that makes the member apply its log again", async () => {
+test("settings survive a restart, and a crash followed by log replay", async () => {
   const replica = await open();
   const log = [change({ "quota-backend-bytes": "8GiB", "max-txn-ops": "9" })];
   await replica.catchUp(log);
@@ -38,7 +38,7 @@ test("settings survive a restart, and a crash that makes the member apply its lo
   assert.deepEqual([quotaBytes, txnOpsMax], [0, undefined]);
 });
 
-test("what only a later release understands does not count, and is kept", async () => {
+test("settings that only a later release understands are ignored but preserved", async () => {
   const replica = await open();
   await replica.catchUp([change({ "quota-backend-bytes": "a lot", "new-limit": "7" })]);
   await replica.restart();
@@ -46,7 +46,7 @@ test("what only a later release understands does not count, and is kept", async 
   assert.equal(replica.state.settings.texts.get("new-limit"), "7");
 });
 
-test("a history that the cluster keeps for no time is soon gone", async () => {
+test("history is deleted soon after the cluster sets its retention to zero", async () => {
   let nowMs = 0;
   const replica = await open(() => nowMs);
   const put = (value: string): RaftRequest => {

@@ -1,9 +1,8 @@
 /**
- * The cluster sets these for all its members, in place of their own flags: a replicated list of names and texts. It
+ * Cluster-wide settings that override each member's flags: a replicated map of names to strings, which
  * changes only when log entries are applied.
  *
- * Its place is in etcd's bucket `cluster`, so backups have it. etcd looks there for names that it knows, and leaves
- * others alone.
+ * It is stored in etcd's `cluster` bucket, so backups include it. etcd ignores unknown keys in that bucket.
  */
 import type { SettingsChangeRequest } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
@@ -24,17 +23,17 @@ export class ClusterSettings {
     this.#values = valuesOf(this.#texts);
   }
 
-  /** By name. Only what is set is there. */
+  /** The raw values by name. Contains only the settings that are set. */
   get texts(): SettingTexts {
     return this.#texts;
   }
 
-  /** A member goes by its own flags for what is undefined here. */
+  /** The parsed values. A member falls back to its own flag for any that is undefined. */
   get values(): PartOfSettings {
     return this.#values;
   }
 
-  /** Applies an entry of the log. */
+  /** Applies a log entry. */
   change({ set, unset }: SettingsChangeRequest): void {
     const texts = new Map(this.#texts);
     for (const { flag, value } of set) texts.set(flag, value);

@@ -1,4 +1,4 @@
-/** A member's own flags for what a cluster can set. */
+/** A member's own flag values for the settings that the cluster can override. */
 import type { Log } from "../../env/env.ts";
 import type { MemberSettings } from "../member-options.ts";
 import { type SettingTexts, type SettingValues, textsOf } from "./setting-values.ts";
@@ -16,14 +16,11 @@ export function flagsOf({
   return { quotaBytes, txnOpsMax, autoCompaction, historyRetentionMs, historyBytesMax };
 }
 
-/** Tells the operator, in one line, which flags have no effect. */
+/** Logs one line listing the flags that cluster settings override. */
 export function tellOverruled(flags: SettingValues, set: SettingTexts, log: Log): void {
   const own = textsOf(flags);
   const overruled = [...set].filter(([name, text]) => own.has(name) && own.get(name) !== text);
   if (overruled.length === 0) return;
   const fields = overruled.map(([name, text]) => [name, `${text}, not ${own.get(name)}`]);
-  log.info(
-    "the cluster's settings count instead of this member's flags",
-    Object.fromEntries(fields),
-  );
+  log.info("cluster settings override this member's flags", Object.fromEntries(fields));
 }

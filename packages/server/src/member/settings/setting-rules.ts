@@ -1,22 +1,22 @@
-/** Each setting of a cluster has a rule for the values that it takes. */
+/** The validation rule for a cluster setting's value. */
 import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import { parseCompaction } from "../../config/auto-compaction.ts";
 import { parseQuota } from "./setting-values.ts";
 import { parseCount, parseDuration } from "./units.ts";
 
 export interface SettingRule {
-  /** Ends the sentence that refuses other values. */
+  /** Describes the valid values, for the error message. */
   readonly takes: string;
   readonly accepts: (text: string) => boolean;
 }
 
-/** With less, the files of an empty store could fill it. */
+/** Below this, the files of an empty store could exceed the quota. */
 const QUOTA_BYTES_MIN = 16 * 1024 ** 2;
 const MODES = ["periodic", "revision"];
 
 export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
   "quota-backend-bytes": {
-    takes: "a size of 16MiB or more, such as 8GiB, or none",
+    takes: "a size of at least 16MiB, such as 8GiB, or none",
     accepts: (text) => text === "none" || (parseQuota(text) ?? 0) >= QUOTA_BYTES_MIN,
   },
   "auto-compaction-mode": {
@@ -24,12 +24,12 @@ export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
     accepts: (text) => MODES.includes(text),
   },
   "auto-compaction-retention": {
-    takes: "a time such as 1h, or a number of revisions in the mode revision",
+    takes: "a duration such as 1h, or a number of revisions in revision mode",
     accepts: (retention) =>
       MODES.some((mode) => parseCompaction({ mode, retention }) !== undefined),
   },
   "history-retention": {
-    takes: "a time such as 24h or 7d, or 0 to keep nothing",
+    takes: "a duration such as 24h or 7d, or 0 to disable history",
     accepts: (text) => parseDuration(text) !== undefined,
   },
   "history-max-bytes": {
@@ -37,7 +37,7 @@ export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
     accepts: (text) => parseSize(text) !== undefined,
   },
   "max-txn-ops": {
-    takes: "a number of 1 or more",
+    takes: "a positive integer",
     accepts: (text) => (parseCount(text) ?? 0) >= 1,
   },
 };

@@ -1,4 +1,4 @@
-/** The settings that a cluster can have for all its members, as values and as texts. */
+/** The cluster-wide settings, and conversions between their parsed and text forms. */
 import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import {
   type AutoCompaction,
@@ -8,11 +8,11 @@ import {
 import { formatDuration, formatSize, parseCount, parseDuration } from "./units.ts";
 
 export interface SettingValues {
-  /** 0: no quota. */
+  /** 0 disables the quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;
   readonly autoCompaction: AutoCompaction;
-  /** How long the versions that compactions drop are kept; 0 for not at all. */
+  /** How long compacted versions are retained in the history. 0 disables it. */
   readonly historyRetentionMs: number;
   readonly historyBytesMax: number;
 }
@@ -33,7 +33,7 @@ function formatQuota(bytes: number): string {
   return bytes === 0 ? NO_QUOTA : formatSize(bytes);
 }
 
-/** Leaves out what is not set, and what only a later release understands. */
+/** Parses the settings, skipping those that are unset or that only a later release understands. */
 export function valuesOf(texts: SettingTexts): PartOfSettings {
   const read = (
     name: ClusterSetting,
@@ -53,7 +53,7 @@ export function valuesOf(texts: SettingTexts): PartOfSettings {
   };
 }
 
-/** Equal values have equal texts. What is undefined has none. */
+/** Formats the settings canonically, so equal values have equal texts. Omits undefined values. */
 export function textsOf(values: PartOfSettings): SettingTexts {
   const compaction = compactionTexts(values.autoCompaction);
   const texts: Readonly<Record<ClusterSetting, string | undefined>> = {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseSize } from "@kvorum/proto";
 import { formatDuration, formatSize, parseDuration } from "./units.ts";
 
-test("what is formatted can be parsed, and equal values have equal texts", () => {
+test("formatted values round-trip, and equal values format identically", () => {
   const sizes = { "8GiB": 8 * 1024 ** 3, "1536MiB": 1.5 * 1024 ** 3, "1000": 1000, "0": 0 };
   for (const [text, bytes] of Object.entries(sizes)) {
     assert.deepEqual([formatSize(bytes), parseSize(text)], [text, bytes]);

@@ -2,7 +2,7 @@
 import { parseDurationMs } from "@kvorum/proto";
 import { formatGoDuration } from "../../lib/go-duration.ts";
 
-/** In the largest binary unit that leaves no fraction. */
+/** Formats a size in the largest binary unit that divides it evenly. */
 export function formatSize(bytes: number): string {
   const units = ["TiB", "GiB", "MiB", "KiB"];
   for (const [at, unit] of units.entries()) {
@@ -12,13 +12,13 @@ export function formatSize(bytes: number): string {
   return String(bytes);
 }
 
-/** A duration of 0 or more, in ms. */
+/** Parses a non-negative duration into milliseconds. */
 export function parseDuration(text: string): number | undefined {
   const ms = parseDurationMs(text);
   return ms === undefined || ms < 0 ? undefined : ms;
 }
 
-/** As Go prints it, without zeros at the end: `24h`, `1h30m`, `0`. Release 0.2.0 knows no days. */
+/** Formats as Go does, without trailing zero units: `24h`, `1h30m`, `0`. Release 0.2.0 cannot parse days. */
 export function formatDuration(ms: number): string {
   if (ms === 0) return "0";
   return formatGoDuration(ms)

@@ -20,7 +20,7 @@ interface Fixture {
   readonly events: string[];
 }
 
-/** Entries 1 to 100; a checkpoint takes 50 ms and covers what was applied when it began. */
+/** Entries 1 to 100. A checkpoint takes 50 ms and covers the entries applied when it started. */
 function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
@@ -65,7 +65,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
   return { time, checkpointer, stableLog, state, events };
 }
 
-test("applied entries are soon durable; the log before them is released only at intervals", async () => {
+test("applied entries are checkpointed promptly, but the log is released only periodically", async () => {
   const { time, checkpointer, stableLog, state, events } = setUp();
   state.applied = 10;
   checkpointer.applied();
@@ -80,7 +80,7 @@ test("applied entries are soon durable; the log before them is released only at 
   assert.equal(stableLog.firstIndex(), 26);
 });
 
-test("a log that is too large keeps its newer entries for followers", async () => {
+test("an oversized log retains its newest entries for followers", async () => {
   const { time, checkpointer, stableLog, state } = setUp(3 * MIB, 5000);
   state.applied = 100;
   checkpointer.applied();
@@ -88,7 +88,7 @@ test("a log that is too large keeps its newer entries for followers", async () =
   assert.equal(stableLog.bytes, 192 * MIB);
 });
 
-test("a member with little memory keeps a shorter log", async () => {
+test("a member with little memory retains a shorter log", async () => {
   const { time, checkpointer, stableLog, state } = setUp(MIB, 5000, 32 * MIB);
   state.applied = 100;
   checkpointer.applied();
@@ -106,7 +106,7 @@ test("a large backlog is written at once, and applying waits for it", async () =
   assert.ok(!checkpointer.isBehind);
 });
 
-test("changes of background work are written although nothing is applied", async () => {
+test("changes from background tasks are checkpointed even when nothing is applied", async () => {
   const { time, checkpointer, state, events } = setUp();
   checkpointer.tick();
   await time.run(1_000);
@@ -117,7 +117,7 @@ test("changes of background work are written although nothing is applied", async
   assert.deepEqual(events, ["checkpoint 0", "relieved"]);
 });
 
-test("while a snapshot takes over, no checkpoint counts for the old log", async () => {
+test("a checkpoint during snapshot installation is not applied to the old log", async () => {
   const { time, checkpointer, stableLog, state, events } = setUp();
   state.applied = 50;
   checkpointer.applied();
@@ -136,7 +136,7 @@ test("while a snapshot takes over, no checkpoint counts for the old log", async 
   assert.deepEqual(events, ["checkpoint 500", "relieved"]);
 });
 
-test("a failure ends checkpoints, and stopping waits for the one under way", async () => {
+test("a failure stops checkpointing, and stop waits for the checkpoint in progress", async () => {
   const { time, checkpointer, state, events } = setUp();
   checkpointer.applied();
   await time.run(210);

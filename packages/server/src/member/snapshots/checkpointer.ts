@@ -1,8 +1,8 @@
 /**
- * Makes the applied state durable at intervals, then releases the log entries that are no longer needed.
+ * Periodically persists the applied state, then releases log entries that are no longer needed.
  *
- * A checkpoint starts shortly after entries were applied, or at once if many changes are waiting. Applying
- * pauses while more changes wait than memory should hold.
+ * A checkpoint starts shortly after entries are applied, or immediately if many changes are pending. Applying
+ * pauses while the pending changes exceed their memory limit.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -16,30 +16,31 @@ export interface CheckpointerOptions {
   readonly backend: () => Pick<Backend, "pendingBytes">;
   readonly stableLog: StableLog;
   readonly wal: Pick<Wal, "append" | "release">;
-  /** Writes a checkpoint and returns its position; undefined if the state has been replaced meanwhile. */
+  /** Writes a checkpoint and returns its position, or undefined if the state was replaced in the meantime. */
   readonly checkpoint: () => Promise<SnapshotMetadata | undefined>;
-  /** `--snapshot-count`: entries between two compactions of the log. */
+  /** `--snapshot-count`: the number of entries between log compactions. */
   readonly snapshotCount: number;
-  /** `--snapshot-catchup-entries`: entries kept before the checkpoint for lagging followers. */
+  /** `--snapshot-catchup-entries`: entries retained before the checkpoint for lagging followers. */
   readonly catchupEntries: number;
-  /** The limit of the log in memory. Default `LOG_BYTES_MAX`. */
+  /** Maximum size of the in-memory log. Default `LOG_BYTES_MAX`. */
   readonly logBytesMax?: number | undefined;
-  /** Called when applying may continue. */
+  /** Called when applying can resume. */
   readonly onRelieved: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
 const INTERVAL_MS = 200;
 /**
- * A checkpoint starts at once if this many bytes are waiting. The engine's batch is a single buffer that
- * grows by doubling, and growing a large one blocks the event loop.
+ * A checkpoint starts immediately once this many bytes are pending. The engine's batch is a single buffer
+ * that grows by doubling, and growing a large one blocks the event loop.
  */
 const EAGER_BYTES = 4 * 1024 * 1024;
-/** Applying pauses if this many bytes are waiting. */
+/** Applying pauses once this many bytes are pending. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * If the log in memory is larger than this, a checkpoint releases even entries that are kept for followers. It retains
- * the newer ones: otherwise a follower that lags by a moment, or is receiving a snapshot, would need another snapshot.
+ * If the in-memory log exceeds this size, a checkpoint also releases entries retained for followers. It keeps
+ * the newest ones, so that a follower that lags slightly or is receiving a snapshot does not need another
+ * snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
 const RETAINED_SHARE = 3 / 4;
@@ -48,9 +49,9 @@ export class Checkpointer {
   readonly #options: CheckpointerOptions;
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
-  /** Index of the checkpoint at the last compaction of the log. */
+  /** The checkpoint index at the last log compaction. */
   #compactedAt: number;
-  /** True while a snapshot replaces the log. A checkpoint written meanwhile does not belong to the log. */
+  /** True while a snapshot is replacing the log. A checkpoint that completes in the meantime is ignored. */
   #suspended = false;
   #stopped = false;
 
@@ -64,14 +65,14 @@ export class Checkpointer {
     return this.#options.backend().pendingBytes > PENDING_BYTES_MAX;
   }
 
-  /** Call it after entries were applied. */
+  /** Call after applying entries. */
   applied(): void {
     if (this.#stopped || this.#suspended || this.#running !== undefined) return;
     if (this.#options.backend().pendingBytes > EAGER_BYTES) this.#start();
     else this.#timer ??= this.#options.clock.setTimer(INTERVAL_MS, () => this.#start());
   }
 
-  /** Call it at intervals, because background work also changes the store when nothing is applied. */
+  /** Call periodically, because background tasks modify the store even when nothing is applied. */
   tick(): void {
     if (this.#options.backend().pendingBytes > 0) this.applied();
   }
@@ -89,8 +90,8 @@ export class Checkpointer {
   }
 
   /**
-   * Releases the log ahead of schedule: in memory up to `inMemory`, on disk up to `onDisk`. A follower that lacks these
-   * entries will need a snapshot.
+   * Releases the log early: in memory up to `inMemory`, and on disk up to `onDisk`. A follower that lacks
+   * these entries will need a snapshot.
    */
   async releaseLog(inMemory: number, onDisk: number): Promise<void> {
     const { stableLog, wal, onFatal } = this.#options;
@@ -106,20 +107,20 @@ export class Checkpointer {
     }
   }
 
-  /** Call it before a snapshot replaces state and log. No checkpoint starts until `reset`. */
+  /** Call before a snapshot replaces the state and the log. No checkpoint starts until `reset`. */
   suspend(): void {
     this.#suspended = true;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
 
-  /** Call it when a snapshot at this index has replaced the log. */
+  /** Call after a snapshot at this index has replaced the log. */
   reset(index: number): void {
     this.#compactedAt = index;
     this.#suspended = false;
   }
 
-  /** Waits for a checkpoint under way; starts no other. */
+  /** Waits for any checkpoint in progress and prevents new ones. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.cancel();

@@ -1,6 +1,6 @@
 /**
- * Presents a frozen view of our backend as the buckets of an etcd database, for backups and the whole-store
- * hash. Most records are stored in etcd's form already; those of `meta` and `members` are made here.
+ * Exposes a frozen view of the backend as the buckets of an etcd database, for backups and the whole-store
+ * hash. Most records are already stored in etcd's format; those in `meta` and `members` are generated here.
  */
 import { encodeAuth, UNTOUCHED_AUTH } from "../../auth/auth-records.ts";
 import type { BucketEntry, BucketSource } from "../../backup/bolt/bucket-source.ts";
@@ -23,9 +23,9 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { decodeApplied } from "../apply/applied.ts";
 
 /**
- * All top-level buckets, ascending by name. The view must outlive the sources. Reading them fails with a
- * `DamagedRecordError` if records are damaged. If `leftOut` is given, they are omitted instead, and
- * `leftOut` lists them as soon as the lengths are read.
+ * Returns all top-level buckets, sorted by name. The view must outlive the sources. Reading corrupt records
+ * throws a `DamagedRecordError`, unless `omitted` is given. They are then skipped, and appended to `omitted`
+ * when the lengths are read.
  */
 export async function etcdBuckets(
   view: FrozenView,
@@ -73,7 +73,7 @@ function wholeHistory(view: FrozenView): BucketSource {
   };
 }
 
-/** Reads all records twice, because the length of the file depends on which records are damaged. */
+/** Reads all records twice, because the file length depends on which records are corrupt. */
 function soundHistory(view: FrozenView, leftOut: VersionName[]): BucketSource {
   return {
     name: BUCKET_NAME.key,

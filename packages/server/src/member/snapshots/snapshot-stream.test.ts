@@ -39,7 +39,7 @@ async function encoded(content: Content): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Reads the stream in pieces of this size, as text. */
+/** Decodes the stream in chunks of this size, and returns the records as text. */
 function decoded(stream: Buffer, pieceBytes: number): string[] {
   const records: string[] = [];
   const reader = new SnapshotReader((bucket, key, value) => {
@@ -64,7 +64,7 @@ const contents = fc.tuple(records, records).map(
     ]),
 );
 
-test("a decoded stream has the same records, however it is cut", async () => {
+test("a stream decodes to the same records for any chunk size", async () => {
   await fc.assert(
     fc.asyncProperty(contents, fc.integer({ min: 1, max: 5_000 }), async (content, pieceBytes) => {
       const expected = [...content].flatMap(([bucket, entries]) =>
@@ -84,7 +84,7 @@ const longRecords = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-test("records longer than a chunk are cut and put together again", async () => {
+test("records longer than a chunk are split and reassembled", async () => {
   await fc.assert(
     fc.asyncProperty(
       longRecords,
@@ -111,7 +111,7 @@ test("records longer than a chunk are cut and put together again", async () => {
   );
 });
 
-test("chunks have one size and share memory, and records within one chunk are not copied", async () => {
+test("chunks have a fixed size and share memory, and records within one chunk are not copied", async () => {
   const entries = Array.from({ length: 50 }, (_none, i): EngineEntry => {
     return [Buffer.from(`key ${i}`), Buffer.alloc(20_000, i)];
   });
@@ -135,7 +135,7 @@ test("chunks have one size and share memory, and records within one chunk are no
   reader.finish();
 });
 
-test("a stream that is cut off or altered anywhere is refused", async () => {
+test("a stream that is truncated or modified anywhere is rejected", async () => {
   const key = Buffer.from("key");
   const stream = await encoded(new Map([[buckets.lease, [[key, Buffer.from("value")]]]]));
   for (let length = 0; length < stream.length; length++) {
@@ -152,7 +152,7 @@ test("a stream that is cut off or altered anywhere is refused", async () => {
   assert.throws(() => decoded(own, 100), /unknown bucket/);
 });
 
-test("the backend's own records are neither sent nor accepted", async () => {
+test("the backend's internal records are neither sent nor accepted", async () => {
   const entry: EngineEntry = [Buffer.from("k"), Buffer.from("v")];
   const all = new Map(Object.values(buckets).map((bucket) => [bucket, [entry]]));
   const put = { createRevision: 2, version: 1, lease: 0n };
@@ -165,7 +165,7 @@ test("the backend's own records are neither sent nor accepted", async () => {
   const others = Object.values(buckets).filter((bucket) => !own.some((one) => one === bucket));
   assert.deepEqual(sent, others);
   const stream = await encoded(new Map([[buckets.lease, [entry]]]));
-  // 3 is the number of a former bucket: records in it would leave keys without values.
+  // Bucket 3 is retired. Records in it would leave keys without values.
   for (const bucket of [...own, formerKeyValue, 200]) {
     const forged = Buffer.from(stream);
     forged[0] = bucket;

@@ -1,12 +1,12 @@
 /**
- * The state of a member as a byte stream, for a member that is too far behind for the log: every
- * record of a frozen view of the backend.
+ * Encodes a member's state as a byte stream, for a member that is too far behind to catch up from the log.
+ * The stream contains every record in a frozen view of the backend.
  *
  *   stream  := record* end
  *   record  := bucket:u8 (≥ 1)  keyLength:u32  valueLength:u32  key  value     (little-endian)
- *   end     := 0:u8  crc:u32    CRC-32C over everything before
+ *   end     := 0:u8  crc:u32    CRC-32C of all preceding bytes
  *
- * Chunks may be cut anywhere. A stream without its end is no snapshot.
+ * Chunk boundaries are arbitrary. A stream without the end marker is invalid.
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -20,21 +20,18 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 const RECORD_HEADER_BYTES = 9;
 const END_BYTES = 5;
 const CHUNK_BYTES = 256 * 1024;
-/** Longer than any key or value can be; protects the reader's memory. */
+/** Larger than any valid key or value. Bounds the reader's memory use. */
 const FIELD_BYTES_MAX = 1024 * 1024 * 1024;
 
-/**
- * Buckets whose records make up the state. The receiver's backend writes its own records for the other
- * buckets.
- */
+/** The buckets that make up the state. The receiver's backend writes its own records to the others. */
 function stateBuckets(): Bucket[] {
   return Object.values(buckets).filter((bucket) => !isOfBackend(bucket));
 }
 
 /**
- * Encodes the whole view, in order of buckets and keys. Damaged records are omitted and reported to
- * `onDamaged`; the receiver knows from the keys' metadata that they are missing. All chunks share the same
- * memory, so each is valid only until the next one is requested. Does not close the view.
+ * Encodes the whole view in bucket and key order. Corrupt records are omitted and reported to `onCorrupt`;
+ * the receiver detects that they are missing from the key metadata. All chunks share one buffer, so each is
+ * valid only until the next is requested. Does not close the view.
  */
 export async function* encodeSnapshot(
   view: FrozenView,
@@ -72,7 +69,7 @@ async function* records(
   }
 }
 
-/** A buffer that is reused, because new memory for each chunk keeps the garbage collector busy. */
+/** A reusable buffer, which avoids the GC pressure of allocating each chunk. */
 class ChunkBuffer {
   readonly #bytes = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   #used = 0;
@@ -87,7 +84,7 @@ class ChunkBuffer {
     return this.#used === CHUNK_BYTES;
   }
 
-  /** Copies as much of `part`, from `start` on, as there is room for; returns where the copied bytes end. */
+  /** Copies as much of `part`, starting at `start`, as fits. Returns the offset after the last copied byte. */
   add(part: Uint8Array, start: number): number {
     const end = Math.min(part.length, start + CHUNK_BYTES - this.#used);
     this.#bytes.set(
@@ -116,13 +113,13 @@ function recordHeader(bucket: Bucket, keyLength: number, valueLength: number): B
 
 export type SnapshotVisitor = (bucket: Bucket, key: Uint8Array, value: Uint8Array) => void;
 
-/** Reads a stream back. Throws CorruptionError for anything but a whole, unaltered snapshot. */
+/** Decodes a snapshot stream. Throws CorruptionError unless it is complete and unmodified. */
 export class SnapshotReader {
   readonly #visit: SnapshotVisitor;
-  /** The beginning of a record that continues in the next chunk. */
+  /** The start of a record that continues in the next chunk. */
   #parts: Buffer[] = [];
   #gathered = 0;
-  /** Bytes needed to continue with that record: its header first, then the whole record. */
+  /** Bytes needed to make progress on that record: first its header, then the whole record. */
   #needed = 0;
   #offset = 0;
   #crc = 0;
@@ -133,8 +130,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Visits each record that the chunk completes. The visited bytes lie in the chunk, which must not change
-   * afterwards.
+   * Visits each record that the chunk completes. The visited bytes alias the chunk, which must not be
+   * modified afterward.
    */
   push(chunk: Uint8Array): void {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
@@ -149,12 +146,12 @@ export class SnapshotReader {
     }
   }
 
-  /** Call it at the end of the stream. Throws if the snapshot is incomplete. */
+  /** Call at the end of the stream. Throws if the snapshot is incomplete. */
   finish(): void {
-    if (!this.#ended || this.#gathered > 0) this.#fail("snapshot stream is cut off");
+    if (!this.#ended || this.#gathered > 0) this.#fail("snapshot stream is truncated");
   }
 
-  /** Continues the record that an earlier chunk began; returns where it ends. */
+  /** Continues a record started in an earlier chunk. Returns the number of bytes consumed. */
   #complete(bytes: Buffer): number {
     let at = 0;
     while (this.#gathered > 0 && at < bytes.length) {
@@ -165,7 +162,7 @@ export class SnapshotReader {
       const whole = Buffer.concat(this.#parts, this.#gathered);
       this.#parts = [];
       this.#gathered = 0;
-      // The header is complete now, and may show that the record is longer.
+      // The header is now complete, and may show that more bytes are needed.
       if (this.#take(whole, 0) === 0) this.#keep(whole);
     }
     return at;
@@ -196,7 +193,7 @@ export class SnapshotReader {
     if (bytes.length - at < RECORD_HEADER_BYTES) return RECORD_HEADER_BYTES;
     const keyLength = bytes.readUInt32LE(at + 1);
     const valueLength = bytes.readUInt32LE(at + 5);
-    if (Math.max(keyLength, valueLength) > FIELD_BYTES_MAX) this.#fail("impossible record length");
+    if (Math.max(keyLength, valueLength) > FIELD_BYTES_MAX) this.#fail("invalid record length");
     return RECORD_HEADER_BYTES + keyLength + valueLength;
   }
 

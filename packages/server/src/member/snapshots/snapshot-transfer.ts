@@ -1,8 +1,8 @@
 /**
- * Transfers snapshots between members. The sender streams a frozen view of its backend, at least as new as
- * the snapshot that Raft requested. The receiver fills a new store beside the live one. Raft hears of the
- * snapshot only when that store is durable, and the member switches to the store only when Raft accepts the
- * snapshot. A crash at any point leaves either the old state or the new one complete.
+ * Transfers snapshots between members. The sender streams a frozen view of its backend that is at least as
+ * new as the snapshot Raft requested. The receiver writes it to a staging store next to the live one. The
+ * snapshot is passed to Raft only once that store is durable, and the member switches stores only if Raft
+ * accepts it. A crash at any point leaves either the old state or the new one intact.
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -22,10 +22,7 @@ export interface SnapshotTransferOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly stageStore: () => Promise<StagedStore>;
-  /**
-   * Transfers leadership to another member, whose snapshot may be undamaged. Returns false if there is
-   * none.
-   */
+  /** Transfers leadership to another member, whose data may be intact. Returns false if there is none. */
   readonly leaveToAnother: () => boolean;
   readonly log: Log;
 }
@@ -35,12 +32,12 @@ interface Received {
   readonly staged: StagedStore;
 }
 
-/** Received records are written to disk in batches of this size; larger batches are slow to assemble. */
+/** Received records are flushed in batches of this size. Larger batches are slow to assemble. */
 const FLUSH_BYTES = 4 * 1024 * 1024;
 
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
-  /** A snapshot that is durable here, and that Raft has neither accepted nor refused yet. */
+  /** A locally durable snapshot that Raft has not yet accepted or rejected. */
   #received: Received | undefined;
   #receiving = false;
   #closed = false;
@@ -50,8 +47,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Sends the current state, which may be newer than the snapshot that the message names. Rejects with
-   * `DamagedRecordError` if a record is damaged and another member can send a snapshot.
+   * Sends the current state, which may be newer than the snapshot that the message describes. Rejects with
+   * `DamagedRecordError` if a record is corrupt and another member can send the snapshot instead.
    */
   async send(message: Message): Promise<void> {
     const { state } = this.#options;
@@ -62,7 +59,7 @@ export class SnapshotTransfer {
     try {
       await this.#options.transport.sendSnapshot({ ...message, snapshot }, chunks);
     } finally {
-      // Ends an interrupted read, so that nothing uses the view when it is closed.
+      // Finish any interrupted read, so that the view is not in use when it is closed.
       await chunks.return(undefined);
       await view.close();
     }
@@ -73,17 +70,18 @@ export class SnapshotTransfer {
     const damage = state.store.damaged.met(version);
     if (leaveToAnother()) throw damage;
     const fields = { to: to.toString(16), "left-out": nameVersions([version]) };
-    log.warn("a snapshot for another member lacks a damaged record", fields);
+    log.warn("a snapshot for another member omits a corrupt record", fields);
   }
 
-  /** Resolves when the snapshot is durable here. A second snapshot is refused while one is being received. */
+  /** Resolves once the snapshot is durable locally. Rejects if another snapshot is being received. */
   async receive(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
     if (this.#receiving) throw new Error("another snapshot is being received");
     this.#receiving = true;
     try {
-      // After this turn the previous snapshot is either being installed or refused, and can be discarded.
+      // By the next event-loop iteration, the previous snapshot is either being installed or was rejected and
+      // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
       const staged = await fill(await this.#options.stageStore(), metadata, chunks);
@@ -94,7 +92,7 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Returns the store with the snapshot that Raft has accepted. The caller owns it from now on. */
+  /** Returns the staged store for the snapshot that Raft accepted, and transfers ownership to the caller. */
   take(metadata: SnapshotMetadata): StagedStore | undefined {
     const received = this.#received;
     if (received?.metadata.index !== metadata.index) return undefined;
@@ -106,7 +104,10 @@ export class SnapshotTransfer {
     return this.#receiving;
   }
 
-  /** Removes a received snapshot that Raft has refused. None may be in the course of being received or installed. */
+  /**
+   * Deletes a received snapshot that Raft rejected. Must not be called while one is being received or
+   * installed.
+   */
   discardRefused(): Promise<void> {
     return this.#discardReceived();
   }
@@ -157,9 +158,9 @@ export interface InstallTarget {
 }
 
 /**
- * Replaces everything by the snapshot that Raft has accepted: first the state in memory, then the durable
- * store, then the log. After a crash in between, the store is ahead of the log, and the next start
- * continues from the store.
+ * Installs the snapshot that Raft accepted, replacing the in-memory state, the durable store and the log, in
+ * that order. A crash in between leaves the store ahead of the log, and the next start continues from the
+ * store.
  */
 export async function installSnapshot(
   message: Message,

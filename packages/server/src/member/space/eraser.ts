@@ -1,12 +1,12 @@
 /**
- * Removes from this member's files the values that compactions have dropped and the history does not keep. A value is
- * written to three places, and each keeps it beyond its logical removal:
+ * Erases from this member's files the values that compactions have dropped and the history does not retain. A
+ * value is written to three places, and each can hold it after its logical removal:
  *
- *     history            segments that a purge is still rewriting, or whose removal has failed
- *     write-ahead log    the segment with the put, until the log has moved far beyond it; copies of torn segments
- *     store              LevelDB's log and tables, until its compactions get there; directories of other stores
+ *     history            segments that a purge is still rewriting, or that could not be deleted
+ *     write-ahead log    the segment with the put, until the log is far past it; copies of torn segments
+ *     store              LevelDB's log and tables, until it compacts them; directories of other stores
  *
- * Each step is one that the member also takes on its own, only sooner, so a crash at any point needs no recovery.
+ * Every step is one that the member would eventually take anyway, so a crash at any point needs no recovery.
  */
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { sleep } from "../../env/sleep.ts";
@@ -23,11 +23,11 @@ export interface EraserOptions {
   readonly maintenance: Pick<MaintenanceService, "isBackingUp">;
 }
 
-/** How long to wait for the member's own progress, and for readers that pin its files. */
+/** Timeouts for the member's own progress, and for readers that pin its files. */
 const PROGRESS_MS = 60_000;
 const PINNED_MS = 20_000;
 const POLL_MS = 20;
-/** Each look for obsolete files flushes the engine. */
+/** Each poll for obsolete files flushes the engine. */
 const FILES_POLL_MS = 250;
 
 const PINNED = "a backup, a snapshot transfer or a long read pins its files";
@@ -35,20 +35,20 @@ const PINNED = "a backup, a snapshot transfer or a long read pins its files";
 export class Eraser {
   readonly #options: EraserOptions;
   readonly #jobs = new Mutex();
-  /** The last complete erasure, which holds until a snapshot replaces the store. */
+  /** The last completed erasure. Valid until a snapshot replaces the store. */
   #erased: { readonly backend: Backend; readonly step: EraseStep } | undefined;
 
   constructor(options: EraserOptions) {
     this.#options = options;
   }
 
-  /** Rejects with the reason why the files may still hold purged values. */
+  /** Rejects with the reason why the files may still contain purged values. */
   async run(step: EraseStep): Promise<void> {
     await this.#settle(step.index);
     if (step.phase === "erase") await this.#jobs.run(() => this.#erase(step));
   }
 
-  /** Afterwards the store has durably lost what the log up to `index` compacts. */
+  /** Waits until all compactions in the log up to `index` are complete and durable. */
   async #settle(index: number): Promise<void> {
     const { opened, core } = this.#options;
     const { state } = opened;
@@ -64,7 +64,7 @@ export class Eraser {
     const { backend } = state;
     await state.archive?.sweep();
     const last = this.#erased?.backend === backend ? this.#erased.step : undefined;
-    // Every purge of compacted versions asks for this, and only a compaction makes more to erase.
+    // Every purge of compacted versions requests an erasure, but only a compaction creates more to erase.
     const isDone = step.force
       ? step.index <= (last?.index ?? 0)
       : step.compactRevision <= (last?.compactRevision ?? 0);
@@ -72,7 +72,7 @@ export class Eraser {
     await this.#eraseLog(step.index);
     await this.#eraseStore(backend);
     await this.#eraseOtherStores();
-    if (state.backend !== backend) throw refusal("it has received a snapshot meanwhile");
+    if (state.backend !== backend) throw refusal("it received a snapshot during the erasure");
     this.#erased = { backend, step };
   }
 
@@ -80,16 +80,16 @@ export class Eraser {
     const { wal } = this.#options.opened;
     const { checkpointer } = this.#options.core;
     const last = await this.#within(wal.cut(), PROGRESS_MS, "its disk is full or too slow");
-    // The old segments may end with entries that are not committed or applied yet, and exist nowhere else.
+    // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
-    await this.#until(isCovered, PROGRESS_MS, "its log has entries that are not committed");
+    await this.#until(isCovered, PROGRESS_MS, "its log has uncommitted entries");
     await checkpointer.releaseLog(index, last);
     await wal.removeBroken();
   }
 
   async #eraseStore(backend: Backend): Promise<void> {
     const { maintenance } = this.#options;
-    // The engine keeps deleted data for older views. A backup takes its view in another thread.
+    // The engine retains deleted data for older views, and a backup opens its view in another thread.
     await this.#until(() => !maintenance.isBackingUp, PINNED_MS, "a running backup pins its files");
     await this.#within(backend.snapshotsClosed(), PINNED_MS, PINNED);
     await backend.expunge();
@@ -106,10 +106,10 @@ export class Eraser {
     const { store, state } = this.#options.opened;
     const { driver, snapshots } = this.#options.core;
     const isStaging = (): boolean => snapshots.isReceiving || driver.isInstalling;
-    // An engine that was reopened keeps its former directory for its readers.
+    // A reopened engine retains its previous directory for existing readers.
     await this.#within(state.backend.snapshotsClosed(), PINNED_MS, PINNED);
     const areGone = async (): Promise<boolean> => {
-      // In a turn of its own, a received snapshot has been handed to Raft.
+      // Yield first, so that any received snapshot has been passed to Raft.
       await sleep(state.clock, 0);
       if (isStaging()) return false;
       await snapshots.discardRefused();

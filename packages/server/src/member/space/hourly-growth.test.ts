@@ -4,7 +4,7 @@ import { HourlyGrowth } from "./hourly-growth.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** Notes a size for each hour since the start, and many between them. */
+/** Records one size per hour since startup, and many more in between. */
 function grown(sizes: readonly number[]): HourlyGrowth {
   const growth = new HourlyGrowth();
   for (const [hour, size] of sizes.entries()) {
@@ -15,7 +15,7 @@ function grown(sizes: readonly number[]): HourlyGrowth {
   return growth;
 }
 
-test("growth: the usual hour of the last day, without imports", () => {
+test("growth: the median hour of the last day, ignoring imports", () => {
   assert.equal(grown([0, 7, 14, 21, 28, 35]).bytes, undefined, "five hours are too few");
   assert.equal(grown([0, 7, 14, 21, 28, 35, 42]).bytes, 7);
   assert.equal(grown([0, 0, 9000, 9000, 9000, 9000, 9000]).bytes, 0);

@@ -1,13 +1,12 @@
-/** How much the store grows in a usual hour. An import in a single hour does not count. */
+/** Estimates the store's typical hourly growth, ignoring one-off spikes such as an import. */
 
 const HOUR_MS = 3_600_000;
-/** A day. */
 const HOURS_MAX = 24;
-/** Fewer hours are no pattern. */
+/** The minimum number of samples for an estimate. */
 const HOURS_MIN = 6;
 
 export class HourlyGrowth {
-  /** The size at the start and after each hour, the newest last. */
+  /** The size at startup and after each hour, oldest first. */
   readonly #sizes: number[] = [];
   #nextMs = 0;
 
@@ -18,7 +17,7 @@ export class HourlyGrowth {
     if (this.#sizes.length > HOURS_MAX + 1) this.#sizes.shift();
   }
 
-  /** The median of the last day's hours, in bytes; undefined in the first hours of a run. */
+  /** The median hourly growth over the last day, or undefined during the first hours after startup. */
   get bytes(): number | undefined {
     const hours = this.#sizes.slice(1).map((size, i) => size - this.#sizes[i]!);
     if (hours.length < HOURS_MIN) return undefined;

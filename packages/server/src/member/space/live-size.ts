@@ -1,4 +1,4 @@
-/** Tracks the size of the store's live data: a scan after each compaction, plus the records appended since. */
+/** Tracks the size of the store's live data, as a scan after each compaction plus the records appended since. */
 import type { Log } from "../../env/env.ts";
 import { type LiveExtent, liveExtents } from "../../mvcc/live-extents.ts";
 import type { Backend } from "../../storage/backend.ts";
@@ -8,15 +8,15 @@ export interface LiveScan {
   readonly backend: Backend;
   readonly extents: readonly LiveExtent[];
   readonly liveBytes: number;
-  /** The counters of the store and its backend when the scan began. */
+  /** The store and backend counters when the scan started. */
   readonly removedTotal: number;
   readonly appendedBytes: number;
   readonly otherBytes: number;
 }
 
 /**
- * Other writes than appends, such as those of leases, add or free an unknown amount. A scan is due when they reach this
- * share of the live data, which bounds both the error and the cost of scans.
+ * Writes other than appends, such as lease updates, add or free an unknown amount. A scan is due when they
+ * reach this fraction of the live data, which bounds both the error and the cost of scans.
  */
 const UNCERTAIN_SHARE = 1 / 8;
 const SCAN_INTERVAL_MS = 1_000;
@@ -38,18 +38,18 @@ export class LiveSize {
     this.#log = log;
   }
 
-  /** The last scan; undefined for a moment after a start or a received snapshot. */
+  /** The last scan. Briefly undefined after startup or a snapshot installation. */
   get scan(): LiveScan | undefined {
     return this.#scan?.backend === this.#state.backend ? this.#scan : undefined;
   }
 
-  /** Durable live bytes; undefined without a scan. */
+  /** Durable live bytes, or undefined if there is no scan. */
   get bytes(): number | undefined {
     const { scan } = this;
     return scan && scan.liveBytes + scan.backend.appendedBytes - scan.appendedBytes;
   }
 
-  /** False while a compaction or a scan is outstanding that may lower `bytes`. */
+  /** False while a pending compaction or scan may still lower `bytes`. */
   get isSettled(): boolean {
     return this.#state.store.compactionsQueued === 0 && !this.#isStale;
   }

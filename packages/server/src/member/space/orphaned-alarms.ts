@@ -3,7 +3,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 
-/** Ends the NOSPACE alarms of members that were removed: nobody else would, and the cluster would refuse puts for ever. */
+/** Clears the NOSPACE alarms of removed members, which would otherwise block puts forever. */
 export async function endOrphanedAlarms(
   { alarms, cluster }: Pick<StateMachine, "alarms" | "cluster">,
   proposals: Pick<Proposals, "submit">,

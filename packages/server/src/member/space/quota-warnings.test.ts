@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { QuotaWarnings } from "./quota-warnings.ts";
 
-test("each level is reported once, until the store is well below it again", () => {
+test("each threshold is reported once, until the store is well below it again", () => {
   const lines: string[] = [];
   const warnings = new QuotaWarnings({ warn: (line) => void lines.push(/\d+%/.exec(line)![0]) });
   const levels = [10, 74, 76, 74, 76, 91, 89, 92, 60, 80, 100].map((size) => {

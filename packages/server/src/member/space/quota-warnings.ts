@@ -1,9 +1,9 @@
 /** Warns before the store reaches its quota. */
 import type { Log } from "../../env/env.ts";
 
-/** Percent of the quota. */
+/** Warning thresholds, in percent of the quota. */
 const LEVELS = [90, 75];
-/** A warning ends only this far below its level, so that it does not come and go with every compaction. */
+/** A warning clears only this far below its threshold, so that it does not flap with each compaction. */
 const SLACK = 5;
 
 export class QuotaWarnings {
@@ -14,17 +14,17 @@ export class QuotaWarnings {
     this.#log = log;
   }
 
-  /** The highest level that the store has reached; 0 for none. */
+  /** The highest threshold that the store has reached, or 0 for none. */
   get level(): number {
     return this.#level;
   }
 
-  /** Call it after each measurement. A quota of 0 is none. */
+  /** Call after each measurement. A quota of 0 means no quota. */
   measured(sizeBytes: number, quotaBytes: number): void {
     const percent = quotaBytes === 0 ? 0 : (sizeBytes / quotaBytes) * 100;
     const level = LEVELS.find((each) => percent >= each) ?? 0;
     if (level > this.#level) {
-      this.#log.warn(`the database has reached ${level}% of its quota; at 100% puts are refused`, {
+      this.#log.warn(`the database has reached ${level}% of its quota; puts are rejected at 100%`, {
         size: sizeBytes,
         quota: quotaBytes,
         remedy: "compact it, delete keys, or raise quota-backend-bytes with kvorumctl config set",

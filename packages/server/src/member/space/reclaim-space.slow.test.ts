@@ -15,7 +15,7 @@ import { SpaceReclaimer } from "./reclaim-space.ts";
 
 const MB = 1e6;
 
-/** A store on LevelDB with 8 MB that never changed, then 2 MB that were overwritten ten times, and compacted. */
+/** A LevelDB store with 8 MB of cold data, then 2 MB overwritten ten times, and then compacted. */
 async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-reclaim-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
@@ -60,7 +60,7 @@ async function reclaimerOf(store: TestStore, log = silentLog) {
 }
 
 for (const valueBytes of [1_000, 500_000]) {
-  test(`garbage of ${valueBytes}-byte values is found after a crash, and reclaimed without the cold data`, async (t) => {
+  test(`garbage of ${valueBytes}-byte values is found after a crash, and reclaimed without rewriting cold data`, async (t) => {
     const store = await churned(t, valueBytes);
     await store.killAndRestart();
     const defragment = t.mock.method(store.backend, "defragment");

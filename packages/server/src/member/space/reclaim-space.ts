@@ -1,6 +1,7 @@
 /**
- * Returns the space of compacted revisions to the file system. The engine would not: it compacts levels by size, and
- * small tombstones for old revisions never meet the large values that they delete.
+ * Returns the space of compacted revisions to the file system. The engine does not do this by itself: it
+ * compacts levels by size, so the small tombstones for old revisions never reach the large values they
+ * delete.
  */
 import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
@@ -26,16 +27,19 @@ export interface SpaceReclaimerOptions {
 }
 
 const MIB = 1024 * 1024;
-/** Garbage is tolerated up to this share of the live data, because reclaiming it rewrites the live data around it. */
+/**
+ * Garbage is tolerated up to this fraction of the live data, because reclaiming it rewrites the live data
+ * around it.
+ */
 const TOLERATED_SHARE = 1 / 4;
-/** A small store tolerates one write buffer of the engine, or this share of a small quota. */
+/** A small store tolerates one engine write buffer of garbage, or this fraction of a small quota. */
 const TOLERATED_BYTES_MIN = 16 * MIB;
 const TOLERATED_QUOTA_SHARE = 1 / 8;
 /** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
 const EXTENT_GARBAGE_SHARE = 1 / 6;
-/** The engine's sizes of ranges are only accurate to a few blocks. */
+/** The engine's range size estimates are accurate only to a few blocks. */
 const EXTENT_GARBAGE_BYTES_MIN = 64 * 1024;
-/** The engine's framing of an entry, which no rewrite removes. */
+/** The engine's per-entry overhead, which a rewrite cannot remove. */
 const ENTRY_OVERHEAD_BYTES = 32;
 /** One step rewrites about this much live data. */
 const STEP_LIVE_BYTES = 32 * MIB;
@@ -44,7 +48,7 @@ export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
   #isRunning = false;
   #garbageBeforeBackup = 0;
-  /** The store's count of removed revisions at the last pass. */
+  /** The store's removed-revision count at the last pass. */
   #reclaimedTotal = -1;
   /** Garbage can survive a pass, for example while a snapshot transfer pins it. */
   #retry = createBackoff();
@@ -54,11 +58,11 @@ export class SpaceReclaimer {
     this.#options = options;
   }
 
-  /** Call it at intervals. */
+  /** Call periodically. */
   tick(nowMs: number): void {
     const { disk, maintenance, space, state } = this.#options;
     const { scan } = space.live;
-    // A backup pins all that is deleted while it runs, so a pass would rewrite it in vain.
+    // A running backup pins all deleted data, so a pass would free nothing.
     if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
     this.#garbageBeforeBackup = this.#garbageBytes;
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
@@ -80,7 +84,7 @@ export class SpaceReclaimer {
     const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
     const allowance = disk.isFull || disk.needsAlarm ? 0 : space.sizeInUseBytes;
     if (!disk.isShort || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
-    log.warn("aborting a slow backup, because the garbage that it pins fills the disk", {
+    log.warn("aborting a slow backup, because the garbage it pins is filling the disk", {
       "pinned-bytes": pinnedBytes,
     });
     maintenance.abortBackups(EtcdError.from(EtcdErrors.noSpace));
@@ -124,7 +128,7 @@ export class SpaceReclaimer {
     await backend.flush();
     let stepMs = 0;
     for (const step of await planSteps(backend, extents)) {
-      // Idling half the time leaves the disk to the write-ahead log, unless writes outpace reclamation.
+      // Idle half the time to leave disk bandwidth for the WAL, unless writes outpace reclamation.
       if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
       if (!this.#isLive(backend) || maintenance.isBackingUp) return;
       const startMs = state.clock.monotonicMs();
@@ -138,7 +142,7 @@ function createBackoff(): GrowingPause {
   return new GrowingPause({ firstMs: 2_000, longestMs: 60_000 });
 }
 
-/** The extents that are worth rewriting. Neighbours are merged, because each step also has a fixed cost. */
+/** Returns the extents worth rewriting. Adjacent ones are merged, because each step has a fixed cost. */
 async function planSteps(backend: Backend, extents: readonly LiveExtent[]): Promise<BucketSpan[]> {
   const steps: (BucketSpan & { lt: BucketSpan["lt"]; liveBytes: number })[] = [];
   for (const { entries, liveBytes, ...span } of extents) {

@@ -8,7 +8,7 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 type Other = boolean | "gone" | "old";
 
-/** Member 1 of a cluster, whose disk is short of room. The others answer as given; "gone" means not connected. */
+/** Member 1 of a cluster, low on disk space. The others respond as given; "gone" means disconnected. */
 async function lookAround(...others: readonly Other[]) {
   return lookAroundAs(1n, others);
 }
@@ -39,7 +39,7 @@ async function lookAroundAs(memberId: bigint, others: readonly Other[]) {
   return { disk, room, heirs };
 }
 
-test("a member alone needs the alarm until there is room again", async () => {
+test("a sole member needs the alarm until space is freed", async () => {
   const { disk, room, heirs } = await lookAround();
   assert.deepEqual([disk.isShort, disk.needsAlarm, heirs], [true, true, []]);
   room.isShort = false;
@@ -48,7 +48,7 @@ test("a member alone needs the alarm until there is room again", async () => {
   assert.deepEqual([disk.isShort, disk.needsAlarm], [false, false]);
 });
 
-test("a member that the others can do without hands over the lead, and raises no alarm", async () => {
+test("a member that is not needed for quorum transfers leadership and raises no alarm", async () => {
   for (const others of [
     [true, true],
     [true, "old"],
@@ -60,12 +60,12 @@ test("a member that the others can do without hands over the lead, and raises no
   }
 });
 
-test("nobody depends on a learner", async () => {
+test("a learner never needs the alarm", async () => {
   const { disk } = await lookAroundAs(9n, ["gone", "gone"]);
   assert.deepEqual([disk.isShort, disk.needsAlarm], [true, false]);
 });
 
-test("without a quorum that has room, the alarm is needed", async () => {
+test("the alarm is needed if no quorum has free space", async () => {
   for (const others of [
     [true, false],
     [true, "gone"],

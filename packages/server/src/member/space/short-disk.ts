@@ -1,7 +1,7 @@
 /**
- * A member looks after its disk, which may be nearly full. If the others can do without it, the cluster goes on: it
- * hands over the lead, and keeps up for as long as it finds room. Otherwise it asks for the NOSPACE alarm, so that no
- * more comes than deletions.
+ * Monitors free disk space. If this member is low on space and the others can form a quorum without it, it
+ * transfers leadership and keeps replicating for as long as it can. Otherwise it requests the NOSPACE alarm,
+ * so that the cluster accepts only deletions.
  */
 import { quorumOf } from "@kvorum/proto";
 import type { DiskRoom } from "../../env/disk-room.ts";
@@ -11,11 +11,11 @@ import type { Transport } from "../ports.ts";
 
 export interface ShortDiskOptions {
   readonly memberId: bigint;
-  /** The disks of the data directory and of the log. None: they are not watched. */
+  /** The disks of the data directory and the WAL. If empty, nothing is monitored. */
   readonly rooms: readonly DiskRoom[];
   readonly state: Pick<StateMachine, "cluster">;
   readonly transport: Pick<Transport, "activeSince" | "peer">;
-  /** Hands over the lead to one of these members, if this member leads. Never rejects. */
+  /** Transfers leadership to one of these members, if this member is the leader. Never rejects. */
   readonly handOver: (heirs: readonly bigint[]) => Promise<void>;
   readonly log: Log;
 }
@@ -34,39 +34,41 @@ export class ShortDisk {
     this.#options = options;
   }
 
-  /** True while so little is left that this member should take nothing new. */
+  /** True while free space is so low that this member should accept no new data. */
   get isShort(): boolean {
     return this.#isShort;
   }
 
-  /** True while something waits for room: this member does not keep up. */
+  /** True while a write is blocked waiting for free space, so that this member is falling behind. */
   get isFull(): boolean {
     return this.#options.rooms.some(({ isFull }) => isFull);
   }
 
-  /** True while the whole cluster must take nothing new, because it depends on this member. */
+  /** True while the whole cluster must stop accepting new data, because its quorum depends on this member. */
   get needsAlarm(): boolean {
     return this.#needsAlarm;
   }
 
-  /** Bytes left on the fuller disk; undefined if that is unknown. */
+  /** Free bytes on the fuller disk, or undefined if unknown. */
   get freeBytes(): number | undefined {
     const free = this.#options.rooms.flatMap(({ space }) => (space ? [space.freeBytes] : []));
     return free.length === 0 ? undefined : Math.min(...free);
   }
 
-  /** To be called when the member stops, which does not wait for room. */
+  /** Stops waiting for free space. Call on shutdown. */
   giveUp(): void {
     for (const room of this.#options.rooms) room.giveUp();
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextMs || this.#isLooking || this.#options.rooms.length === 0) return;
     this.#nextMs = nowMs + INTERVAL_MS;
     this.#isLooking = true;
     this.#look()
-      .catch((error: unknown) => this.#options.log.warn("failed to look after the disk", { error }))
+      .catch((error: unknown) =>
+        this.#options.log.warn("failed to check free disk space", { error }),
+      )
       .finally(() => {
         this.#isLooking = false;
       });
@@ -89,21 +91,21 @@ export class ShortDisk {
     if (isShort && !this.#isShort) {
       log.warn("the disk is nearly full", {
         "free-mib": Math.floor((this.freeBytes ?? 0) / MIB),
-        remedy: "make room on the disk; the member goes on by itself",
+        remedy: "free up disk space; the member recovers automatically",
       });
     }
-    if (!isShort && this.#isShort) log.info("the disk has room again");
+    if (!isShort && this.#isShort) log.info("the disk has enough free space again");
     this.#isShort = isShort;
     if (!isShort) this.#needsAlarm = false;
   }
 
-  /** The other voters that are connected and have room. */
+  /** Returns the other voters that are connected and have free space. */
   async #othersWithRoom(): Promise<readonly bigint[]> {
     const { memberId, state, transport } = this.#options;
     const others = state.cluster.voters().filter(({ id }) => id !== memberId);
     const answers = others.map(async ({ id }) => {
       if (transport.activeSince(id) === undefined) return [];
-      // Members of earlier releases do not know the question.
+      // Older releases do not support this request.
       const hasRoom = await transport
         .peer(id)
         ?.hasRoom()

@@ -8,7 +8,7 @@ import { SpaceAlarm } from "./space-alarm.ts";
 const OWN: AlarmMember = { memberID: 1n, alarm: AlarmType.NOSPACE };
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A cluster that has these alarms, and a member whose store has `room` bytes left. */
+/** A cluster with these alarms, and a member whose store has `freeBytes` left. */
 class Scene {
   raised: AlarmMember[];
   room = 0;
@@ -42,7 +42,7 @@ class Scene {
   }
 }
 
-test("the alarm lasts as long as its cause, and some seconds more", async () => {
+test("the alarm clears a few seconds after its cause is gone", async () => {
   const scene = new Scene();
   scene.alarm.raise("full", 100);
   assert.deepEqual(await scene.after(60), [OWN]);
@@ -57,13 +57,13 @@ test("the alarm lasts as long as its cause, and some seconds more", async () => 
   assert.deepEqual(await scene.after(2), []);
 });
 
-test("an alarm from before the start ends, too, because the quota may have been raised", async () => {
+test("an alarm from before a restart also clears, because the quota may have been raised", async () => {
   const scene = new Scene(OWN);
   scene.room = 500;
   assert.deepEqual(await scene.after(6), []);
 });
 
-test("an alarm from before the start ends, even if only the log has it", async () => {
+test("an alarm from before a restart clears even if it is only in the log", async () => {
   const scene = new Scene();
   scene.room = 500;
   scene.hasReplayed = false;
@@ -73,7 +73,7 @@ test("an alarm from before the start ends, even if only the log has it", async (
   assert.deepEqual(await scene.after(6), []);
 });
 
-test("the alarms of clients and of other members stay", async () => {
+test("alarms raised by clients and other members are not cleared", async () => {
   const other = { ...OWN, memberID: 2n };
   const scene = new Scene(other);
   scene.room = 500;

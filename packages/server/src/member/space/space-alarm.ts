@@ -1,7 +1,7 @@
 /**
- * The NOSPACE alarm of this member, with which the whole cluster refuses puts. The member raises it when there is no
- * room, and ends it when there is room again: an operator sees it for as long as its cause lasts. An alarm that a client
- * has raised ends only when a client disarms it.
+ * Manages this member's NOSPACE alarm, which makes the whole cluster reject puts. The member raises it when
+ * it runs out of space and clears it once space is available, so the alarm is visible for as long as its
+ * cause lasts. An alarm raised by a client is cleared only by a client.
  */
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
@@ -11,29 +11,29 @@ import type { Proposals } from "../log/proposals.ts";
 
 export interface SpaceAlarmOptions {
   readonly memberId: bigint;
-  /** A function, because a snapshot replaces the alarms. */
+  /** A function, because a snapshot replaces the alarm store. */
   readonly alarms: () => Pick<AlarmStore, "list">;
   readonly proposals: Pick<Proposals, "submit">;
-  /** Whether a write of this many bytes, and some more, would find room. */
+  /** Reports whether a write of this many bytes would fit, with some headroom. */
   readonly hasRoom: (bytes: number) => boolean;
-  /** True once the entries are applied that the log had at the start. One of them may raise the alarm. */
+  /** True once the entries that were in the log at startup have been applied. One of them may raise the alarm. */
   readonly hasReplayed: () => boolean;
   readonly log: Log;
 }
 
 /**
- * The cause must have been gone for this long. So the alarm does not come and go with every write, and scripts made for
- * etcd, which disarm it themselves, still find it.
+ * How long the cause must be gone before the alarm is cleared. This prevents flapping, and lets etcd scripts
+ * that disarm the alarm themselves still find it.
  */
 const CALM_MS = 5_000;
 
 export class SpaceAlarm {
   readonly #options: SpaceAlarmOptions;
-  /** True if this member has raised the alarm, perhaps before its last start. */
+  /** True if this member raised the alarm, possibly before its last restart. */
   #isOwn = false;
-  /** True until an alarm from before the start would be known. */
+  /** True until log replay has revealed any alarm raised before the restart. */
   #isStarting = true;
-  /** Size of the last write for which there was no room. */
+  /** The size of the last write that was rejected for lack of space. */
   #refusedBytes = 0;
   #calmSinceMs: number | undefined;
   #isSubmitting = false;
@@ -42,7 +42,7 @@ export class SpaceAlarm {
     this.#options = options;
   }
 
-  /** Call it when there is no room: for a write of this many bytes, or at all. */
+  /** Call when a write of this many bytes does not fit, or when there is no space at all. */
   raise(reason: string, bytes: number = this.#refusedBytes): void {
     this.#refusedBytes = bytes;
     this.#calmSinceMs = undefined;
@@ -52,7 +52,7 @@ export class SpaceAlarm {
     this.#submit(AlarmRequest_AlarmAction.ACTIVATE);
   }
 
-  /** Call it at intervals. */
+  /** Call periodically. */
   tick(nowMs: number): void {
     if (this.#isSubmitting) return;
     if (this.#isStarting && this.#options.hasReplayed()) {
@@ -66,7 +66,7 @@ export class SpaceAlarm {
     }
     this.#calmSinceMs ??= nowMs;
     if (nowMs - this.#calmSinceMs < CALM_MS) return;
-    this.#options.log.info("there is room again, ending the NOSPACE alarm");
+    this.#options.log.info("space is available again, clearing the NOSPACE alarm");
     this.#submit(AlarmRequest_AlarmAction.DEACTIVATE);
   }
 

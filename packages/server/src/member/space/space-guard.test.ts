@@ -20,7 +20,7 @@ async function sixtyOfHundred() {
   return { store, ...(await guardOf(store, 100 * KB)) };
 }
 
-test("space: bytes written since the last measurement count", async () => {
+test("space: bytes written since the last measurement count toward the quota", async () => {
   const { store, raised, guard } = await sixtyOfHundred();
   guard.check(30 * KB);
   await overwrite(store, 2);
@@ -28,7 +28,7 @@ test("space: bytes written since the last measurement count", async () => {
   assert.equal(raised.length, 1);
 });
 
-test("space: other buckets than the keys' count", async () => {
+test("space: buckets other than the key bucket count toward the quota", async () => {
   const { store, guard } = await sixtyOfHundred();
   store.backend.put(buckets.lease, Buffer.from("1"), Buffer.alloc(50 * KB));
   await store.checkpoint();
@@ -37,7 +37,7 @@ test("space: other buckets than the keys' count", async () => {
   assert.throws(() => guard.check(1), EXCEEDED);
 });
 
-test("space: compacted revisions raise no alarm, neither before nor after their removal", async () => {
+test("space: compacted revisions raise no alarm, before or after their removal", async () => {
   const { store, raised, guard } = await sixtyOfHundred();
   await overwrite(store, 6);
   const removed = store.store.compact(store.store.currentRevision);
@@ -82,7 +82,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.equal(state.foreground.hasCompactionDebt, false);
 });
 
-test("space: a store from a snapshot is not added to the one that it replaces", async () => {
+test("space: the size of a snapshot's store is not added to that of the store it replaces", async () => {
   const { state, guard } = await sixtyOfHundred();
   const { backend, store, freeze } = await overwrite(await TestStore.open(), 7);
   Object.assign(state, { backend, store, freeze });
@@ -92,7 +92,7 @@ test("space: a store from a snapshot is not added to the one that it replaces", 
   assert.throws(() => guard.check(35 * KB), EXCEEDED);
 });
 
-test("space: the cluster's quota counts instead of the member's own, from the next write on", async () => {
+test("space: the cluster's quota overrides the member's, starting with the next write", async () => {
   const { state, guard } = await sixtyOfHundred();
   assert.throws(() => guard.check(50 * KB), EXCEEDED);
   Object.assign(state.settings.values, { quotaBytes: 200 * KB });

@@ -1,4 +1,7 @@
-/** Measures the store, and refuses writes that would take its live data beyond the quota. Garbage does not count. */
+/**
+ * Measures the store, and rejects writes that would take its live data over the quota. Garbage is not
+ * counted.
+ */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -11,10 +14,10 @@ import { SpaceAlarm } from "./space-alarm.ts";
 
 export interface SpaceGuardOptions {
   readonly memberId: bigint;
-  /** The member's own flag, which counts unless the cluster has set a quota. 0: no quota. */
+  /** The member's own flag value, which applies unless the cluster sets a quota. 0 disables the quota. */
   readonly quotaBytes: number;
   readonly state: StateMachine;
-  /** Index of the last entry that the log had at the start. */
+  /** The last log index at startup. */
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
   readonly disk: Pick<ShortDisk, "isFull" | "needsAlarm">;
@@ -23,16 +26,22 @@ export interface SpaceGuardOptions {
 
 /** The size on disk is measured at most this often. */
 const MEASURE_INTERVAL_MS = 1_000;
-/** While a compaction is outstanding, writes are admitted up to this multiple of the quota, and throttled beyond. */
+/**
+ * While a compaction is pending, writes are admitted up to this multiple of the quota and throttled beyond
+ * it.
+ */
 const UNSETTLED_QUOTAS_MAX = 2;
-/** There is compaction debt when the store has grown by this share of its live data since the compaction began. */
+/**
+ * There is compaction debt once the store has grown by this fraction of its live data since the compaction
+ * started.
+ */
 const DEBT_SHARE = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
 /** With this much debt and a second compaction queued, only a few bytes are applied per checkpoint. */
 const BACKLOG_SHARE = 1 / 4;
 const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
 const THROTTLED_BYTES = 512 * 1024;
-/** There is room again when the store is below this share of its quota. */
+/** Space counts as available again once the store is below this fraction of its quota. */
 const ROOMY_SHARE = 0.9;
 
 export class SpaceGuard {
@@ -40,7 +49,7 @@ export class SpaceGuard {
   readonly live: LiveSize;
   readonly #options: SpaceGuardOptions;
   #sizeBytes = 0;
-  /** The backend's appended bytes when no compaction was last outstanding. */
+  /** The backend's appended bytes the last time no compaction was pending. */
   #appendedWhenSettled = 0;
   #hasBacklog = false;
   #nextMeasureMs = 0;
@@ -60,7 +69,7 @@ export class SpaceGuard {
     });
   }
 
-  /** The quota in force; 0 if there is none. */
+  /** The effective quota, or 0 if there is none. */
   get quotaBytes(): number {
     const { state, quotaBytes } = this.#options;
     return state.settings.values.quotaBytes ?? quotaBytes;
@@ -76,7 +85,7 @@ export class SpaceGuard {
     return Math.min(this.live.bytes ?? Infinity, this.#sizeBytes);
   }
 
-  /** The last warning about the quota, in percent; 0 if the store is well below it. */
+  /** The threshold of the last quota warning in percent, or 0 if the store is well below it. */
   get warningPercent(): number {
     return this.#warnings.level;
   }
@@ -86,7 +95,7 @@ export class SpaceGuard {
     return this.#hasBacklog && this.#options.state.backend.pendingAppendedBytes > THROTTLED_BYTES;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
     this.#noteCompactionDebt();
@@ -114,7 +123,7 @@ export class SpaceGuard {
     this.#hasBacklog =
       store.compactionsQueued > 1 &&
       grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_SHARE);
-    // A snapshot transfer or a hash pins garbage until it ends.
+    // A snapshot transfer or a hash pins garbage until it finishes.
     const isPinning = this.#sizeBytes > this.sizeInUseBytes * 1.5 + BACKLOG_BYTES_MIN;
     foreground.hasCompactionDebt =
       isPinning || grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
@@ -126,7 +135,7 @@ export class SpaceGuard {
     if (this.live.isSettled) this.#warnings.measured(this.sizeInUseBytes, this.quotaBytes);
   }
 
-  /** Throws `database space exceeded` when a write of this cost has no room. */
+  /** Throws `database space exceeded` if a write of this cost does not fit. */
   check(costBytes: number): void {
     const { quotaBytes } = this;
     if (this.#options.disk.isFull) throw EtcdError.from(EtcdErrors.noSpace);
@@ -139,7 +148,7 @@ export class SpaceGuard {
     throw EtcdError.from(EtcdErrors.noSpace);
   }
 
-  /** Live bytes, durable or not. Until the first scan, the size on disk is their upper bound. */
+  /** Live bytes, including pending writes. Until the first scan, the size on disk is used as an upper bound. */
   get #usedBytes(): number {
     return (this.live.bytes ?? this.#sizeBytes) + this.#options.state.backend.pendingBytes;
   }

@@ -1,13 +1,13 @@
-/** Knows which other members could lead, and which of them should. */
+/** Ranks the other members as targets for a leader transfer. */
 import type { Transport } from "../ports.ts";
 import type { FollowerPace } from "./follower-pace.ts";
 
 export interface Candidate {
   readonly id: bigint;
   readonly priority: number;
-  /** Index of the last entry that it is known to have synced. */
+  /** The member's match index: the last entry it is known to have synced. */
   readonly match: number;
-  /** See `FollowerPace`. */
+  /** See `FollowerLagTracker`. */
   readonly rounds: number;
 }
 
@@ -15,7 +15,7 @@ export interface CandidatesOptions {
   readonly memberId: bigint;
   readonly voters: () => readonly { readonly id: bigint }[];
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
-  /** The last entry that each member has synced, as far as the leader knows. */
+  /** Each member's match index on the leader. */
   readonly matches: () => ReadonlyMap<bigint, number>;
   readonly pace: Pick<FollowerPace, "roundsOf">;
 }
@@ -27,7 +27,7 @@ export class Candidates {
     this.#options = options;
   }
 
-  /** The other voters that are connected, the best first. */
+  /** Returns the other connected voters, best first. */
   list(): Candidate[] {
     const { memberId, voters, transport, matches, pace } = this.#options;
     const known = matches();
@@ -42,12 +42,12 @@ export class Candidates {
       .sort(bySuitability);
   }
 
-  /** True if so many voters can elect a leader. */
+  /** True if this many voters form a quorum. */
   isQuorum(count: number): boolean {
     return count * 2 > this.#options.voters().length;
   }
 
-  /** True if the other member is connected, and with this one enough voters to elect it. */
+  /** True if the member is connected and enough voters, including this one, are available to elect it. */
   canLead(id: bigint): boolean {
     const { memberId, voters } = this.#options;
     const here = voters().filter((each) => each.id === memberId || this.#isConnected(each.id));
@@ -59,7 +59,7 @@ export class Candidates {
   }
 }
 
-/** A member that lags behind would keep everybody waiting, whatever its priority. */
+/** Ranks lagging members last regardless of priority, because transferring to one would stall the cluster. */
 function bySuitability(a: Candidate, b: Candidate): number {
   const isSteady = ({ rounds }: Candidate): number => Number(rounds > 0);
   return isSteady(b) - isSteady(a) || b.priority - a.priority || b.match - a.match;

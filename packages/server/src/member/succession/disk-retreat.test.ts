@@ -5,11 +5,11 @@ import type { Candidate } from "./candidates.ts";
 import { DiskRetreat } from "./disk-retreat.ts";
 import { GrowingPause } from "./growing-pause.ts";
 
-/** What hangs at the leader. */
+/** The index of the leader's stalled write. */
 const INDEX = 100;
 const PAUSE_MS = 1_000;
 
-/** A leader of three, whose disk hangs. */
+/** The leader of a three-member cluster, with a stalled disk. */
 class Leader {
   readonly disk: { write: WalWrite | undefined } = { write: { lastIndex: INDEX } };
   readonly asked: bigint[] = [];
@@ -21,7 +21,7 @@ class Leader {
     handOverTo: (id) => this.asked.push(id),
   });
 
-  /** The others have synced the log up to here. */
+  /** Sets the followers' match indexes. */
   follow(...matches: readonly number[]): this {
     this.#list = matches.map((match, at) => ({
       id: BigInt(at + 2),
@@ -37,7 +37,7 @@ class Leader {
   }
 }
 
-test("a leader hands over only if the others have synced what hangs at its disk, and are a quorum", () => {
+test("a leader transfers only if a quorum of other members has synced its stalled write", () => {
   for (const matches of [[], [INDEX], [INDEX, INDEX - 1], [INDEX - 1, INDEX - 1]]) {
     const leader = new Leader().follow(...matches);
     leader.tick();
@@ -52,13 +52,13 @@ test("a leader hands over only if the others have synced what hangs at its disk,
   assert.deepEqual(leader.asked, [2n]);
 });
 
-test("if the first successor does not lead, the other one is asked, and then nobody", () => {
+test("if the first transfer fails, the other candidate is tried once", () => {
   const leader = new Leader().follow(INDEX, INDEX);
   for (let tick = 0; tick < 5; tick++) leader.tick(tick);
   assert.deepEqual(leader.asked, [2n, 3n]);
 });
 
-test("a disk that hangs again and again makes its member hand over more and more rarely", () => {
+test("transfers back off when a disk stalls repeatedly", () => {
   const leader = new Leader().follow(INDEX, INDEX);
   for (let nowMs = 0; nowMs < 100 * PAUSE_MS; nowMs += PAUSE_MS / 10) {
     leader.disk.write = { lastIndex: INDEX };

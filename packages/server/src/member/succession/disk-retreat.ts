@@ -1,10 +1,11 @@
 /**
- * A leader whose disk hangs hands over. It still sends heartbeats, so no follower would call an election, but
- * it cannot apply anything, and so answers neither its own clients nor keep-alives of leases.
+ * Transfers leadership away from a leader whose disk has stalled. Such a leader still sends heartbeats, so no
+ * follower starts an election, but it cannot apply entries and so serves neither client requests nor lease
+ * keep-alives.
  *
- * It waits for nothing that needs its own disk: the successor and enough voters to elect it must have synced
- * what hangs here. That also shows that their disks are quicker. If all disks are slow, nobody qualifies, or
- * the cluster changes its leader more and more rarely.
+ * The transfer does not depend on the local disk. The transferee and a quorum to elect it must already have
+ * synced the stalled write, which also shows that their disks are faster. If all disks are slow, either no
+ * member qualifies or transfers back off exponentially.
  */
 import type { Candidates } from "./candidates.ts";
 import type { GrowingPause } from "./growing-pause.ts";
@@ -13,14 +14,14 @@ import type { HangingDisk } from "./hanging-disk.ts";
 export interface DiskRetreatOptions {
   readonly disk: Pick<HangingDisk, "write">;
   readonly candidates: Pick<Candidates, "list" | "isQuorum">;
-  /** Between two retreats. */
+  /** The backoff between transfers for different stalls. */
   readonly pause: GrowingPause;
   readonly handOverTo: (id: bigint) => void;
 }
 
 export class DiskRetreat {
   readonly #options: DiskRetreatOptions;
-  /** The write that made this member retreat, and the members that it has asked to lead since. */
+  /** The stalled write that triggered the transfer, and the transferees attempted for it. */
   #cause: HangingDisk["write"];
   readonly #asked = new Set<bigint>();
 
@@ -28,14 +29,14 @@ export class DiskRetreat {
     this.#options = options;
   }
 
-  /** Call it at every tick of a leader that is not handing over already. */
+  /** Call on every tick while this member is the leader and no transfer is in progress. */
   tick(nowMs: number): void {
     const { disk, candidates, handOverTo } = this.#options;
     const { write } = disk;
     if (write === undefined) return;
     const quicker = candidates.list().filter(({ match }) => match >= write.lastIndex);
     if (!candidates.isQuorum(quicker.length) || !this.#mayRetreat(write, nowMs)) return;
-    // The one that was asked first may have died at that moment.
+    // Try the next candidate, in case the previous transferee has just failed.
     const successor = quicker.find(({ id }) => !this.#asked.has(id));
     if (successor === undefined) return;
     this.#asked.add(successor.id);

@@ -6,7 +6,7 @@ const QUICK = 2n;
 const SLOW = 3n;
 const ROUND_TICKS = 10;
 
-test("a member keeps pace if it has synced within a round what the leader had at its beginning", () => {
+test("a member keeps up if it syncs, within a round, the leader's log as of the round's start", () => {
   let isLeader = true;
   let lastIndex = 0;
   const matches = new Map<bigint, number>();
@@ -16,7 +16,7 @@ test("a member keeps pace if it has synced within a round what the leader had at
     lastIndex: () => lastIndex,
     matches: () => matches,
   });
-  /** One entry comes with each tick. One member syncs it a few ticks later, the other after more than a round. */
+  /** One entry is appended per tick. One member syncs it a few ticks later, the other more than a round later. */
   const pass = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick++) {
       lastIndex += 1;

@@ -1,23 +1,23 @@
 /**
- * Shows the leader which members keep pace: within an election timeout, they have synced what was in the
- * leader's log. So a member counts as slow if its disk, its processor or its connection is.
+ * Tracks which followers keep up with the leader, meaning that they sync the leader's log within one election
+ * timeout. A follower can lag because of its disk, CPU or network.
  *
- * Time is counted in the leader's ticks. After a standstill of its process, the acknowledgements that have
- * arrived meanwhile are read before the next round ends.
+ * Time is measured in leader ticks, so that after a process pause the acknowledgments received in the
+ * meantime are processed before the next round ends.
  */
 export interface FollowerPaceOptions {
-  /** Ticks of one round. */
+  /** The length of a round, in ticks. */
   readonly roundTicks: number;
   readonly isLeader: () => boolean;
-  /** Index of the last entry in the leader's log, synced here or not. */
+  /** The leader's last log index, whether or not it is synced locally. */
   readonly lastIndex: () => number;
-  /** The last entry that each member has synced, as far as the leader knows. */
+  /** Each member's match index on the leader. */
   readonly matches: () => ReadonlyMap<bigint, number>;
 }
 
 export class FollowerPace {
   readonly #options: FollowerPaceOptions;
-  /** What every member should have synced at the end of the round. */
+  /** The index that every member should have synced by the end of the round. */
   #goal = 0;
   #ticks = 0;
   #rounds = new Map<bigint, number>();
@@ -26,7 +26,7 @@ export class FollowerPace {
     this.#options = options;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(): void {
     const { roundTicks, isLeader, lastIndex, matches } = this.#options;
     if (!isLeader()) {
@@ -45,7 +45,10 @@ export class FollowerPace {
     this.#ticks = 0;
   }
 
-  /** Number of rounds in a row for which the member has kept pace; 0 while this member does not lead. */
+  /**
+   * Returns the number of consecutive rounds in which the member kept up, or 0 if this member is not the
+   * leader.
+   */
   roundsOf(id: bigint): number {
     return this.#rounds.get(id) ?? 0;
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GrowingPause } from "./growing-pause.ts";
 
-test("what does not help becomes rare, and counts anew after a long rest", () => {
+test("the delay grows with repeated attempts and resets after a long quiet period", () => {
   const pause = new GrowingPause({ firstMs: 10, longestMs: 100 });
   const times: number[] = [];
   for (let nowMs = 0; nowMs < 400; nowMs++) {

@@ -1,13 +1,13 @@
 /**
- * Makes something that does not help, because its cause remains, ever rarer: each time, the pause until it may
- * happen again doubles. After a long rest the first pause counts again.
+ * Rate-limits an action whose cause may persist. The delay before the next attempt doubles each time, and
+ * resets after a long quiet period.
  */
 export interface GrowingPauseOptions {
   readonly firstMs: number;
   readonly longestMs: number;
 }
 
-/** A rest of this many pauses shows that the cause is gone. */
+/** The backoff resets after a quiet period of this many times the current delay. */
 const REST = 4;
 
 export class GrowingPause {
@@ -19,12 +19,12 @@ export class GrowingPause {
     this.#options = options;
   }
 
-  /** True before the first pause, too. */
+  /** Reports whether the delay has elapsed. Also true before the first attempt. */
   isOver(nowMs: number): boolean {
     return nowMs >= this.#beganMs + this.#pauseMs;
   }
 
-  /** Call it when the thing happens. */
+  /** Starts the next delay. Call on each attempt. */
   begin(nowMs: number): void {
     const { firstMs, longestMs } = this.#options;
     const isRested = nowMs >= this.#beganMs + this.#pauseMs * REST;

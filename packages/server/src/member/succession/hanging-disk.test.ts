@@ -5,7 +5,7 @@ import { HangingDisk } from "./hanging-disk.ts";
 
 const TICKS_MAX = 10;
 
-test("a disk hangs when one write lasts too many ticks, however many writes there were", () => {
+test("a disk is stalled when a single write takes too many ticks, regardless of the number of writes", () => {
   const wal: { underWay: WalWrite | undefined } = { underWay: undefined };
   const disk = new HangingDisk(wal, TICKS_MAX);
   const pass = (ticks: number): void => {

@@ -1,7 +1,6 @@
 /**
- * Notices that the disk does not confirm a write to the log. It counts the member's ticks instead of
- * milliseconds: after a standstill of the process, the first tick comes before the news that the write was
- * done long ago, and the disk must not be blamed for that.
+ * Detects a stalled WAL write. It counts Raft ticks instead of milliseconds, because after a process pause
+ * the first tick can run before the completion of a write that finished long ago, which is not a disk stall.
  */
 import type { Wal, WalWrite } from "../../wal/wal.ts";
 
@@ -11,20 +10,20 @@ export class HangingDisk {
   #seen: WalWrite | undefined;
   #ticks = 0;
 
-  /** `ticksMax`: a write that takes longer hangs. */
+  /** A write that takes longer than `ticksMax` ticks is considered stalled. */
   constructor(wal: Pick<Wal, "underWay">, ticksMax: number) {
     this.#wal = wal;
     this.#ticksMax = ticksMax;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(): void {
     const { underWay } = this.#wal;
     this.#ticks = underWay === this.#seen ? this.#ticks + 1 : 0;
     this.#seen = underWay;
   }
 
-  /** The write that hangs. */
+  /** The stalled write, if any. */
   get write(): WalWrite | undefined {
     const { underWay } = this.#wal;
     return underWay === this.#seen && this.#ticks >= this.#ticksMax ? underWay : undefined;

@@ -7,7 +7,7 @@ import { PreferredLeader } from "./preferred-leader.ts";
 const STEADY: Candidate = { id: 2n, priority: 5, match: 1, rounds: 10 };
 const PAUSE_MS = 1_000;
 
-/** Whom a leader with priority 4 asks to lead, if it knows these members. */
+/** Returns the transferees chosen by a leader with priority 4, given these candidates. */
 function asked(others: readonly Candidate[], isSendingSnapshot = false): bigint[] {
   const ids: bigint[] = [];
   const leader = new PreferredLeader({
@@ -21,7 +21,7 @@ function asked(others: readonly Candidate[], isSendingSnapshot = false): bigint[
   return ids;
 }
 
-test("a member with a higher priority gets the lead once it has kept pace for a while", () => {
+test("leadership moves to a higher-priority member once it has kept up for a while", () => {
   assert.deepEqual(asked([STEADY]), [2n], "and is asked once");
   assert.deepEqual(asked([{ ...STEADY, priority: 4 }]), []);
   assert.deepEqual(asked([{ ...STEADY, rounds: 9 }]), []);

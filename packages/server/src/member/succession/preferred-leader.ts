@@ -1,22 +1,22 @@
 /**
- * Hands over to a member with a higher `--leader-priority`, once that member has kept pace for a while. If it
- * does not stay leader, the next attempts are more and more rare.
+ * Transfers leadership to a member with a higher `--leader-priority` once that member has kept up for a
+ * while. If it does not remain the leader, further attempts back off exponentially.
  */
 import type { Candidates } from "./candidates.ts";
 import type { GrowingPause } from "./growing-pause.ts";
 
 export interface PreferredLeaderOptions {
-  /** Of this member. */
+  /** This member's priority. */
   readonly priority: number;
   readonly candidates: Pick<Candidates, "list">;
-  /** True while some member gets a snapshot from this one, which another leader would have to begin anew. */
+  /** True while this member is sending a snapshot, which a new leader would have to restart. */
   readonly isSendingSnapshot: () => boolean;
-  /** Between two attempts. */
+  /** The backoff between attempts. */
   readonly pause: GrowingPause;
   readonly handOverTo: (id: bigint) => void;
 }
 
-/** For so many election timeouts the other member has kept pace, and this one has led. */
+/** For how many election timeouts the transferee must have kept up under this leader. */
 const STEADY_ROUNDS = 10;
 
 export class PreferredLeader {
@@ -26,7 +26,7 @@ export class PreferredLeader {
     this.#options = options;
   }
 
-  /** Call it at every tick of a leader that is not handing over already. */
+  /** Call on every tick while this member is the leader and no transfer is in progress. */
   tick(nowMs: number): void {
     const { priority, candidates, isSendingSnapshot, pause, handOverTo } = this.#options;
     if (!pause.isOver(nowMs)) return;

@@ -1,6 +1,7 @@
 /**
- * Who leads next: a leader hands over when it stops, when its disk hangs, when it cannot send a snapshot, and
- * when another member should lead by its priority. Elections after the loss of a leader are Raft's.
+ * Manages leader transfers. A leader transfers leadership when it stops, when its disk stalls, when it cannot
+ * send a snapshot, and when another member has a higher priority. Raft handles elections after a leader
+ * fails.
  */
 import type { Log } from "../../env/env.ts";
 import { formatId } from "../../membership/member.ts";
@@ -29,15 +30,15 @@ export interface SuccessionOptions {
   readonly log: Log;
 }
 
-/** Why a leader has handed over by itself. */
+/** The reason for an automatic leader transfer. */
 export type HandoverReason = "disk" | "priority";
 
-/** In election timeouts. */
+/** Backoff bounds, in election timeouts. */
 const PAUSE_FIRST = 30;
 const PAUSE_LONGEST = 3600;
 
 export class Succession {
-  /** How often this member, as the leader, has asked another one to lead. */
+  /** The number of automatic transfers that this member has initiated, by reason. */
   readonly counts: Record<HandoverReason, number> = { disk: 0, priority: 0 };
   readonly #options: SuccessionOptions;
   readonly #disk: HangingDisk;
@@ -75,12 +76,12 @@ export class Succession {
     });
   }
 
-  /** True while a write to the log has taken longer than an election timeout. */
+  /** True while a WAL write has been in flight for longer than an election timeout. */
   get isDiskHanging(): boolean {
     return this.#disk.write !== undefined;
   }
 
-  /** Call it every tick. */
+  /** Call on every tick. */
   tick(nowMs: number): void {
     const { driver } = this.#options;
     this.#disk.tick();
@@ -90,12 +91,15 @@ export class Succession {
     else this.#preferred.tick(nowMs);
   }
 
-  /** Hands over to another voter, or one of `heirs`, if this member leads and there is one. Never rejects. */
+  /**
+   * If this member is the leader, transfers leadership to another voter, limited to `allowed` if given. Never
+   * rejects.
+   */
   async handOver(heirs?: readonly bigint[]): Promise<void> {
     const { maintenance, log } = this.#options;
     const successor = this.#successor(heirs);
     if (successor === undefined) return;
-    // The transfer ends early if the successor stops too: all members may have been told to stop.
+    // Abort the transfer if the transferee also stops, since the whole cluster may be shutting down.
     const possible = (): boolean => this.#candidates.canLead(successor);
     await maintenance.transferLeadership(successor, possible).catch((error: unknown) => {
       log.warn("leadership transfer failed", { error });
@@ -103,8 +107,9 @@ export class Succession {
   }
 
   /**
-   * Hands over, so that another member sends snapshots. Returns false if no other member can lead. Done only
-   * once: if the other members are damaged as well, leadership would go round in circles.
+   * Transfers leadership so that another member sends snapshots. Returns false if there is no eligible
+   * transferee. Runs only once, because leadership would cycle forever if the other members were also
+   * corrupt.
    */
   leaveSnapshots(): boolean {
     if (this.#hasLeftSnapshots || this.#successor() === undefined) return false;
@@ -113,7 +118,7 @@ export class Succession {
     return true;
   }
 
-  /** The voter that should lead next; undefined if this member does not lead or nobody can take over. */
+  /** Returns the best transferee, or undefined if this member is not the leader or no voter is eligible. */
   #successor(heirs?: readonly bigint[]): bigint | undefined {
     if (!this.#options.driver.isLeader) return undefined;
     const candidates = this.#candidates.list().filter(({ id }) => heirs?.includes(id) !== false);
@@ -123,8 +128,8 @@ export class Succession {
   #ask(id: bigint, reason: HandoverReason): void {
     const { driver, log } = this.#options;
     const to = formatId(id);
-    if (reason === "disk") log.warn("the disk hangs; handing over leadership", { to });
-    else log.info("handing over leadership to a member with a higher priority", { to });
+    if (reason === "disk") log.warn("disk stall detected; transferring leadership", { to });
+    else log.info("transferring leadership to a member with a higher priority", { to });
     this.counts[reason] += 1;
     driver.run((node) => node.transferLeader(id));
   }

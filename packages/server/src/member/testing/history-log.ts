@@ -1,4 +1,4 @@
-/** A log that a test writes, and the replicas that apply it. */
+/** A log written by a test, and the replicas that apply it. */
 import { CompactionRequest, DeleteRangeRequest, PurgeRequest, PutRequest } from "@kvorum/proto";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { RaftRequest } from "../raft-request.ts";
@@ -6,7 +6,7 @@ import { Replica, type ReplicaOptions } from "./replica.ts";
 
 export class HistoryLog {
   readonly entries: RaftRequest[] = [];
-  /** Each applies new entries at once. */
+  /** Replicas that apply new entries immediately. */
   readonly followers = new Set<Replica>();
   nowMs = 1_800_000_000_000;
   revision = 1;
@@ -18,7 +18,10 @@ export class HistoryLog {
     return replica;
   }
 
-  /** Leaves a replica as a received snapshot does: with the store, and without segments. */
+  /**
+   * Puts a replica in the state that follows a snapshot installation: it has the store but no history
+   * segments.
+   */
   async dropHistory(replica: Replica): Promise<void> {
     const { archive, backend, store } = replica.state;
     const { compactRevision } = store;
@@ -36,7 +39,7 @@ export class HistoryLog {
     return this.#add({ kind: "deleteRange", message });
   }
 
-  /** Without `end`, one key. */
+  /** Purges a single key if `end` is omitted. */
   async purge(key: string, end = ""): Promise<void> {
     const message = PurgeRequest.create({ key: Buffer.from(key), rangeEnd: Buffer.from(end) });
     await this.#add({ kind: "historyPurge", message });

@@ -1,4 +1,4 @@
-/** Questions to the history of a replica, with answers as texts. */
+/** History queries against a replica, with results formatted as text. */
 import { KeyValue } from "@kvorum/proto";
 import { type ChangesQuery, LargeQueries } from "../../history/reading/changes.ts";
 import type { Keys } from "../../history/archive/segment-reader.ts";
@@ -20,7 +20,7 @@ export interface StateAt {
   readonly hasMore: boolean;
 }
 
-/** All keys as they were at a revision. */
+/** Returns all keys as of a revision. */
 export async function stateAt(
   replica: Replica,
   revision: number,
@@ -36,7 +36,7 @@ export async function stateAt(
   return { found, ...ended };
 }
 
-/** `revision new previous user time` of each change. */
+/** Returns each change as "revision value previousValue user time". */
 export async function changesOf(
   replica: Replica,
   query: Partial<ChangesQuery> = {},
@@ -56,7 +56,7 @@ export async function changesOf(
   return found;
 }
 
-/** The ranges whose state at a revision is not fully known. */
+/** Returns the ranges whose state at a revision is not fully known. */
 export async function unknownAt(
   replica: Replica,
   revision: number,
