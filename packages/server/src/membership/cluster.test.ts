@@ -37,7 +37,7 @@ async function setUp(): Promise<{ cluster: Cluster; backend: Backend }> {
   return { cluster, backend };
 }
 
-test("invalid changes are refused", async () => {
+test("invalid changes are rejected", async () => {
   const { cluster } = await setUp();
   const refused = (kind: MemberChangeKind, asked: MemberChange, why: (error: unknown) => boolean) =>
     assert.throws(() => cluster.validate(kind, asked, LEARNERS_MAX), why);
@@ -64,7 +64,7 @@ test("invalid changes are refused", async () => {
   refused("add", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
 });
 
-test("changes, names, removed ids and the version survive a restart", async () => {
+test("changes, names, removed IDs and the version survive a restart", async () => {
   const { cluster, backend } = await setUp();
   cluster.apply("add", change(memberOf(5n, true)));
   const five = { name: "five", clientURLs: ["http://five:2379"], release: "0.2.0" };
@@ -91,7 +91,7 @@ test("changes, names, removed ids and the version survive a restart", async () =
   await backend.close();
 });
 
-test("records keep ids that are too long for a double, whatever the names contain", () => {
+test("records preserve IDs too large for a double, whatever the names contain", () => {
   const tricky: Member = {
     id: 0xfffffffffffffffdn,
     name: 'a"},{"id":12,"name":"',
@@ -113,8 +113,8 @@ test("records keep ids that are too long for a double, whatever the names contai
   assert.throws(() => decodeMemberChange(Buffer.from("1,2,{}")), SyntaxError);
 });
 
-test("ids are the same as etcd's", () => {
-  // As etcd 3.7.1 prints them for this cluster.
+test("IDs match etcd's", () => {
+  // The values that etcd 3.7.1 prints for this cluster.
   const id = computeMemberId(["http://localhost:2380"], "etcd-cluster");
   assert.equal(formatId(id), "8e9e05c52164694d");
   assert.equal(formatId(computeClusterId([id])), "cdf818194e3a8c32");

@@ -1,9 +1,9 @@
 /**
- * The single source of truth about the cluster's members: a replicated map of members and of removed ids,
- * which are never used again. It changes only when log entries are applied.
+ * The single source of truth for cluster membership: a replicated map of members, plus the IDs of removed
+ * members, which are never reused. It changes only when log entries are applied.
  *
- * Raft derives its voters from the same entries and from nothing else. The state is kept in memory, and
- * every change is also written to the backend, in etcd's form.
+ * Raft derives its voters solely from the same entries. The state is held in memory, and every change is also
+ * written to the backend in etcd's format.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
@@ -17,16 +17,16 @@ import { formatId, type Member } from "./member.ts";
 
 export type MemberChangeKind = "add" | "remove" | "update";
 
-/** A member publishes these facts about itself. */
+/** The attributes that a member publishes about itself. */
 export type Attributes = Pick<Member, "name" | "clientURLs"> & {
-  /** Empty if it says none. */
+  /** Empty if the member reports none. */
   readonly release: string;
 };
 
 const VERSION_KEY = Buffer.from("clusterVersion");
 /**
- * etcd's record of a downgrade under way. A restored backup may contain one, and the next backup would
- * contain it again.
+ * etcd's record of a downgrade in progress. A restored backup may contain one, which would otherwise carry
+ * over into the next backup.
  */
 const DOWNGRADE_KEY = Buffer.from("downgrade");
 const ORIGIN_KEY = Buffer.from("clusterOrigin");
@@ -45,7 +45,7 @@ export class Cluster {
     this.#backend = backend;
   }
 
-  /** Reads the membership of the last checkpoint. */
+  /** Loads the membership from the last checkpoint. */
   static async load(backend: Backend): Promise<Cluster> {
     const cluster = new Cluster(backend);
     await eachRecord(backend, buckets.members, (key, value) => {
@@ -65,7 +65,7 @@ export class Cluster {
     return cluster;
   }
 
-  /** Ascending by id. */
+  /** Returns the members sorted by ID. */
   members(): Member[] {
     return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
@@ -74,7 +74,7 @@ export class Cluster {
     return this.#members.size;
   }
 
-  /** How many ids are known to have been removed. */
+  /** The number of removed member IDs. */
   get removedSize(): number {
     return this.#removed.size;
   }
@@ -91,21 +91,21 @@ export class Cluster {
     return this.#removed.has(id);
   }
 
-  /** The lowest version all members agree to speak, e.g. `3.7.0`; undefined until decided. */
+  /** The cluster version, which all members support, e.g. `3.7.0`. Undefined until decided. */
   get version(): string | undefined {
     return this.#version;
   }
 
   /**
-   * Distinguishes this cluster from another one that the same members founded with the same token, because
-   * all other ids are then the same. Undefined until the version is decided for the first time, and always
-   * undefined in a cluster that began without it (bootstrapped by 0.1.0, or restored by 0.2.0 or older).
+   * Distinguishes this cluster from another bootstrapped by the same members with the same token, whose other
+   * IDs would all be identical. Undefined until the cluster version is first set, and always undefined in a
+   * cluster created without it (bootstrapped by 0.1.0, or restored by 0.2.0 or older).
    */
   get originId(): bigint | undefined {
     return this.#originId;
   }
 
-  /** Call it before the version is set, with the id of the request that sets it. Request ids are unique. */
+  /** Call before setting the version, with the ID of the request that sets it. Request IDs are unique. */
   noteOrigin(requestId: bigint): void {
     if (this.#version !== undefined) return;
     const value = Buffer.alloc(8);
@@ -114,12 +114,12 @@ export class Cluster {
     this.#backend.put(buckets.meta, ORIGIN_KEY, value);
   }
 
-  /** The first release of Kvorum that knows all requests that the cluster has ever had in its log. */
+  /** The first Kvorum release that supports every request that has ever been in the cluster's log. */
   get neededRelease(): string {
     return this.#neededRelease;
   }
 
-  /** Call it for each request, with the first release that knows it. */
+  /** Raises the minimum release. Call for each request, with the first release that supports it. */
   needRelease(release: string): void {
     if (!isReleaseBefore(this.#neededRelease, release)) return;
     this.#neededRelease = release;
@@ -133,8 +133,8 @@ export class Cluster {
   }
 
   /**
-   * Throws an EtcdError if the change is refused. Call it before proposing a change, and again when the
-   * entry is applied; every member then comes to the same result.
+   * Throws an EtcdError if the change is invalid. Call before proposing a change and again at apply time,
+   * where every member reaches the same result.
    */
   validate(kind: MemberChangeKind, change: MemberChange, learnersMax: number): void {
     const { member } = change;
@@ -148,7 +148,7 @@ export class Cluster {
     if (kind === "add" && member.isLearner) this.#validateLearners(learnersMax);
   }
 
-  /** Applies a change that `validate` lets pass. */
+  /** Applies a change that has passed `validate`. */
   apply(kind: MemberChangeKind, change: MemberChange): void {
     const { member } = change;
     const known = this.#members.get(member.id);
@@ -163,8 +163,8 @@ export class Cluster {
   }
 
   /**
-   * Stores what a member publishes when it starts. Without a release, it is one of the first: what it ran before does
-   * not count any more. Does nothing for a removed member.
+   * Stores the attributes that a member publishes at startup. An empty release means the first release, and
+   * replaces any previously recorded one. A no-op for a removed member.
    */
   setAttributes(id: bigint, { name, clientURLs, release }: Attributes): void {
     const known = this.#members.get(id);
@@ -174,7 +174,7 @@ export class Cluster {
     this.#put(release === "" ? own : { ...own, release });
   }
 
-  /** Stores the release that a member has told another one. Does nothing for a removed member. */
+  /** Stores the release that a member reported to a peer. A no-op for a removed member. */
   setRelease(id: bigint, release: string): void {
     const known = this.#members.get(id);
     if (known !== undefined) this.#put({ ...known, release });

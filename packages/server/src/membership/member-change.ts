@@ -1,13 +1,13 @@
 /**
- * The context of a membership entry in the Raft log: the request id (to answer the waiting caller), the
- * member concerned, and whether a learner is being promoted.
+ * The context of a membership entry in the Raft log: the request ID (used to respond to the caller), the
+ * affected member, and whether a learner is being promoted.
  */
 import type { ConfChangeType } from "../raft/messages.ts";
 import { decodeMember, encodeMember } from "./member-codec.ts";
 import type { Member } from "./member.ts";
 
 export interface MemberChange {
-  /** Id of the request that waits for this change; 0n for the entries of a new cluster. */
+  /** The ID of the request waiting for this change, or 0n for bootstrap entries. */
   readonly requestId: bigint;
   readonly isPromote: boolean;
   readonly member: Member;
@@ -18,7 +18,7 @@ export function encodeMemberChange(change: MemberChange): Uint8Array {
   return Buffer.from(`${change.requestId},${promote},${encodeMember(change.member)}`);
 }
 
-/** Throws SyntaxError on bytes that no member of this version wrote. */
+/** Throws SyntaxError on malformed input. */
 export function decodeMemberChange(bytes: Uint8Array): MemberChange {
   const text = Buffer.from(bytes).toString();
   const match = /^(\d+),([01]),(\{.*\})$/s.exec(text);
@@ -30,7 +30,7 @@ export function decodeMemberChange(bytes: Uint8Array): MemberChange {
   };
 }
 
-/** How a membership entry of this type changes the cluster's records. */
+/** Maps a ConfChange type to its effect on the membership records. */
 export function kindOf(type: ConfChangeType): "add" | "remove" | "update" {
   switch (type) {
     case "ConfChangeAddNode":

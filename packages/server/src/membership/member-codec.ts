@@ -1,7 +1,7 @@
 /**
- * A member as JSON, the form of etcd's `members` bucket, its `/members` answer and the context of its
- * membership entries. Kvorum adds the release, which etcd and Kvorum 0.1.0 ignore. Ids are unsigned 64-bit decimal numbers there, beyond what JSON.parse keeps
- * exact, hence the detour through a quoted id.
+ * Encodes a member as JSON, in the format of etcd's `members` bucket, `/members` response and membership
+ * entry context. Kvorum adds the release, which etcd and Kvorum 0.1.0 ignore. IDs are unsigned 64-bit decimal
+ * numbers, which JSON.parse cannot represent exactly, so decoding quotes them first.
  */
 import type { Member } from "./member.ts";
 
@@ -32,23 +32,23 @@ function memberOf(value: unknown): Member {
   };
 }
 
-/** etcd and Kvorum write the id first in each object, so the pattern never matches inside a string. */
+/** etcd and Kvorum write the ID first in each object, so the pattern never matches inside a string. */
 function quoteIds(text: string): string {
   return text.replaceAll(/\{\s*"id"\s*:\s*(\d+)/g, '{"id":"$1"');
 }
 
-/** Throws SyntaxError on anything that is not a member. */
+/** Throws SyntaxError if the text is not a member. */
 export function decodeMember(text: string): Member {
   return memberOf(JSON.parse(quoteIds(text)));
 }
 
-/** The record without what etcd's records do not have. */
+/** Strips Kvorum-specific fields from a record. */
 export function toEtcdRecord(record: Uint8Array): Uint8Array {
   const { release: _, ...member } = decodeMember(Buffer.from(record).toString());
   return Buffer.from(encodeMember(member));
 }
 
-/** Throws SyntaxError on anything that is not a list of members. */
+/** Throws SyntaxError if the text is not a list of members. */
 export function decodeMembers(text: string): Member[] {
   const list: unknown = JSON.parse(quoteIds(text));
   if (!Array.isArray(list)) throw new SyntaxError("members are not a list");

@@ -1,20 +1,20 @@
 /**
- * A cluster member and the formulas of its ids.
+ * The member type and the derivation of member and cluster IDs.
  *
- * Ids are etcd's, so that tools that print or compute them agree: the first eight bytes, big-endian, of a
- * SHA-1 over the values that identify the member or the cluster.
+ * IDs are computed as in etcd, so that tools that print or compute them agree: the first eight bytes,
+ * big-endian, of a SHA-1 over the values that identify the member or cluster.
  */
 import { createHash } from "node:crypto";
 
 export interface Member {
   readonly id: bigint;
-  /** Empty until the member has started and published itself. */
+  /** Empty until the member has started and published its attributes. */
   readonly name: string;
   readonly peerURLs: readonly string[];
-  /** Empty until the member has started and published itself. */
+  /** Empty until the member has started and published its attributes. */
   readonly clientURLs: readonly string[];
   readonly isLearner: boolean;
-  /** The release of Kvorum that the member runs, or ran last. Those of the first release tell none. */
+  /** The Kvorum release that the member runs or last ran. The first release does not report it. */
   readonly release?: string;
 }
 
@@ -25,8 +25,8 @@ function idOfDigest(parts: readonly (string | Uint8Array)[]): bigint {
 }
 
 /**
- * The member id of a set of peer URLs. A member of the initial cluster mixes in the cluster token; a
- * member added at run time passes an empty token and the time in Unix seconds instead.
+ * Computes a member ID from its peer URLs. An initial member mixes in the cluster token. A member added at
+ * run time passes an empty token and the Unix time in seconds instead.
  */
 export function computeMemberId(
   peerURLs: readonly string[],
@@ -37,7 +37,7 @@ export function computeMemberId(
   return idOfDigest([[...peerURLs].sort().join(""), clusterToken, time]);
 }
 
-/** The cluster id: a digest over the member ids of the initial cluster, ascending. */
+/** Computes the cluster ID, a digest of the initial members' IDs in ascending order. */
 export function computeClusterId(memberIds: readonly bigint[]): bigint {
   const ascending = [...memberIds].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   const bytes = Buffer.alloc(8 * ascending.length);
@@ -46,8 +46,8 @@ export function computeClusterId(memberIds: readonly bigint[]): bigint {
 }
 
 /**
- * The id of a restored cluster. etcd keeps `clusterId`, the id of an empty cluster of the same members, and so cannot
- * tell members with different data apart.
+ * Computes the ID of a restored cluster. etcd uses `clusterId`, the ID of an empty cluster with the same
+ * members, and therefore cannot distinguish members with different data.
  */
 export function computeRestoredClusterId(
   clusterId: bigint,
@@ -57,7 +57,7 @@ export function computeRestoredClusterId(
   return idOfDigest([contentDigest, `${formatId(clusterId)} ${revisionBump}`]);
 }
 
-/** Member ids as etcd prints and stores them: hexadecimal without leading zeros. */
+/** Formats an ID as etcd prints and stores it: hexadecimal without leading zeros. */
 export function formatId(id: bigint): string {
   return id.toString(16);
 }

@@ -1,4 +1,4 @@
-/** The state machine of one member on a simulated disk. The test has the log, and applies it again after a crash. */
+/** One member's state machine on a simulated disk. The test owns the log and replays it after a crash. */
 import assert from "node:assert/strict";
 import type { Clock } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -19,7 +19,7 @@ export interface ReplicaOptions {
   readonly wallMs: () => number;
   readonly retentionMs?: number;
   readonly bytesMax?: number;
-  /** Wraps the file system of the history. */
+  /** Wraps the history's file system, to inject faults. */
   readonly faults?: (fs: FileSystem) => FileSystem;
 }
 
@@ -53,7 +53,7 @@ export class Replica {
     return new Past(() => ({ store, origins, archive, clock, foreground }));
   }
 
-  /** Applies what the log has beyond the last entry that was applied. */
+  /** Applies the log entries after the applied index. */
   async catchUp(log: readonly RaftRequest[]): Promise<void> {
     for (let { index } = this.state.applied; index < log.length; index++) {
       const data = encodeRaftRequest(1n, log[index]!);
@@ -66,12 +66,12 @@ export class Replica {
     }
   }
 
-  /** Lets time pass for the archive, as a running member does. */
+  /** Ticks the archive, as a running member does. */
   async tick(): Promise<void> {
     await this.state.archive?.tick(this.state.foreground);
   }
 
-  /** The process dies; with an outcome, the power fails too. */
+  /** Simulates a process crash, or a power failure if `outcome` is given. */
   async crash(random: Prng, outcome?: CrashOutcome): Promise<void> {
     this.state.store.close();
     if (outcome === undefined) this.fs.kill();
