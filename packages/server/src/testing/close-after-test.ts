@@ -1,10 +1,10 @@
-/** Fixtures close themselves: a test that fails does not reach its last line. */
+/** Automatic cleanup for fixtures, because a failing test never reaches its own cleanup code. */
 import { after } from "node:test";
 
 /**
- * Calls `close` when the current test ends, passed or failed. The test can close earlier with the returned
- * function. Nothing waits for `close` to finish: a server may end only after its clients, which are opened
- * later and so closed later. test/unit.ts fails if something stays open.
+ * Calls `close` when the current test ends, whether it passes or fails. The test can close earlier with the
+ * returned function. `close` is not awaited, because a server may shut down only after its clients, which are
+ * opened later and therefore closed later. test/unit.ts fails if anything stays open.
  */
 export function closeAfterTest<T>(close: () => T): () => T {
   let closed: { readonly result: T } | undefined;

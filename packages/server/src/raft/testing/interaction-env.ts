@@ -4,7 +4,7 @@ import { hex, type Message, type NodeId, type Snapshot } from "../messages.ts";
 import { MemoryStorage } from "../memory-storage.ts";
 import { RawNode } from "../raw-node.ts";
 
-/** Storage whose snapshot is always that of the latest applied entry. */
+/** A storage whose snapshot always reflects the latest applied entry. */
 class HistoryStorage extends MemoryStorage {
   readonly history: Snapshot[] = [];
 
@@ -13,7 +13,7 @@ class HistoryStorage extends MemoryStorage {
   }
 }
 
-/** One member of the group under test, with the work its two local threads have yet to do. */
+/** One member of the group under test, with the pending work of its two local threads. */
 export interface TestNode {
   id: NodeId;
   raw: RawNode;
@@ -24,14 +24,14 @@ export interface TestNode {
 }
 
 /**
- * A group of members in one process, with messages, disks and state machines that move only when a
- * script says so. Commands write what happens to `output`.
+ * A group of members in one process. Messages, disks and state machines advance only on a script's command.
+ * Commands write their results to `output`.
  */
 export class InteractionEnv {
   readonly nodes: TestNode[] = [];
-  /** In flight, in the order they were sent. */
+  /** The in-flight messages, in the order they were sent. */
   messages: Message[] = [];
-  /** At level "none" nothing is written but errors. */
+  /** True at log level "none", where only errors are written. */
   quiet = false;
   #output = "";
 
@@ -49,7 +49,7 @@ export class InteractionEnv {
     return output;
   }
 
-  /** Indents by two spaces what `work` writes, ending it with a newline. */
+  /** Indents the output of `work` by two spaces, and ends it with a newline. */
   indented(work: () => void): void {
     const before = this.takeOutput();
     work();
@@ -64,7 +64,7 @@ export class InteractionEnv {
     return node;
   }
 
-  /** Adds members with consecutive ids that start from `snapshot`, or empty without one. */
+  /** Adds members with consecutive ids. They start from `snapshot`, or empty if its index is zero. */
   addNodes(count: number, template: Omit<Config, "id" | "storage" | "random">, snapshot: Snapshot) {
     for (let i = 0; i < count; i++) {
       const id = BigInt(this.nodes.length + 1);

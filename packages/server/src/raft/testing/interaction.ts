@@ -49,7 +49,7 @@ const COMMANDS: ReadonlyMap<string, CommandHandler> = new Map<string, CommandHan
   ["transfer-leadership", transferLeadership],
 ]);
 
-/** Begins an interaction script; the result handles its commands one after the other. */
+/** Starts an interaction script and returns the handler for its commands. */
 export function startInteraction(): (command: ScriptCommand) => string {
   const env = new InteractionEnv();
   return (command) => {
@@ -63,7 +63,10 @@ export function startInteraction(): (command: ScriptCommand) => string {
   };
 }
 
-/** Refused work is part of what a script expects; anything else is a failure of the test. */
+/**
+ * Returns the message of an expected rejection, which is part of the script's output. Any other error fails
+ * the test.
+ */
 function refusalOf(work: () => void): string {
   try {
     work();

@@ -1,8 +1,8 @@
 /**
- * A group under arbitrary faults, all drawn from one seed: messages are lost, doubled and
- * reordered, disks and state machines finish late, members crash and come back with what their
- * storage had, the membership changes, logs are compacted. After every step the promises of Raft
- * are checked; a broken one throws, with the seed and the step in the message.
+ * A Raft group under random faults, all derived from one seed: messages are lost, duplicated and reordered,
+ * disks and state machines complete late, members crash and restart from their storage, the membership
+ * changes, and logs are compacted. Raft's safety properties are checked after every step. A violation throws,
+ * with the seed and the step in the message.
  *
  * Members run with AsyncStorageWrites, as in production.
  */
@@ -31,7 +31,7 @@ interface RandomMember extends Member {
   applyWork: Message[];
   /** Index that the state machine has reached. */
   appliedIndex: number;
-  /** Index of the latest snapshot received: what precedes it is not applied any more. */
+  /** The index of the latest received snapshot. Entries up to it are skipped when applying. */
   snapshotIndex: number;
 }
 
@@ -48,7 +48,7 @@ export class RandomCluster {
   readonly #random: RaftRandom;
   readonly #members: RandomMember[] = [];
   #inFlight: Uint8Array[] = [];
-  /** By index, the entry that was first applied there: all other members must apply the same one. */
+  /** The entry first applied at each index. All other members must apply the same one. */
   readonly #history = new Map<number, string>();
   readonly #leaderOfTerm = new Map<number, NodeId>();
   readonly #reads = new Map<string, PendingRead>();
@@ -87,7 +87,7 @@ export class RandomCluster {
     }
   }
 
-  /** Ends all faults; within this many rounds a member must lead and all voters agree. */
+  /** Stops all faults and runs this many rounds, after which there must be a leader and all voters must agree. */
   heal(rounds: number): void {
     this.faults = false;
     for (let i = 0; i < rounds; i++) {
@@ -101,7 +101,8 @@ export class RandomCluster {
   }
 
   /**
-   * The members of the latest configuration. Removed members are shut down, so that they disturb no election.
+   * Returns the members of the latest configuration. Removed members are shut down, so that they cannot
+   * disrupt elections.
    */
   #currentMembers(): RandomMember[] {
     const [latest] = this.#members.toSorted((a, b) => b.appliedIndex - a.appliedIndex);
@@ -109,8 +110,8 @@ export class RandomCluster {
   }
 
   /**
-   * The owner's duties to the core: it reports the loss of a snapshot, and replaces a snapshot that is older
-   * than its receiver's membership, because no member installs a snapshot that it is not in.
+   * Performs the owner's duties: reports lost snapshots, and recreates a snapshot that predates its
+   * receiver's membership, because a member ignores a snapshot whose configuration excludes it.
    */
   #renewSnapshots(member: RandomMember): void {
     for (const [id, { state }] of member.raw.status().progress) {
@@ -121,7 +122,7 @@ export class RandomCluster {
     }
   }
 
-  /** One line a member, for a failing test's message. */
+  /** Returns one line per member, for a failing test's message. */
   describe(): string {
     const lines = this.#members.map(({ id, raw, appliedIndex }) => {
       const { config } = raw.status();
@@ -135,7 +136,7 @@ export class RandomCluster {
     return lines.join("\n");
   }
 
-  /** Members that lead, by their own account, in the highest term. */
+  /** Returns the members that consider themselves the leader in the highest term. */
   leaders(): NodeId[] {
     const members = this.#currentMembers();
     const term = Math.max(...members.map(({ raw }) => raw.basicStatus().term));
@@ -271,9 +272,9 @@ export class RandomCluster {
     const message = member.appendWork.shift();
     if (message === undefined) return;
     const { term, vote, snapshot } = message;
-    // A snapshot of this member may have overtaken the commit index to write here.
+    // A local snapshot may be ahead of the commit index being written.
     const commit = Math.max(message.commit, member.storage.snapshot().metadata.index);
-    // A crash may lose a commit index: only term, vote and entries are always on disk.
+    // A crash may lose a commit index. Only the term, the vote and entries are always persisted.
     const known = member.storage.initialState().hardState;
     const isForced = term !== known.term || vote !== known.vote || this.#chance(50);
     if (term !== 0 && isForced) member.storage.setHardState({ term, vote, commit });
@@ -299,7 +300,7 @@ export class RandomCluster {
   }
 
   #apply(member: RandomMember, entry: Entry): void {
-    assert.equal(entry.index, member.appliedIndex + 1, "applied without a gap");
+    assert.equal(entry.index, member.appliedIndex + 1, "entries must be applied without a gap");
     const text = `${entry.term} ${entry.type} ${Buffer.from(entry.data).toString("hex")}`;
     const known = this.#history.get(entry.index);
     assert.ok(known === undefined || known === text, `index ${entry.index}: ${known} | ${text}`);
@@ -330,7 +331,7 @@ export class RandomCluster {
   }
 
   #deliverOne(): void {
-    // Mostly in order; now and then from anywhere.
+    // Deliver mostly in order, and occasionally pick a random message.
     const at = this.#chance(80) ? 0 : this.#random.nextInt(this.#inFlight.length + 1);
     const [bytes] = this.#inFlight.splice(at, 1);
     if (bytes !== undefined) {
@@ -360,12 +361,12 @@ export class RandomCluster {
     }
   }
 
-  /** Restarts a member with its storage. Unwritten data, unsent messages and its memory are lost. */
+  /** Restarts a member from its storage. Unwritten data, unsent messages and in-memory state are lost. */
   #crash(member: RandomMember): void {
     this.#members[Number(member.id) - 1] = this.#start(member.id, member.storage);
   }
 
-  /** Snapshots the applied state, and sometimes drops the log before it. */
+  /** Snapshots the applied state and compacts the log up to it, if anything new was applied. */
   #compact({ storage, appliedIndex, confState }: RandomMember): void {
     const { index } = storage.snapshot().metadata;
     if (appliedIndex <= index || appliedIndex > storage.lastIndex()) return;
@@ -377,7 +378,7 @@ export class RandomCluster {
 
   #checkRead(context: string, index: number): void {
     const read = this.#reads.get(context);
-    assert.ok(read !== undefined, `read ${context} was asked for`);
+    assert.ok(read !== undefined, `read ${context} was never requested`);
     assert.ok(index >= read.committed, `read at ${index}, committed was ${read.committed}`);
     this.confirmedReads++;
   }
@@ -387,7 +388,7 @@ export class RandomCluster {
       const { term, raftState } = raw.basicStatus();
       if (raftState === "StateLeader") {
         const known = this.#leaderOfTerm.get(term);
-        assert.ok(known === undefined || known === id, `term ${term} has one leader`);
+        assert.ok(known === undefined || known === id, `term ${term} has more than one leader`);
         this.#leaderOfTerm.set(term, id);
       }
     }

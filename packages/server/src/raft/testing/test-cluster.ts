@@ -13,20 +13,20 @@ export interface Member {
   id: NodeId;
   raw: RawNode;
   storage: MemoryStorage;
-  /** Payloads applied, empty entries left out. */
+  /** The applied payloads, excluding empty entries. */
   applied: string[];
   reads: ReadState[];
   confState: ConfState;
 }
 
 /**
- * Members on a network that is instant and loses nothing but what `drop` says. Messages travel in
- * their encoded form. For tests of one behaviour; for arbitrary faults there is RandomCluster.
+ * Members on a network with no latency that loses only the messages selected by `drop`. Messages are encoded
+ * and decoded in transit. Use it to test one specific behavior; use RandomCluster for random faults.
  */
 export class TestCluster {
   readonly members: Member[];
   drop: (message: Message) => boolean = () => false;
-  /** All that was delivered or dropped, for tests to look at. */
+  /** All delivered or dropped messages, for tests to inspect. */
   readonly traffic: Message[] = [];
   #inFlight: Message[] = [];
 
@@ -46,7 +46,7 @@ export class TestCluster {
     return this.members[id - 1]!;
   }
 
-  /** Elects a member and lets the news spread. */
+  /** Makes a member campaign, and runs until the cluster is quiescent. */
   elect(id: number): Member {
     this.get(id).raw.campaign();
     this.settle();
@@ -57,12 +57,12 @@ export class TestCluster {
     this.get(id).raw.propose(payloads.map((payload) => Buffer.from(payload)));
   }
 
-  /** Lets all members work until nothing is left to do. */
+  /** Runs all members until the cluster is quiescent. */
   settle(): void {
     while (this.work() || this.deliver()) {}
   }
 
-  /** Deals with every member's Readies; returns whether there were any. */
+  /** Processes every member's Readies. Returns true if there were any. */
   work(): boolean {
     let worked = false;
     for (const member of this.members) {
@@ -74,7 +74,7 @@ export class TestCluster {
     return worked;
   }
 
-  /** Delivers what is in flight now; returns whether there was anything. */
+  /** Delivers the messages currently in flight. Returns true if there were any. */
   deliver(): boolean {
     const messages = this.#inFlight;
     this.#inFlight = [];
@@ -88,7 +88,7 @@ export class TestCluster {
     return messages.length > 0;
   }
 
-  /** Cuts members off from all others. */
+  /** Partitions these members from all others. */
   isolate(...ids: number[]): void {
     const cut = new Set(ids.map(BigInt));
     this.drop = ({ from, to }) => cut.has(from) || cut.has(to);
@@ -110,14 +110,14 @@ export class TestCluster {
   }
 }
 
-/** A member whose log starts behind a snapshot at index 1, where `confState` holds. */
+/** Starts a member whose log begins after a snapshot at index 1 with `confState`. */
 export function startMember(id: NodeId, confState: ConfState, overrides: Overrides = {}): Member {
   const storage = new MemoryStorage();
   storage.applySnapshot({ metadata: { index: 1, term: 1, confState }, data: new Uint8Array(0) });
   return restartMember(id, storage, overrides);
 }
 
-/** A member on the storage it left behind; it applies everything after the snapshot again. */
+/** Restarts a member on its existing storage. It reapplies everything after the snapshot. */
 export function restartMember(
   id: NodeId,
   storage: MemoryStorage,
@@ -137,7 +137,7 @@ export function restartMember(
   return { id, raw, storage, applied: [], reads: [], confState };
 }
 
-/** Plain mode: does everything that a Ready asks for, and returns the messages to send. */
+/** Processes one Ready in synchronous mode, and returns the messages to send. */
 export function handleReady(member: Member): Message[] {
   const { raw, storage } = member;
   const ready = raw.ready();
@@ -163,7 +163,7 @@ export function applyEntry(member: Member, entry: Entry): void {
   }
 }
 
-/** Steps a message that may be refused, as a network's messages may. */
+/** Steps a message and ignores a rejection, which is normal for messages from the network. */
 export function stepQuietly(raw: RawNode, message: Message): void {
   try {
     raw.step(message);

@@ -1,11 +1,11 @@
 import { fail } from "../../lib/assert.ts";
 
 /**
- * A sliding window over the MsgApps that are on their way to one follower: for each, the index of
- * its last entry and its payload bytes. Bounded by count and, softly, by bytes: the message that
- * crosses the byte limit is still let through.
+ * A sliding window over the in-flight MsgApps to one follower, recording each message's last index and
+ * payload bytes. It has a hard limit on the count and a soft limit on bytes: the message that crosses the
+ * byte limit is still admitted.
  *
- * Two parallel rings that start small and double up to `#countMax`, for most followers never have
+ * The two parallel ring buffers start small and double up to `#countMax`, because most followers never have
  * more than a few messages in flight.
  */
 export class Inflights {
@@ -35,7 +35,7 @@ export class Inflights {
     return this.#count === this.#countMax || this.#bytes >= this.#bytesMax;
   }
 
-  /** Records a message sent; must not be full, and indexes must rise. */
+  /** Records a sent message. The window must not be full, and indexes must increase. */
   add(index: number, bytes: number): void {
     if (this.isFull()) {
       fail(`cannot add into a full inflights [count(${this.#count}), bytes(${this.#bytes})]`);

@@ -13,7 +13,7 @@ export interface VoteTally {
 
 export type ProgressMap = ReadonlyMap<NodeId, Progress>;
 
-/** The active configuration and what is known of each member in it, plus the votes of a candidacy. */
+/** The active configuration, the progress of each member in it, and the votes of the current election. */
 export class ProgressTracker implements AckedIndexer {
   readonly #maxInflight: number;
   readonly #maxInflightBytes: number;
@@ -65,12 +65,12 @@ export class ProgressTracker implements AckedIndexer {
     return this.#progress.get(id)?.match;
   }
 
-  /** The highest index that the voters together have made durable. */
+  /** Returns the highest index that is durable on a quorum. */
   committed(): number {
     return jointCommittedIndex(this.#config.voters, this);
   }
 
-  /** Whether a quorum has been heard from since the last check. */
+  /** Reports whether a quorum has been active since the last check. */
   quorumActive(): boolean {
     const active = new Map<NodeId, boolean>();
     for (const progress of this.#ordered) {
@@ -83,7 +83,7 @@ export class ProgressTracker implements AckedIndexer {
     this.#votes.clear();
   }
 
-  /** A member's first answer counts, later ones do not. */
+  /** Records a member's first vote and ignores later ones. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }

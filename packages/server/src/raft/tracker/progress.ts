@@ -3,11 +3,11 @@ import type { NodeId } from "../messages.ts";
 import type { Inflights } from "./inflights.ts";
 
 /**
- * How the leader feeds a follower:
+ * The replication state of a follower:
  *
- *     StateProbe      one append per heartbeat, to find where the logs agree
- *     StateReplicate  appends in a stream, `next` running ahead of what is acknowledged
- *     StateSnapshot   nothing, until the snapshot on its way has been installed or lost
+ *     StateProbe      one append per heartbeat, to find where the logs match
+ *     StateReplicate  pipelined appends, with `next` ahead of the acknowledged index
+ *     StateSnapshot   no appends until the in-flight snapshot is installed or lost
  *
  *     Probe --accepted append--> Replicate --rejection, unreachable--> Probe
  *     Probe, Replicate --entries needed are compacted--> Snapshot --reported, appended--> Probe
@@ -19,18 +19,18 @@ export class Progress {
   readonly id: NodeId;
   readonly inflights: Inflights;
   state: ProgressState = "StateProbe";
-  /** Highest index known to agree with the leader's log and to be durable at the follower. */
+  /** Highest index known to match the leader's log and to be durable at the follower. */
   match = 0;
   /** Index of the next entry to send; entries between `match` and `next` are in flight. */
   next: number;
-  /** In StateSnapshot the index of the snapshot sent, else zero. */
+  /** The index of the snapshot being sent in StateSnapshot, otherwise zero. */
   pendingSnapshot = 0;
-  /** Heard from since the last quorum check. Always true of the leader itself. */
+  /** True if the member has been active since the last quorum check. Always true for the leader itself. */
   recentActive = false;
-  /** Appends are held back until a heartbeat response or an acknowledgement. */
+  /** True while appends are paused until the next heartbeat response or acknowledgment. */
   appendFlowPaused = false;
   isLearner: boolean;
-  /** Highest commit index on its way; only ever a hint that saves needless messages. */
+  /** The highest commit index sent. It is only a hint to avoid redundant messages. */
   #sentCommit = 0;
 
   constructor(id: NodeId, next: number, inflights: Inflights, isLearner: boolean) {
@@ -40,7 +40,7 @@ export class Progress {
     this.isLearner = isLearner;
   }
 
-  /** A copy whose role may change independently; the window of messages stays shared. */
+  /** Returns a copy whose role can change independently. The in-flight window is shared. */
   clone(): Progress {
     const copy = new Progress(this.id, this.next, this.inflights, this.isLearner);
     copy.state = this.state;
@@ -52,7 +52,7 @@ export class Progress {
     return copy;
   }
 
-  /** Forgets all but identity and role, as at the start of a term. */
+  /** Resets everything except the id and role, as at the start of a term. */
   reset(match: number, next: number): void {
     this.#resetState("StateProbe");
     this.match = match;
@@ -62,8 +62,8 @@ export class Progress {
   }
 
   /**
-   * After a snapshot the probe starts behind it; if it failed, the caller must set `pendingSnapshot` to zero
-   * first.
+   * After a snapshot, probing starts after the snapshot's index. If the snapshot failed, the caller must set
+   * `pendingSnapshot` to zero first.
    */
   becomeProbe(): void {
     const pending = this.state === "StateSnapshot" ? this.pendingSnapshot : 0;
@@ -84,7 +84,7 @@ export class Progress {
     this.#sentCommit = index;
   }
 
-  /** An append of `count` entries from `next` on has been sent. */
+  /** Records that an append of `count` entries starting at `next` was sent. */
   sentEntries(count: number, bytes: number): void {
     if (this.state === "StateReplicate") {
       if (count > 0) {
@@ -109,7 +109,7 @@ export class Progress {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
   }
 
-  /** An acknowledgement up to `index`; false when it was acknowledged before. */
+  /** Records an acknowledgment up to `index`. Returns false if that index was already acknowledged. */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -119,8 +119,8 @@ export class Progress {
   }
 
   /**
-   * A rejection of the append at `rejected`, with the follower's guess `hint` where the logs may
-   * agree. False when the rejection is stale and changes nothing.
+   * Handles the rejection of the append at `rejected`. `hint` is the follower's estimate of where the logs
+   * match. Returns false, without changing anything, if the rejection is stale.
    */
   maybeDecrTo(rejected: number, hint: number): boolean {
     if (this.state === "StateReplicate") {
@@ -129,7 +129,7 @@ export class Progress {
       this.#sentCommit = Math.min(this.#sentCommit, this.next - 1);
       return true;
     }
-    // A probe is the only append on its way, so a genuine rejection must be about it.
+    // A probe is the only append in flight, so a rejection of any other index is stale.
     if (this.next - 1 !== rejected) return false;
     this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
     this.#sentCommit = Math.min(this.#sentCommit, this.next - 1);

@@ -12,7 +12,7 @@ function progressAt(match: number, next: number): Progress {
   return progress;
 }
 
-test("the window of messages agrees with a plain list", () => {
+test("Inflights matches a list model", () => {
   const command = fc.oneof(
     fc.record({ add: fc.nat({ max: 50 }) }),
     fc.record({ free: fc.nat({ max: 30 }) }),
@@ -44,7 +44,7 @@ test("the window of messages agrees with a plain list", () => {
   );
 });
 
-test("a stream runs ahead and pauses when its window is full", () => {
+test("replication pipelines appends and pauses when the window is full", () => {
   const progress = progressAt(5, 6);
   progress.becomeReplicate();
   for (let i = 0; i < 4; i++) {
@@ -65,14 +65,14 @@ test("a probe pauses after one append with entries", () => {
   assert.deepEqual([progress.isPaused(), progress.next], [true, 6]);
 });
 
-test("an acknowledgement only ever moves match and next up", () => {
+test("an acknowledgment only increases match and next", () => {
   const progress = progressAt(5, 8);
   assert.deepEqual([progress.maybeUpdate(5), progress.match, progress.next], [false, 5, 8]);
   assert.deepEqual([progress.maybeUpdate(6), progress.match, progress.next], [true, 6, 8]);
   assert.deepEqual([progress.maybeUpdate(9), progress.match, progress.next], [true, 9, 10]);
 });
 
-test("a rejection moves next down, never to match or below, unless it is stale", () => {
+test("a rejection decreases next but keeps it above match, unless the rejection is stale", () => {
   const cases = [
     { state: "Replicate", match: 5, next: 10, rejected: 5, hint: 5, moved: false, to: 10 },
     { state: "Replicate", match: 5, next: 10, rejected: 9, hint: 7, moved: true, to: 6 },
@@ -91,7 +91,7 @@ test("a rejection moves next down, never to match or below, unless it is stale",
   }
 });
 
-test("after a snapshot the probe goes on behind it, after a failed one where it was", () => {
+test("probing resumes after a delivered snapshot, or at the previous position after a failed one", () => {
   const delivered = progressAt(1, 2);
   delivered.becomeSnapshot(10);
   assert.deepEqual([delivered.isPaused(), delivered.next], [true, 11]);
@@ -104,7 +104,7 @@ test("after a snapshot the probe goes on behind it, after a failed one where it 
   assert.equal(failed.next, 2);
 });
 
-test("a commit index is worth a message only if it can be news", () => {
+test("a commit index is sent only if it can advance the follower's", () => {
   const progress = progressAt(5, 6);
   progress.becomeReplicate();
   progress.sentEntries(4, 1);
@@ -117,13 +117,13 @@ test("a commit index is worth a message only if it can be news", () => {
   assert.equal(progress.canBumpCommit(12), false, "it has been told all that it can use");
 });
 
-test("nothing is sent to a member that waits for a snapshot", () => {
+test("nothing is sent to a member that is waiting for a snapshot", () => {
   const progress = progressAt(1, 2);
   progress.becomeSnapshot(10);
   assert.throws(() => progress.sentEntries(1, 1), InvariantError);
 });
 
-test("a progress in one line", () => {
+test("formatProgress prints one line", () => {
   const progress = progressAt(1, 2);
   assert.equal(formatProgress(progress), "StateProbe match=1 next=2 inactive");
   progress.recentActive = true;

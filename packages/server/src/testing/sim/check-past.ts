@@ -1,4 +1,4 @@
-/** Compares a member's history, after snapshots, backfills and purges, with the log applied in one go. */
+/** Compares a member's history, after snapshots, backfills and purges, with a straight replay of the log. */
 import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/archive/key-ranges.ts";
 import { purgeOf, purgesOf } from "../../history/archive/purges.ts";
@@ -12,7 +12,10 @@ import type { Shadow } from "./shadow.ts";
 const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const SAMPLES = 8;
 
-/** Each state within the reach has exactly the versions that were not purged, and reports the others as unknown. */
+/**
+ * Checks that each sampled revision in the retained history has exactly the unpurged versions, and reports
+ * the purged ones as unknown.
+ */
 export async function checkPast(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
   const { store, purges } = shadow.state;
   const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
@@ -30,7 +33,9 @@ export async function checkPast(name: string, api: MemberPort, shadow: Shadow): 
       const next = shadow.events.find((event) => event.key === key && event.revision > revision);
       if (purgeOf(purgesOf(purges.all, key), next?.revision ?? Infinity) === undefined) return true;
       if (unknown.some((range) => hasKey(range, key))) return false;
-      throw new Violation(`${name} takes the purged ${key} for absent at revision ${revision}`);
+      throw new Violation(
+        `${name} reports the purged key ${key} as absent at revision ${revision}`,
+      );
     });
     if (format(found) !== format(expected)) {
       const texts = `[${format(found)}], expected [${format(expected)}]`;

@@ -1,10 +1,13 @@
-/** Checks that every run must pass, whatever went wrong in it. Each throws a Violation. */
+/**
+ * The checks that every run must pass, regardless of the injected faults. Each throws a `Violation` on
+ * failure.
+ */
 import { type KeyValue, RangeRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
 import type { AnsweredRead, History, SeenEvent, WatchRecord } from "./history.ts";
 import type { Shadow } from "./shadow.ts";
 
-/** Every acknowledged write is present, at the revision that the client was told. */
+/** Checks that every acknowledged write is present, at the revision reported to the client. */
 export function checkWrites(history: History, shadow: Shadow): void {
   for (const { requestText, revision } of history.writes) {
     const actual = shadow.revisionOf(requestText);
@@ -17,19 +20,21 @@ export function checkWrites(history: History, shadow: Shadow): void {
   }
 }
 
-/** A write that was reported as not carried out must be absent, so that its client may safely repeat it. */
+/** Checks that every write reported as not applied is absent, so that its client can safely retry it. */
 export function checkUndoneWrites(history: History, shadow: Shadow): void {
   for (const requestText of history.undoneWrites) {
     const revision = shadow.revisionOf(requestText);
     if (revision !== undefined) {
-      throw new Violation(`write ${requestText} was called undone, and is there at ${revision}`);
+      throw new Violation(
+        `write ${requestText} was reported as not applied, but exists at revision ${revision}`,
+      );
     }
   }
 }
 
 /**
- * A read shows the complete state of one revision. A linearizable read is no older than the writes
- * acknowledged before it.
+ * Checks that every read returns the complete state of one revision, and that a linearizable read is no older
+ * than the writes acknowledged before it.
  */
 export function checkReads(history: History, shadow: Shadow): void {
   const writes = [...history.writes].sort((a, b) => a.endMs - b.endMs);
@@ -65,7 +70,7 @@ function format(kv: KeyValue): string {
   return `${pair}@${createRevision}.${modRevision}.${version}.${lease}`;
 }
 
-/** Every watcher saw every event of its keys from its start on: in order, each once, none left out. */
+/** Checks that every watcher saw every event for its keys since its start revision, in order and exactly once. */
 export function checkWatches(history: History, shadow: Shadow): void {
   for (const watch of history.watches) {
     const expected = shadow.events.filter(
@@ -99,7 +104,7 @@ function checkPrefix(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   });
 }
 
-/** The events that a watcher has received never end in the middle of a revision. */
+/** Checks that the events received by a watcher never end in the middle of a revision. */
 function checkWhole(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   const last = watch.events.at(-1)?.revision;
   const next = expected[watch.events.length]?.revision;
@@ -108,19 +113,19 @@ function checkWhole(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   }
 }
 
-/** A watcher is only cancelled if events that it still needs may be compacted. */
+/** Checks that a watcher was canceled only if events that it still needed may have been compacted. */
 function checkCompacted(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   if (watch.compacted === undefined) return;
   const next = expected[watch.events.length]?.revision ?? Number.POSITIVE_INFINITY;
   const position = Math.max(watch.startRevision, (watch.events.at(-1)?.revision ?? 0) + 1);
   if (watch.compacted < position && watch.compacted < next) {
     throw new Violation(
-      `watch of ${watch.key} at ${position} was cancelled for a compaction at ${watch.compacted}`,
+      `watch of ${watch.key} at ${position} was canceled for a compaction at ${watch.compacted}`,
     );
   }
 }
 
-/** No lease ends before the time that its holder was last promised, unless a client revoked it. */
+/** Checks that no lease expired before the deadline last granted to its holder, unless a client revoked it. */
 export function checkLeases(history: History, shadow: Shadow): void {
   for (const { lease, appliedMs } of shadow.leaseEnds) {
     if (history.revokedByClients.has(lease)) continue;
@@ -128,7 +133,7 @@ export function checkLeases(history: History, shadow: Shadow): void {
       const promisedMs = sentMs + ttlSeconds * 1000;
       if (kept === lease && sentMs < appliedMs && appliedMs < promisedMs) {
         throw new Violation(
-          `lease ${lease} expired at ${appliedMs}, was promised until ${promisedMs}`,
+          `lease ${lease} expired at ${appliedMs}, but was granted until ${promisedMs}`,
         );
       }
     }

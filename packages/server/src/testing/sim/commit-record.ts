@@ -1,10 +1,10 @@
 /**
- * The committed log as all members of a run apply it, across their restarts. It notices at once if two
- * members apply different entries at one index, or if a term has two leaders.
+ * Records the committed log as the members of a run apply it, across restarts. It immediately detects two
+ * members applying different entries at one index, or two leaders in one term.
  */
 import type { Entry } from "../../raft/messages.ts";
 
-/** A property that every run must have does not hold. */
+/** A violation of a property that every run must satisfy. */
 export class Violation extends Error {
   override readonly name = "Violation";
 }
@@ -31,7 +31,7 @@ export class CommitRecord {
         known.entry.term === entry.term && Buffer.compare(known.entry.data, entry.data) === 0;
       if (!same) {
         throw new Violation(
-          `log matching: member ${member.toString(16)} applied another entry at ${entry.index}: ` +
+          `log matching: member ${member.toString(16)} applied a different entry at ${entry.index}: ` +
             `term ${entry.term}, not ${known.entry.term}`,
         );
       }

@@ -1,4 +1,4 @@
-/** The events of a run, line by line. Two runs with the same digest were the same. */
+/** The events of a run, one per line. Two runs with the same digest are identical. */
 import { createHash } from "node:crypto";
 
 export class EventLog {

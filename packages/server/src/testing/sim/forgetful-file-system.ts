@@ -1,6 +1,6 @@
 /**
- * A planted fault: a disk that reports writes to the write-ahead log as durable when they are not. A crash
- * then loses writes that the member has acknowledged, which the checkers have to find.
+ * An injected fault: a disk that reports WAL writes as durable when they are not. A crash then loses
+ * acknowledged writes, which the checkers must detect.
  */
 import type { File, FileStat, FileSystem, OpenOptions } from "../../env/file-system.ts";
 

@@ -1,7 +1,7 @@
-/** The requests of a run's clients, and the responses that they got. */
+/** The requests made by the clients of a run, and their responses. */
 import type { RangeRequest, RangeResponse } from "@kvorum/proto";
 
-/** A write that was acknowledged: its revision, and a text that only this request contains. */
+/** An acknowledged write: its revision, and a string that is unique to its request. */
 export interface AcknowledgedWrite {
   readonly requestText: string;
   readonly revision: number;
@@ -23,31 +23,31 @@ export interface SeenEvent {
   readonly value: string;
 }
 
-/** One watcher's life on one member, from `startRevision` on. */
+/** One watch on one member, starting at `startRevision`. */
 export interface WatchRecord {
   readonly key: string;
   readonly rangeEnd: string;
   readonly startRevision: number;
   readonly events: SeenEvent[];
-  /** Compacted revision named by a cancellation; undefined if there was none. */
+  /** The compact revision reported by a cancellation, or undefined if there was none. */
   compacted: number | undefined;
 }
 
 export interface KeepAlive {
   readonly lease: bigint;
-  /** When the client sent it: the lease lives at least until this plus its TTL. */
+  /** The time at which the client sent it. The lease must live at least until this time plus its TTL. */
   readonly sentMs: number;
   readonly ttlSeconds: number;
 }
 
 export class History {
   readonly writes: AcknowledgedWrite[] = [];
-  /** The texts of writes that the client was told had not been carried out. */
+  /** The request strings of writes that were reported to the client as not applied. */
   readonly undoneWrites: string[] = [];
   readonly reads: AnsweredRead[] = [];
   readonly watches: WatchRecord[] = [];
   readonly keepAlives: KeepAlive[] = [];
-  /** Leases that a client asked to revoke, whatever the response. */
+  /** The leases that a client tried to revoke, regardless of the response. */
   readonly revokedByClients = new Set<bigint>();
   /** Number of failed requests, by error. */
   readonly failures = new Map<string, number>();

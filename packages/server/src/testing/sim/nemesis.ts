@@ -1,6 +1,6 @@
 /**
- * Causes everything that goes wrong in a run: crashes, pauses, disks that fail or hang, partitions, a bad
- * network, membership changes.
+ * Injects the faults of a run: crashes, pauses, disk failures and stalls, partitions, an unreliable network,
+ * and membership changes.
  */
 import type { Prng } from "../../lib/prng.ts";
 import type { SimClock } from "./sim-clock.ts";
@@ -13,7 +13,7 @@ export interface NemesisOptions {
   readonly clock: SimClock;
   readonly prng: Prng;
   readonly report: (event: string) => void;
-  /** Adds, promotes or removes a member. The cluster may refuse the change. */
+  /** Adds, promotes or removes a member. The cluster may reject the change. */
   readonly changeMembership: (() => Promise<void>) | undefined;
 }
 
@@ -35,7 +35,7 @@ export class Nemesis {
     }
   }
 
-  /** Stops, and repairs everything that it has broken. */
+  /** Stops injecting faults and repairs the existing ones. */
   stop(): void {
     const { network, members } = this.#options;
     this.#running = false;
@@ -64,7 +64,7 @@ export class Nemesis {
     else network.faults = CALM;
   }
 
-  /** Crashes one member, or all at once. Each is started again after a while. */
+  /** Crashes one member, or all at once. Each restarts after a random delay. */
   #crashSome(): void {
     const { prng, members } = this.#options;
     const victims = prng.chance(0.15) ? [...members()] : [this.#random()];
@@ -89,8 +89,8 @@ export class Nemesis {
     const leader = this.#leader();
     const target = this.#random()?.member?.identity.memberId;
     if (leader?.api === undefined || target === undefined) return;
-    report(`${leader.name} is asked to hand over`);
-    // Nobody waits for the response, which does not matter and may take long.
+    report(`${leader.name} is asked to transfer leadership`);
+    // The result is irrelevant and may be slow to arrive, so it is not awaited.
     leader.api.moveLeader(target).catch(() => undefined);
     await Promise.resolve();
   }
@@ -102,7 +102,7 @@ export class Nemesis {
     });
   }
 
-  /** Splits the members into two groups and cuts the links between these, sometimes in one direction only. */
+  /** Splits the members into two groups and disconnects them from each other, sometimes in one direction only. */
   #partition(): void {
     const { network, members, prng, report } = this.#options;
     const ids = members().flatMap(({ member }) => (member ? [member.identity.memberId] : []));

@@ -22,7 +22,7 @@ export class Reconfiguration {
     this.#options = options;
   }
 
-  /** Tries one change. A refusal is only reported. */
+  /** Attempts one change. A rejection is only logged. */
   async change(): Promise<void> {
     const { members, prng, report } = this.#options;
     const all = members();
@@ -37,7 +37,7 @@ export class Reconfiguration {
       else return;
       report("membership changed");
     } catch (error) {
-      report(`membership change refused: ${String(error)}`);
+      report(`membership change rejected: ${String(error)}`);
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Loses a machine for good during a run, and puts a new member in its place. Like an operator, it asks the cluster
- * before each step how far it is, because all that it does may fail, or succeed without an answer.
+ * Permanently destroys one machine during a run and replaces it with a new member. Like an operator, it
+ * checks the cluster's state before each step, because any request may fail, or succeed without a response.
  */
 import type { Member as MemberMessage } from "@kvorum/proto";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
@@ -9,7 +9,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
 
-/** Starts the machine of a member that has been added. */
+/** Starts the machine of a newly added member. */
 export type JoinCluster = (
   name: string,
   peerURL: string,
@@ -26,7 +26,7 @@ export interface ReplacementOptions {
 
 const PEACE_MS = 8_000;
 const STEP_GAP_MS = 1_000;
-/** A member that dies never answers. */
+/** A timeout is needed because a member that dies never responds. */
 const PATIENCE_MS = 3_000;
 const NEWCOMER = "newcomer";
 const PEER_URL = `http://${NEWCOMER}:2380`;
@@ -41,7 +41,7 @@ export class Replacement {
     this.#options = options;
   }
 
-  /** True when the new member has its vote. */
+  /** True once the new member is a voter. */
   get isDone(): boolean {
     return this.#isDone;
   }
@@ -51,7 +51,7 @@ export class Replacement {
     await clock.sleep(prng.nextFloat() * PEACE_MS);
     while (!this.#isDone) {
       const step = this.#step().catch((error: unknown) =>
-        report(`replacement has to wait: ${String(error)}`),
+        report(`replacement step failed and will be retried: ${String(error)}`),
       );
       await Promise.race([step, clock.sleep(PATIENCE_MS)]);
       await clock.sleep(prng.nextFloat() * STEP_GAP_MS);
@@ -68,7 +68,7 @@ export class Replacement {
   }
 
   #lose(victim: SimMember): void {
-    this.#options.report(`${victim.name} is lost for good`);
+    this.#options.report(`${victim.name} is permanently lost`);
     this.#lostId = victim.member?.identity.memberId;
     victim.retire();
   }
@@ -89,7 +89,10 @@ export class Replacement {
     this.#options.report("replacement is done");
   }
 
-  /** A new machine ends if it finds no member to ask. Another one comes, as a member of its own. */
+  /**
+   * A joining member exits if it cannot reach any member. Remove it, so that another machine can join as a
+   * new member.
+   */
   async #giveUp(api: MemberPort, { ID }: MemberMessage): Promise<void> {
     await api.memberRemove(ID);
     this.#machine = undefined;

@@ -1,11 +1,11 @@
-/** Tests of the simulator itself: it is deterministic, and its checks find a planted fault. */
+/** Tests the simulator itself: it is deterministic, and its checks detect an injected bug. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runSeed } from "./run-seed.ts";
 
 const SEEDS_MAX = 20;
 
-test("the same seed gives the same run, and another seed another", async () => {
+test("the same seed produces the same run, and a different seed a different one", async () => {
   const first = await runSeed({ seed: 7 });
   const second = await runSeed({ seed: 7 });
   const other = await runSeed({ seed: 3 });
@@ -15,7 +15,7 @@ test("the same seed gives the same run, and another seed another", async () => {
   assert.ok(first.acknowledged > 0, "a run without an acknowledged write proves nothing");
 });
 
-test("members stop in good order and start from their image, and lost machines are replaced", async () => {
+test("members shut down gracefully and restart from their index image, and lost machines are replaced", async () => {
   const missing = new Set(["took the index from its image", "replacement is done"]);
   const print = (line: string): void => {
     for (const event of missing) if (line.includes(event)) missing.delete(event);
@@ -26,7 +26,7 @@ test("members stop in good order and start from their image, and lost machines a
   assert.deepEqual([...missing], [], `this never happened in ${SEEDS_MAX} seeds`);
 });
 
-test("the checks find a member that acknowledges before it has synced", async () => {
+test("the checks detect a member that acknowledges writes before syncing them", async () => {
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
     const { violation } = await runSeed({ seed, forgetsWal: true });
     if (violation !== undefined) return;

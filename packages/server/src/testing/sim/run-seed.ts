@@ -1,7 +1,7 @@
 /**
- * One run of a whole cluster from one seed: a few members with the real Raft, WAL, storage, MVCC, lease and
- * watch code on a simulated clock, network and disk; clients use it while faults disturb it. Then the
- * faults end, and the checks follow. The same seed gives the same run.
+ * One run of a whole cluster from one seed. A few members run the real Raft, WAL, storage, MVCC, lease and
+ * watch code on a simulated clock, network and disk. Clients send requests while faults are injected. Then
+ * the faults stop and the checks run. The same seed produces the same run.
  */
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
@@ -33,20 +33,20 @@ export interface SeedOptions {
   readonly seed: number;
   /** Prints every event as it happens. */
   readonly print?: (line: string) => void;
-  /** Plants a fault that the checks must find: writes acknowledged before they are durable. */
+  /** Injects a bug that the checks must detect: writes are acknowledged before they are durable. */
   readonly forgetsWal?: boolean;
 }
 
 export interface SeedResult {
   readonly seed: number;
-  /** Equal for equal runs. */
+  /** Identical runs have the same digest. */
   readonly digest: string;
   readonly members: number;
   readonly committed: number;
   readonly acknowledged: number;
   readonly reads: number;
   readonly events: number;
-  /** The guarantee that the run has violated; undefined for a clean run. */
+  /** The violated guarantee, or undefined for a clean run. */
   readonly violation: Error | undefined;
 }
 
@@ -69,7 +69,7 @@ class Simulation {
   readonly #history = new History();
   readonly #log: EventLog;
   readonly #members: SimMember[] = [];
-  /** Members that stay cut off when all other faults have ended. */
+  /** Members that stay partitioned after all other faults have stopped. */
   readonly #cutOff = new Set<SimMember>();
   #replacement: Replacement | undefined;
   #violation: Error | undefined;
@@ -143,8 +143,8 @@ class Simulation {
   }
 
   /**
-   * Leaves a minority dead or cut off for good, in one direction or both. The other members must do without
-   * it.
+   * Permanently kills or partitions a minority, in one direction or both. The remaining members must make
+   * progress without it.
    */
   #breakMinority(): void {
     const prng = this.#prng;
@@ -158,7 +158,9 @@ class Simulation {
       }
       this.#cutOff.add(broken);
       const way = prng.nextInt(3);
-      this.#report(`${broken.name} stays ${["cut off", "deaf", "mute"][way]}`);
+      this.#report(
+        `${broken.name} stays ${["fully partitioned", "unable to receive", "unable to send"][way]}`,
+      );
       const id = idOf(broken.name);
       for (const { name } of this.#members.filter((member) => member !== broken)) {
         if (way !== 1) this.#network.cut(id, idOf(name));
@@ -167,7 +169,10 @@ class Simulation {
     }
   }
 
-  /** When the faults have ended, all members must reach the same state, and the leader must serve. */
+  /**
+   * Waits for convergence after the faults stop: all members must reach the same state, and the leader must
+   * serve reads.
+   */
   async #settle(): Promise<void> {
     if (this.#violation !== undefined) return;
     let served = false;
@@ -256,19 +261,19 @@ class Simulation {
     }
   }
 
-  /** `shadowed`: the number of entries that the shadow has. */
+  /** `shadowed` is the number of entries that the shadow has applied. */
   async #checkPasts(shadow: Shadow, shadowed: number): Promise<void> {
     try {
       for (const { api, name } of this.#alive()) {
         if (api !== undefined) await this.#await(checkPast(name, api, shadow));
       }
     } catch (error) {
-      // A purge that was under way when the clients stopped may be committed during the checks.
+      // A purge that was in flight when the clients stopped may be committed during the checks.
       if (!this.#record.entries.slice(shadowed).some(isPurge)) throw error;
     }
   }
 
-  /** Raft's voters and learners must be those of the membership records. */
+  /** Checks that Raft's voters and learners match the membership records. */
   #checkConfigurations(): void {
     for (const { member, name } of this.#alive()) {
       if (member === undefined) continue;
@@ -285,7 +290,7 @@ class Simulation {
   }
 
   async #checkHashes(): Promise<void> {
-    // All members are asked about the same revision, because leases may still expire meanwhile.
+    // Query all members at the same revision, because leases may still expire in the meantime.
     const revision = Math.min(...this.#alive().map(({ api }) => api?.currentRevision ?? Infinity));
     const hashes = new Map<number, number>();
     for (const { api, name } of this.#alive()) {
@@ -301,17 +306,17 @@ class Simulation {
     }
   }
 
-  /** The members have compared their data during the run, and must not have found a difference. */
+  /** Checks that the members' own corruption checks found no difference during the run. */
   async #checkAlarms(): Promise<void> {
     for (const { api, name } of this.#alive()) {
       if (api === undefined) continue;
       const request = AlarmRequest.create({ alarm: AlarmType.CORRUPT });
       const { alarms } = await this.#await(api.alarm(request));
-      if (alarms.length > 0) throw new Violation(`${name} knows of corrupt members`);
+      if (alarms.length > 0) throw new Violation(`${name} reports a CORRUPT alarm`);
     }
   }
 
-  /** Lets simulated time run until the promise settles. */
+  /** Advances simulated time until the promise settles. */
   async #await<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const note = (): void => {
@@ -319,7 +324,7 @@ class Simulation {
     };
     promise.then(note, note);
     await this.#time.run(this.#time.nowMs + SETTLE_MS, () => settled);
-    if (!settled) throw new Violation("an operation never ended");
+    if (!settled) throw new Violation("an operation never completed");
     return promise;
   }
 
@@ -366,7 +371,7 @@ class Simulation {
     return Promise.resolve(undefined);
   }
 
-  /** Small limits, so that even a short run cuts logs and sends snapshots. */
+  /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
   #drawSettings(): MemberSettings {
     const prng = this.#prng;
     return {

@@ -1,6 +1,6 @@
 /**
- * The committed log of a run, applied once more from the start in one go, without compactions, crashes or
- * snapshots. The members' responses are compared with the result.
+ * The reference model: the committed log of a run, replayed from the start without compactions, crashes or
+ * snapshots. The members' responses are compared with it.
  */
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -15,7 +15,7 @@ import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommittedEntry } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
 
-/** A lease that the log revokes, and when the first member applied this. */
+/** A lease revocation in the log, and the time at which the first member applied it. */
 export interface LeaseEnd {
   readonly lease: bigint;
   readonly appliedMs: number;
@@ -26,7 +26,7 @@ export interface Shadow {
   /** Every change of every key, in order. */
   readonly events: readonly SeenEvent[];
   readonly leaseEnds: readonly LeaseEnd[];
-  /** Main revision after the entry that contains a text. */
+  /** Returns the main revision after the entry that contains this request string. */
   revisionOf(requestText: string): number | undefined;
 }
 
@@ -69,8 +69,8 @@ export async function buildShadow(
 }
 
 /**
- * Refusals are ignored, because the members refused the same requests. A long deletion is done at once
- * here.
+ * Ignores rejections, because the members rejected the same requests. A large deletion is applied in one
+ * step.
  */
 function tryApply(state: StateMachine, request: RaftRequest): void {
   try {

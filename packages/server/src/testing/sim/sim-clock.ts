@@ -1,9 +1,9 @@
 /**
- * Simulated time: one queue of events for the whole simulated world, run one after the other. Time
- * stands still while an event runs and jumps to the next one afterwards.
+ * Simulated time: a single event queue for the whole simulation, run sequentially. Time is frozen while an
+ * event runs, and then jumps to the next event.
  *
- * Every simulated process has a clock of its own on that queue. Killing the clock drops everything that the
- * process has planned. That is how a crash works: whatever the process awaited never happens.
+ * Every simulated process has its own clock on that queue. Killing the clock drops all events that the
+ * process has scheduled. This simulates a crash: nothing that the process was awaiting ever completes.
  */
 import { setImmediate } from "node:timers";
 import type { Clock, Timer } from "../../env/env.ts";
@@ -11,7 +11,7 @@ import { Heap, type InHeap } from "../../lib/heap.ts";
 
 interface SimEvent extends InHeap {
   readonly atMs: number;
-  /** Breaks ties: events that are due at the same time run in the order in which they were planned. */
+  /** Breaks ties: events that are due at the same time run in scheduling order. */
   readonly sequence: number;
   readonly clock: SimClock;
   callback: (() => void) | undefined;
@@ -34,8 +34,8 @@ export class SimTime {
   }
 
   /**
-   * Creates a clock for one process, or for one of its lives. Each reading takes `readingMs`, so that code
-   * which reads the clock to decide about a pause does make pauses.
+   * Creates a clock for one incarnation of a process. Each read of the clock takes `readingMs`, so that code
+   * that checks the clock to decide when to yield does yield.
    */
   createClock(readingMs = 0): SimClock {
     return new SimClock(this, readingMs);
@@ -57,7 +57,10 @@ export class SimTime {
     };
   }
 
-  /** Runs events until `isDone`, or until simulated time reaches `untilMs`. Returns true if it is done. */
+  /**
+   * Runs events until `isDone` returns true or simulated time reaches `untilMs`. Returns the final value of
+   * `isDone`.
+   */
   async run(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
     while (!isDone()) {
       const event = this.#events.peek();
@@ -75,7 +78,7 @@ export class SimTime {
   }
 }
 
-/** Resolves when every promise that needs no further event has continued. */
+/** Resolves once the microtask queue has drained. */
 function settleMicrotasks(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -84,9 +87,9 @@ export class SimClock implements Clock {
   readonly #time: SimTime;
   readonly #readingMs: number;
   #alive = true;
-  /** The process does nothing else before this time, because it is stopped or busy. */
+  /** The process is paused or busy until this time. */
   #idleAtMs = 0;
-  /** Simulated time of the event whose work has moved this clock ahead. */
+  /** The simulated time of the event whose `work` call last moved this clock ahead. */
   #aheadOfMs = -1;
   /** Offset of this process's wall clock. */
   wallSkewMs = 0;
@@ -100,20 +103,17 @@ export class SimClock implements Clock {
     return this.#alive;
   }
 
-  /** Drops everything that is planned on this clock. */
+  /** Drops all events scheduled on this clock. */
   kill(): void {
     this.#alive = false;
   }
 
-  /** Acts like SIGSTOP and SIGCONT: events that fall due meanwhile happen at the end of the pause. */
+  /** Acts like SIGSTOP and SIGCONT: events that become due during the pause run when it ends. */
   pause(durationMs: number): void {
     this.#idleAtMs = Math.max(this.#idleAtMs, this.#time.nowMs + durationMs);
   }
 
-  /**
-   * Makes the current event take this long. The process's clock advances, and its other events have to
-   * wait.
-   */
+  /** Simulates CPU time in the current event. The process's clock advances, and its other events are delayed. */
   work(durationMs: number): void {
     // A continuation that runs just after `pause` must not end the pause.
     this.#idleAtMs = Math.max(this.#idleAtMs, this.#localMs() + durationMs);
@@ -125,7 +125,7 @@ export class SimClock implements Clock {
     return this.#localMs();
   }
 
-  /** Work moves the clock within the event that does it; a pause does not. */
+  /** `work` advances the clock within the current event; `pause` does not. */
   #localMs(): number {
     const { nowMs } = this.#time;
     return this.#aheadOfMs === nowMs ? Math.max(nowMs, this.#idleAtMs) : nowMs;
@@ -150,14 +150,14 @@ export class SimClock implements Clock {
     this.setTimer(0, callback);
   }
 
-  /** Resolves at once, or when a pause or work is over. */
+  /** Resolves as soon as the process is neither paused nor busy. */
   async whenIdle(): Promise<void> {
     while (!this.#alive || this.#idleAtMs > this.#time.nowMs) {
       await new Promise<void>((resolve) => this.defer(resolve));
     }
   }
 
-  /** For the tests' own waits. */
+  /** Sleeps in simulated time. For use by test code. */
   sleep(durationMs: number): Promise<void> {
     return new Promise((resolve) => void this.setTimer(durationMs, resolve));
   }

@@ -35,7 +35,10 @@ export function deliver(env: InteractionEnv, messages: readonly Message[]): numb
   return messages.length;
 }
 
-/** Takes the messages in flight to a member, in order. Messages of a member's own storage are never lost. */
+/**
+ * Removes and returns the in-flight messages to a member, in order. Messages of a member's own storage are
+ * never dropped.
+ */
 export function takeMessages(
   env: InteractionEnv,
   to: NodeId,

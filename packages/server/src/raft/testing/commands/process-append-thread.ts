@@ -4,7 +4,7 @@ import type { ScriptCommand } from "../datadriven.ts";
 import { describeMessage } from "../describe.ts";
 import type { InteractionEnv, TestNode } from "../interaction-env.ts";
 
-/** `process-append-thread <id>…`: does one piece of work of each member's append thread. */
+/** `process-append-thread <id>…`: processes one message on each member's append thread. */
 export function processAppendThread(env: InteractionEnv, command: ScriptCommand): void {
   const ids = nodeIds(command);
   for (const id of ids) {

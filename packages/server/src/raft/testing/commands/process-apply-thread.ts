@@ -5,7 +5,7 @@ import type { ScriptCommand } from "../datadriven.ts";
 import { describeMessage } from "../describe.ts";
 import type { InteractionEnv, TestNode } from "../interaction-env.ts";
 
-/** `process-apply-thread <id>…`: does one piece of work of each member's apply thread. */
+/** `process-apply-thread <id>…`: processes one message on each member's apply thread. */
 export function processApplyThread(env: InteractionEnv, command: ScriptCommand): void {
   const ids = nodeIds(command);
   for (const id of ids) {
@@ -35,7 +35,7 @@ export function processApplyWork(env: InteractionEnv, node: TestNode): void {
   env.messages.push(...responses);
 }
 
-/** The state machine appends every payload to what it has; each state becomes a snapshot. */
+/** The state machine appends every payload to its data, and records each resulting state as a snapshot. */
 export function applyEntries(node: TestNode, entries: readonly Entry[]): void {
   const { history } = node.storage;
   for (const entry of entries) {

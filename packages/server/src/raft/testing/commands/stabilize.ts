@@ -6,7 +6,7 @@ import { processAppendWork } from "./process-append-thread.ts";
 import { processApplyWork } from "./process-apply-thread.ts";
 import { handleReady } from "./process-ready.ts";
 
-/** `stabilize <id>… log-level=none`: lets the members, or all, work until nothing is left to do. */
+/** `stabilize <id>… log-level=none`: runs the given members (by default all) until they are quiescent. */
 export function stabilize(env: InteractionEnv, command: ScriptCommand): void {
   const ids = nodeIds(command);
   const nodes = ids.length === 0 ? env.nodes : ids.map((id) => env.node(id));

@@ -3,7 +3,7 @@ import { firstId } from "../command-args.ts";
 import type { ScriptCommand } from "../datadriven.ts";
 import type { InteractionEnv } from "../interaction-env.ts";
 
-/** `status <id>`: prints what the member, if it leads, knows of the others. */
+/** `status <id>`: if the member is the leader, prints the progress of each member. */
 export function status(env: InteractionEnv, command: ScriptCommand): void {
   const { raw } = env.node(firstId(command));
   if (raw.basicStatus().raftState !== "StateLeader") return;

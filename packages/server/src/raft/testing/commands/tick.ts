@@ -2,7 +2,7 @@ import { firstId } from "../command-args.ts";
 import type { ScriptCommand } from "../datadriven.ts";
 import type { InteractionEnv } from "../interaction-env.ts";
 
-/** `tick-election <id>`: lets an election timeout pass (not necessarily the randomized one). */
+/** `tick-election <id>`: ticks for one election timeout (not necessarily the randomized one). */
 export function tickElection(env: InteractionEnv, command: ScriptCommand): void {
   const node = env.node(firstId(command));
   tick(env, command, node.config.electionTick);
