@@ -1,6 +1,6 @@
 /**
- * The process: command line in, exit code out. The only file, beside `env/`, that knows it runs in a
- * process at all.
+ * The process entry point. Apart from `env/`, this is the only code that deals with arguments, signals and
+ * exit codes.
  */
 import type { Config } from "./config/config.ts";
 import { UsageRequested } from "./config/flags/subcommand.ts";
@@ -25,13 +25,13 @@ function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
   for (const { level, msg, fields } of notices) env.log[level](msg, fields);
 }
 
-/** The log message for a failed start. It is the same as in etcd, because scripts search for it. */
+/** Returns the log message for a failed start. The texts match etcd's, because scripts search for them. */
 function failureMessage(error: unknown): string {
   if (error instanceof ListenError || error instanceof CertificateError) return "listener failed";
   return error instanceof StartError ? "discovery failed" : "failed to start etcd";
 }
 
-/** Dies of the signal that it was stopped by, as its parent expects; process 1 cannot, and exits. */
+/** Re-raises the signal, as the parent process expects. PID 1 cannot be killed that way, so it exits instead. */
 function dieOf(signal: NodeJS.Signals): void {
   if (process.pid === 1) process.exit(0);
   process.removeAllListeners(signal);
@@ -58,7 +58,7 @@ function watchSignals(program: { stop(): Promise<void> }, env: Env): void {
   process.on("SIGTERM", onSignal);
 }
 
-/** Undefined when a log file cannot be opened, which is then told on standard error. */
+/** Returns undefined, after reporting the error on stderr, if a log file cannot be opened. */
 function createLoggingEnv(config: Config): Env | undefined {
   const { logOutputs: outputs, logRotation: rotation } = config;
   const format = config.logFormat as LogFormat;
@@ -71,7 +71,7 @@ function createLoggingEnv(config: Config): Env | undefined {
   }
 }
 
-/** Reports to systemd or a similar service manager. Undefined if there is none, or if it cannot be reached. */
+/** Connects to systemd or a similar service manager. Returns undefined if there is none or it is unreachable. */
 async function openServiceReports(daemon: Daemon, env: Env): Promise<ServiceReports | undefined> {
   try {
     const manager = await findServiceManager(process.env);
@@ -79,12 +79,12 @@ async function openServiceReports(daemon: Daemon, env: Env): Promise<ServiceRepo
     const { ServiceReports } = await import("./daemon/service-reports.ts");
     return new ServiceReports(manager, env.clock, () => daemon.describe());
   } catch (error) {
-    env.log.warn("the service manager cannot be told when this member is ready", { error });
+    env.log.warn("cannot notify the service manager of readiness", { error });
     return undefined;
   }
 }
 
-/** Joins the cluster that `--join` names, if that is still to be done. Returns the settings to start with. */
+/** Joins the cluster given by `--join`, unless already joined. Returns the configuration to start with. */
 async function settled(config: Config, input: ConfigInput, env: Env): Promise<Config> {
   const { join } = config;
   if (join === undefined) return config;
@@ -93,7 +93,7 @@ async function settled(config: Config, input: ConfigInput, env: Env): Promise<Co
   const result = parseConfig(input);
   if (result.kind === "run") return result.config;
   const reason = result.notices.at(-1)?.fields["error"];
-  throw new StartError(`the settings of the cluster do not fit this machine: ${String(reason)}`);
+  throw new StartError(`the cluster's settings are not valid on this host: ${String(reason)}`);
 }
 
 async function run(): Promise<void> {
@@ -119,7 +119,7 @@ async function run(): Promise<void> {
     env.log.fatal(failureMessage(error), { error });
     process.exit(1);
   }
-  // Loaded late, because `--version` and errors in flags do not need it.
+  // Imported lazily, because `--version` and flag errors do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
   const daemon = new Daemon({ config, env, onStopped: (failure) => end(env, failure) });
   const reports = await openServiceReports(daemon, env);
@@ -148,7 +148,7 @@ function end(env: Env, failure: Error | undefined): void {
   process.exit(failure === undefined ? 0 : 1);
 }
 
-/** Runs until a signal ends it. */
+/** A subcommand, which runs until a signal stops it. */
 type Program = (argv: readonly string[], env: Env) => Promise<{ stop(): Promise<void> }>;
 
 interface ProgramEntry {
@@ -156,7 +156,7 @@ interface ProgramEntry {
   readonly load: () => Promise<Program>;
 }
 
-/** The programs beside the member itself, by the first word of the command line. */
+/** Subcommands, keyed by the first command-line argument. */
 const PROGRAMS: Readonly<Record<string, ProgramEntry>> = {
   dev: {
     logLevel: "warn",
@@ -188,5 +188,6 @@ async function runProgram(
 
 const argv = process.argv.slice(2);
 const program = PROGRAMS[argv[0] ?? ""];
-// No top-level await: the package bundles this module as CommonJS, which has none, to keep compiled code.
+// No top-level await: this module is bundled as CommonJS, which lacks it, so that compiled code can be
+// cached.
 void stayAlive(program === undefined ? run() : runProgram(program, argv));

@@ -1,5 +1,5 @@
 /**
- * Parses the flag `--auth-token`: a kind of token, and for `jwt` its options, as in
+ * Parses `--auth-token`: a token type followed, for `jwt`, by options, as in
  * `jwt,priv-key=FILE,sign-method=RS256`.
  */
 import { parseDurationMs } from "@kvorum/proto";
@@ -28,12 +28,13 @@ export function authTokenSettings(flags: FlagSet): AuthTokenSettings {
   const text = flags.get("auth-token", "string");
   const [kind = "", ...parts] = text.split(",");
   if (kind === "simple") return { kind, ttlMs: flags.get("auth-token-ttl", "uint") * 1000 };
-  if (kind !== "jwt") throw refusal(text, `there is no kind ${quote(kind)}, only simple and jwt`);
+  if (kind !== "jwt")
+    throw refusal(text, `unknown token type ${quote(kind)}, expected simple or jwt`);
   const options = new Map<string, string>();
   for (const part of parts) {
     const [name = "", ...value] = part.split("=");
-    if (!OPTIONS.has(name)) throw refusal(text, `there is no option ${quote(name)}`);
-    if (options.has(name)) throw refusal(text, `${name} is given twice`);
+    if (!OPTIONS.has(name)) throw refusal(text, `unknown option ${quote(name)}`);
+    if (options.has(name)) throw refusal(text, `${name} is specified twice`);
     options.set(name, value.join("="));
   }
   return jwtSettings(text, options);
@@ -45,14 +46,15 @@ function jwtSettings(text: string, options: ReadonlyMap<string, string>): JwtSet
   const privateKeyFile = options.get("priv-key") ?? "";
   if (signMethod === "") throw refusal(text, "sign-method is missing");
   if (!SIGN_METHODS.test(signMethod)) {
-    throw refusal(text, `there is no sign-method ${quote(signMethod)}`);
+    throw refusal(text, `unknown sign-method ${quote(signMethod)}`);
   }
   if (publicKeyFile + privateKeyFile === "") {
-    throw refusal(text, "there is neither pub-key nor priv-key");
+    throw refusal(text, "pub-key or priv-key is required");
   }
   const ttl = options.get("ttl");
   const ttlMs = ttl === undefined ? JWT_TTL_MS : parseDurationMs(ttl);
-  if (ttlMs === undefined || ttlMs <= 0) throw refusal(text, `ttl ${quote(ttl ?? "")} is no time`);
+  if (ttlMs === undefined || ttlMs <= 0)
+    throw refusal(text, `ttl ${quote(ttl ?? "")} is not a positive duration`);
   return { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs };
 }
 

@@ -1,4 +1,4 @@
-/** Automatic compaction: what `--auto-compaction-mode` and `--auto-compaction-retention` say together. */
+/** The auto-compaction policy defined by `--auto-compaction-mode` and `--auto-compaction-retention`. */
 import { parseDurationMs } from "@kvorum/proto";
 
 export type AutoCompaction =
@@ -14,9 +14,9 @@ export interface CompactionTexts {
 const HOUR_MS = 3_600_000;
 
 /**
- * Reads both as etcd does: a plain number is one of hours, or of revisions, and nothing is off. Undefined if they do not
- * fit. That includes a negative time, with which etcd would loop, and a time in the mode `revision`, which it would take
- * for a number of revisions.
+ * Parses both values as etcd does: a bare number means hours or revisions, and an empty retention disables
+ * compaction. Returns undefined for an invalid combination. That includes a negative duration, on which etcd
+ * would loop, and a duration in `revision` mode, which etcd would treat as a number of revisions.
  */
 export function parseCompaction({ mode, retention }: CompactionTexts): AutoCompaction | undefined {
   const count = /^(?:\+?\d+)?$/.test(retention) ? Number(retention) : undefined;

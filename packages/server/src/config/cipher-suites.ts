@@ -23,14 +23,14 @@ const OPENSSL_NAMES: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_AES_256_CBC_SHA: "AES256-SHA",
 };
 
-/** As in Go, the suites of TLS 1.3 are always allowed. */
+/** As in Go, the TLS 1.3 suites are always enabled. */
 const TLS13_SUITES: readonly string[] = [
   "TLS_AES_128_GCM_SHA256",
   "TLS_AES_256_GCM_SHA384",
   "TLS_CHACHA20_POLY1305_SHA256",
 ];
 
-/** Broken suites, which Go still knows but OpenSSL is built without. */
+/** Insecure suites that Go still supports but that OpenSSL is built without. */
 const GONE = /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
 
 function opensslName(suite: string): string {
@@ -41,7 +41,7 @@ function opensslName(suite: string): string {
   return name;
 }
 
-/** Returns the list in OpenSSL's syntax, empty for none. Throws `ValueError` with etcd's text. */
+/** Returns the list in OpenSSL's syntax, or an empty string for none. Throws `ValueError` with etcd's message. */
 export function toOpensslCiphers(suites: readonly string[]): string {
   if (suites.length === 0) return "";
   return [...new Set([...suites.map(opensslName), ...TLS13_SUITES])].join(":");

@@ -18,7 +18,7 @@ function valueOf(name: string, written: string): unknown {
   return flags.get(name, FLAGS.get(name)!.kind as FlagKind);
 }
 
-/** etcd's values for the same texts; undefined where it refuses them. */
+/** How etcd parses the same texts. Undefined where it rejects them. */
 const BOOLEANS: Readonly<Record<string, boolean | undefined>> = {
   yes: true,
   On: true,
@@ -66,7 +66,7 @@ test("configuration file: booleans and numbers follow YAML 1.1", () => {
   assert.equal(valueOf("corrupt-check-time", "8_000_000_000"), 8_000);
 });
 
-test("configuration file: a text is kept as written", () => {
+test("configuration file: strings are preserved verbatim", () => {
   for (const text of [
     "00123",
     "1.10",
@@ -118,12 +118,12 @@ name: m`;
   assert.equal(flags.get("name", "string"), "m");
 });
 
-test("configuration file: markers of a document's beginning and end are ignored", () => {
+test("configuration file: document start and end markers are ignored", () => {
   const { flags } = apply("---\nname: a\n...\n---\n# the end\n");
   assert.equal(flags.get("name", "string"), "a");
 });
 
-test("configuration file: maps may be shared and merged", () => {
+test("configuration file: maps can be aliased and merged", () => {
   const text = `
 client-transport-security: &tls {cert-file: c, key-file: k}
 peer-transport-security:

@@ -1,6 +1,6 @@
 /**
- * Settings from a YAML or JSON file. Keys are flag names; settings for security, discovery and sockets
- * are in nested maps, whose keys are mapped to flags. As in etcd, a duration without a unit is in
+ * Loads settings from a YAML or JSON file. Keys are flag names, except that security, discovery and socket
+ * settings are in nested maps whose keys map to flags. As in etcd, a duration without a unit is in
  * nanoseconds, and `null` keeps the default.
  */
 import { ValueError } from "../lib/value-error.ts";
@@ -11,7 +11,7 @@ import { nearestName } from "./nearest-name.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { readYaml, type Yaml, type YamlEntry, type YamlValue } from "./yaml-file.ts";
 
-/** A URL in the file that cannot be parsed: etcd prints it bare and exits. */
+/** An unparsable URL in the file. As in etcd, it is printed directly, not logged, before exiting. */
 export class FileUrlError extends Error {
   override readonly name = "FileUrlError";
 }
@@ -30,7 +30,7 @@ function securityFlags(prefix: string): Record<string, string> {
   return Object.fromEntries(SECURITY_KEYS.map((key) => [key, prefix + key]));
 }
 
-/** The flag for each key of a nested map. A map within another map has both names, joined by a dot. */
+/** Maps the keys of each nested map to flags. Deeper maps are named by their dotted path. */
 const NESTED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "client-transport-security": {
     ...securityFlags(""),
@@ -65,7 +65,7 @@ const NESTED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** Keys that have no flag. Ignoring them silently would be dangerous, so any value for them is refused. */
+/** Keys with no corresponding flag. Silently ignoring them would be unsafe, so any value is rejected. */
 const NOT_SUPPORTED: ReadonlySet<string> = new Set([
   "discovery-config.secure.server-name",
   "discovery-config.auth.token",
@@ -84,7 +84,7 @@ const URL_ERROR_NAMES: Readonly<Record<string, string>> = {
 
 type Definitions = ReadonlyMap<string, FlagDefinition>;
 
-/** Whether a configuration file may hold the flag. */
+/** Reports whether the flag can be set in a configuration file. */
 export function isFileSetting({ kind, name }: FlagDefinition): boolean {
   return kind !== "ignored" && !COMMAND_LINE_ONLY.has(name);
 }
@@ -95,8 +95,8 @@ export interface ConfigFile {
 }
 
 /**
- * Sets every flag that the file names, and returns warnings about unknown keys. Throws `ValueError` or
- * `FileUrlError`, which name the line.
+ * Sets every flag in the file and returns warnings about unknown keys. Throws `ValueError` or `FileUrlError`,
+ * with the line number.
  */
 export function applyConfigFile(
   flags: FlagSet,
@@ -108,7 +108,7 @@ export function applyConfigFile(
   const application = new Application(flags, definitions, path);
   if (root.kind === "map") application.topLevel(root.entries);
   else if (root.kind !== "null") {
-    throw new ValueError(`${path}:1: settings are expected, as "name: value"`);
+    throw new ValueError(`${path}:1: expected settings of the form "name: value"`);
   }
   return application.notices;
 }
@@ -118,7 +118,7 @@ class Application {
   readonly #flags: FlagSet;
   readonly #definitions: Definitions;
   readonly #path: string;
-  /** The flag for each key that is allowed at the top level; both have the same name. */
+  /** Maps each allowed top-level key to the flag of the same name. */
   readonly #names: Readonly<Record<string, string>>;
 
   constructor(flags: FlagSet, definitions: Definitions, path: string) {
@@ -133,7 +133,7 @@ class Application {
     this.#apply(entries, "", this.#names);
   }
 
-  /** `within` is the path of the map that holds the entries, with a dot at its end; empty at the top level. */
+  /** `within` is the path of the enclosing map with a trailing dot, or empty at the top level. */
   #apply(
     entries: readonly YamlEntry[],
     within: string,
@@ -145,7 +145,7 @@ class Application {
       const key = written.toLowerCase();
       const path = within + key;
       const where = { path: `${this.#path}:${line}`, key: within + written };
-      if (seen.has(key)) this.#warn("configuration key given twice; the last one counts", where);
+      if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", where);
       seen.set(key, line);
       const nested = NESTED[path];
       const flag = this.#definitions.get(names[key] ?? "");
@@ -163,7 +163,7 @@ class Application {
   ): void {
     if (value.kind === "map") this.#apply(value.entries, `${path}.`, names);
     else if (value.kind !== "null") {
-      throw this.#refusal(path, line, "a map of settings is expected");
+      throw this.#refusal(path, line, "expected a map of settings");
     }
   }
 
@@ -207,7 +207,7 @@ class Application {
   }
 }
 
-/** The keys of the maps that may be nested in a map. */
+/** Returns the keys of the maps that can be nested in the given map. */
 function mapsWithin(within: string): string[] {
   return Object.keys(NESTED)
     .filter((path) => path.startsWith(within) && !path.slice(within.length).includes("."))

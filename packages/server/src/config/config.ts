@@ -1,4 +1,4 @@
-/** The daemon's settings, checked and converted to the units that the code uses. */
+/** The daemon's configuration, validated and converted to internal units. */
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
 import { dataDirOf } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
@@ -24,13 +24,13 @@ const BCRYPT_COST_DEFAULT = 10;
 const BCRYPT_COST_MIN = 4;
 const BCRYPT_COST_MAX = 31;
 
-/** Names ending in `Ms` are milliseconds, in `Bytes` bytes. Paths are as given, not resolved. */
+/** Fields ending in `Ms` are milliseconds, and those ending in `Bytes` are bytes. Paths are not resolved. */
 export interface Config {
   readonly name: string;
   readonly dataDir: string;
   /** Empty if the WAL is inside the data directory. */
   readonly walDir: string;
-  /** True if the flag `data-dir` was empty and the default is used. */
+  /** True if `--data-dir` was empty and the default is used. */
   readonly dataDirIsDefault: boolean;
 
   readonly listenPeerUrls: readonly MemberUrl[];
@@ -39,41 +39,41 @@ export interface Config {
   readonly listenClientHttpUrls: readonly MemberUrl[];
   readonly advertisePeerUrls: readonly MemberUrl[];
   readonly advertiseClientUrls: readonly MemberUrl[];
-  /** As given; `parseClusterUrls` parses it. Ignored when a WAL exists. */
+  /** The raw flag value, parsed by `parseClusterUrls`. Ignored if a WAL exists. */
   readonly initialCluster: string;
   readonly initialClusterState: "new" | "existing";
   readonly initialClusterToken: string;
-  /** Finds the initial members instead of `initialCluster`. Ignored when a WAL exists. */
+  /** Discovers the initial members, in place of `initialCluster`. Ignored if a WAL exists. */
   readonly discovery: DiscoverySettings | undefined;
   readonly forceNewCluster: boolean;
-  /** The cluster to join first; undefined if the member has joined, or need not. */
+  /** The cluster to join before starting. Undefined if the member has already joined or does not need to. */
   readonly join: JoinSettings | undefined;
-  /** The member keeps these since it has joined; undefined for one that came in etcd's way. */
+  /** The settings saved by an earlier `--join`. Undefined if the member did not join that way. */
   readonly joined: JoinedSettings | undefined;
-  /** Settings of this member that all others should have, too. */
+  /** This member's values for the settings that should be identical across the cluster. */
   readonly shared: readonly SharedSetting[];
 
   readonly clientTls: TlsSettings;
   readonly peerTls: TlsSettings;
-  /** Signs certificates for new members; empty if the operator does. */
+  /** The CA key for signing new members' certificates. Empty if the operator issues them. */
   readonly authorityKeyFile: string;
-  /** Binary logarithm of the number of rounds in a password's hash. */
+  /** The base-2 logarithm of the number of bcrypt rounds. */
   readonly bcryptCost: number;
   readonly authToken: AuthTokenSettings;
-  /** Serves the API as JSON over HTTP, too. */
+  /** Also serves the API as JSON over HTTP. */
   readonly enableGateway: boolean;
-  /** Serves etcd v2's API, too. */
+  /** Also serves the etcd v2 API. */
   readonly enableV2: boolean;
-  /** Origins of web pages that may read HTTP responses; `*` for any. */
+  /** Allowed CORS origins, or `*` for any. */
   readonly allowedOrigins: readonly string[];
-  /** Host names that HTTP requests without TLS may address; `*` for any. */
+  /** Host names accepted in non-TLS HTTP requests, or `*` for any. */
   readonly allowedHosts: readonly string[];
 
   readonly heartbeatMs: number;
   readonly electionMs: number;
-  /** How long the stream from another member may be silent. */
+  /** How long an inbound peer stream may be idle. */
   readonly raftReadTimeoutMs: number;
-  /** How long another member may leave the stream to it unanswered. */
+  /** How long an outbound peer stream may go without a response. */
   readonly raftWriteTimeoutMs: number;
   readonly initialElectionTickAdvance: boolean;
   readonly preVote: boolean;
@@ -86,7 +86,7 @@ export interface Config {
   readonly snapshotCatchupEntries: number;
   readonly unsafeNoFsync: boolean;
 
-  /** 0 when the quota is off (a negative flag). */
+  /** 0 if the quota is disabled by a negative flag value. */
   readonly quotaBackendBytes: number;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
@@ -100,15 +100,15 @@ export interface Config {
   readonly compactionBatchLimit: number;
   readonly compactionSleepMs: number;
   readonly watchProgressNotifyMs: number;
-  /** 0 turns the check off. */
+  /** 0 disables the check. */
   readonly corruptCheckMs: number;
   /** Used only with the feature gate CompactHashCheck. */
   readonly compactHashCheckMs: number;
 
-  /** Defragments at the start if that frees at least so much; 0 for never. */
+  /** Defragments at startup if that would free at least this many bytes. 0 disables it. */
   readonly bootstrapDefragBytes: number;
 
-  /** How long the versions that compactions drop are kept; 0 for not at all. */
+  /** How long compacted versions are retained in the history. 0 disables it. */
   readonly historyRetentionMs: number;
   readonly historyMaxBytes: number;
 
@@ -317,15 +317,12 @@ function securityPart(flags: FlagSet): Security {
   };
 }
 
-/** The URLs that use the client side's TLS settings, both the certificate and the rules for clients. */
+/** Returns the URLs that use the client TLS settings, for both the server certificate and client verification. */
 export function clientSideUrls(config: Config): readonly MemberUrl[] {
   return [config.listenClientUrls, config.listenClientHttpUrls, config.listenMetricsUrls].flat();
 }
 
-/**
- * `fromFile` says that a configuration file was read: its rules for defaults differ a little. Throws
- * `ValueError`.
- */
+/** `fromFile` is true if a configuration file was read, which changes some defaults. Throws `ValueError`. */
 export function buildConfig(
   flags: FlagSet,
   fromFile: boolean,

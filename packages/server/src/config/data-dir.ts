@@ -1,6 +1,6 @@
 import type { FlagSet } from "./flags/flag-set.ts";
 
-/** The data directory, as given or by the member's name. */
+/** Returns the configured data directory, or the default derived from the member name. */
 export function dataDirOf(flags: FlagSet): string {
   return flags.get("data-dir", "string") || `${flags.get("name", "string")}.etcd`;
 }

@@ -1,15 +1,15 @@
-/** How a member finds the other founders of a cluster when the command line does not list them. */
+/** Settings for discovering the initial cluster members when the flags do not list them. */
 import type { FlagSet } from "./flags/flag-set.ts";
 
 /** The members are listed in a domain's SRV records. */
 export interface DnsDiscovery {
   readonly kind: "dns";
   readonly domain: string;
-  /** Appended to the usual service names, after a dash; may be empty. */
+  /** A suffix appended to the standard service names after a dash. May be empty. */
   readonly serviceName: string;
 }
 
-/** The members find each other through another cluster, with a token that they share. */
+/** The members discover each other through another cluster, using a shared token. */
 export interface ServiceDiscovery {
   readonly kind: "service";
   readonly token: string;
@@ -40,7 +40,10 @@ function usesTls(flags: FlagSet): boolean {
   return asks || namesFiles || !flags.get("discovery-insecure-transport", "bool");
 }
 
-/** A password may be given with the user, as `name:password`. Without a password etcd does not authenticate. */
+/**
+ * The password can be given with the user, as `name:password`. Without a password, etcd does not
+ * authenticate.
+ */
 function credentials(flags: FlagSet): Pick<ServiceDiscovery, "user" | "password"> {
   const user = flags.get("discovery-user", "string");
   const password = flags.get("discovery-password", "string");
@@ -68,7 +71,7 @@ function serviceDiscovery(flags: FlagSet, endpoints: readonly string[]): Service
   };
 }
 
-/** Undefined when the command line lists the members. */
+/** Returns undefined if discovery is not configured. */
 export function discoverySettings(flags: FlagSet): DiscoverySettings | undefined {
   const endpoints = flags.get("discovery-endpoints", "strings");
   if (endpoints.length > 0) return serviceDiscovery(flags, endpoints);

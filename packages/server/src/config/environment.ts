@@ -16,7 +16,7 @@ function environmentName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
 }
 
-/** A flag and its variable are both set. Neither takes precedence: the server must not start. */
+/** Thrown if a flag and its environment variable are both set. Neither takes precedence, so startup fails. */
 export class ShadowedVariableError extends Error {
   override readonly name = "ShadowedVariableError";
   readonly variable: string;
@@ -43,7 +43,7 @@ function setFrom(flags: FlagSet, name: string, variable: string, value: string):
   }
 }
 
-/** Sets every flag that a variable names. Throws `ValueError` or `ShadowedVariableError`. */
+/** Sets every flag that has an environment variable. Throws `ValueError` or `ShadowedVariableError`. */
 export function applyEnvironment(
   flags: FlagSet,
   definitions: ReadonlyMap<string, FlagDefinition>,

@@ -23,7 +23,7 @@ const GATES: Readonly<Record<string, GateSpec>> = {
 
 const META_GATES: Readonly<Record<string, Stage>> = { AllAlpha: "ALPHA", AllBeta: "BETA" };
 
-/** Every gate's value by name, including the gates that stand for a whole stage. */
+/** The value of every gate by name, including the meta gates that cover a whole stage. */
 export type FeatureGates = ReadonlyMap<string, boolean>;
 
 function parseGateList(text: string): Map<string, boolean> {
@@ -61,12 +61,12 @@ export function parseFeatureGates(text: string): FeatureGates {
   return gates;
 }
 
-/** The maturity that etcd's developers assign to a feature; empty for an unknown one. */
+/** Returns the gate's maturity stage in etcd, or an empty string for an unknown gate. */
 export function stageOf(name: string): string {
   return GATES[name]?.stage ?? META_GATES[name] ?? "";
 }
 
-/** One line a gate, for the help text. */
+/** Returns one line per gate, for the help text. */
 export function describeGates(): string[] {
   return Object.entries(GATES).map(
     ([name, spec]) => `${name}=true|false (${spec.stage} - default=${spec.enabled})`,

@@ -7,7 +7,7 @@ const ENCODINGS: readonly (readonly [name: string, mark: readonly number[]])[] =
 const LINE_FEED = 0x0a;
 
 /**
- * Decodes a file in UTF-8, or in UTF-16 with a byte-order mark, and unifies its line breaks. Throws
+ * Decodes a file in UTF-8, or in UTF-16 with a byte-order mark, and normalizes line breaks. Throws
  * `ValueError` for other encodings.
  */
 export function decodeFile(path: string, bytes: Uint8Array): string {
@@ -16,7 +16,9 @@ export function decodeFile(path: string, bytes: Uint8Array): string {
   const text = decode(encoding, bytes);
   if (text !== undefined && !text.includes("\0")) return text.replaceAll(/\r\n?/g, "\n");
   const line = marked === undefined ? `:${badLine(bytes)}` : "";
-  throw new ValueError(`${path}${line}: not in ${encoding.toUpperCase()}; save the file as UTF-8`);
+  throw new ValueError(
+    `${path}${line}: not valid ${encoding.toUpperCase()}; save the file as UTF-8`,
+  );
 }
 
 function decode(encoding: string, bytes: Uint8Array): string | undefined {
@@ -27,7 +29,7 @@ function decode(encoding: string, bytes: Uint8Array): string | undefined {
   }
 }
 
-/** The first line that is not valid UTF-8, counted from 1. */
+/** Returns the 1-based number of the first line that is not valid UTF-8. */
 function badLine(bytes: Uint8Array): number {
   let line = 1;
   for (let start = 0; start < bytes.length; line++) {

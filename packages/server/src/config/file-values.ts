@@ -1,4 +1,4 @@
-/** Reads a value of the configuration file as its flag's kind requires. */
+/** Converts configuration file values according to their flag's type. */
 import { parseDurationMs } from "@kvorum/proto";
 import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
@@ -6,17 +6,17 @@ import type { FlagKind } from "./flags/flag-kinds.ts";
 import { unitHint } from "./flags/flag-units.ts";
 import type { YamlValue } from "./yaml-file.ts";
 
-/** The boolean words of YAML 1.1, which etcd's library accepts. */
+/** The YAML 1.1 boolean literals, which etcd's parser accepts. */
 const TRUTHS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(["y", "yes", "true", "on"].map((word) => [word, "true"])),
   ...Object.fromEntries(["n", "no", "false", "off"].map((word) => [word, "false"])),
 };
-/** A word in lower case, in capitals, or with one capital at the start. */
+/** A word that is lowercase, uppercase or capitalized. */
 const WORD = /^(?:[a-z]+|[A-Z][a-z]*|[A-Z]+)$/;
 const FLOAT = /^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$/;
 const FLOAT_MAX = 1e21;
 
-/** Settings that the file writes as lists. Other lists are texts with commas. */
+/** Settings written as YAML lists. Other list settings are comma-separated strings. */
 const LISTS: ReadonlySet<string> = new Set([
   "log-outputs",
   "cipher-suites",
@@ -29,19 +29,19 @@ const LISTS: ReadonlySet<string> = new Set([
 
 const INTEGERS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "duration"]);
 
-/** Returns the value as the flag's text, or as a list if the file has one. Throws `ValueError`. */
+/** Returns the value in flag syntax, or as an array for a list setting. Throws `ValueError`. */
 export function readFileValue(flag: FlagDefinition, value: YamlValue): string | readonly string[] {
   if (LISTS.has(flag.name)) return listOf(value);
-  if (value.kind !== "text") throw expected("one value", value);
+  if (value.kind !== "text") throw expected("a single value", value);
   if (flag.kind === "bool") return truthOf(value);
   if (INTEGERS.has(flag.kind)) return integerOf(flag, value);
   return value.text;
 }
 
-/** A string that YAML 1.1 and 1.2 both read as a string without quotes. */
+/** Matches strings that need no quotes in either YAML 1.1 or 1.2. */
 const PLAIN = /^(?!(?:y|n|on|no|off|yes|true|false|null)$)[a-z/][\w./:=-]*$/i;
 
-/** Writes a flag's value for the configuration file. `readFileValue` converts it back. */
+/** Formats a flag value for the configuration file. The inverse of `readFileValue`. */
 export function writeFileValue(flag: FlagDefinition, text: string): string {
   if (LISTS.has(flag.name)) return `[${text}]`;
   if (flag.kind === "bool" || INTEGERS.has(flag.kind) || PLAIN.test(text)) return text;
@@ -52,7 +52,7 @@ type YamlText = Extract<YamlValue, { kind: "text" }>;
 
 function expected(what: string, value: YamlValue, hint: string = ""): ValueError {
   const given = value.kind === "text" ? quote(value.text) : `a ${value.kind}`;
-  return new ValueError(`${what} is expected, not ${given}${hint}`);
+  return new ValueError(`expected ${what}, got ${given}${hint}`);
 }
 
 function listOf(value: YamlValue): readonly string[] {
@@ -62,7 +62,7 @@ function listOf(value: YamlValue): readonly string[] {
   }
   const texts = value.items.map((item) => {
     if (item.kind === "text") return item.text;
-    throw expected("a text in the list", item);
+    throw expected("a string in the list", item);
   });
   return [...new Set(texts)].sort();
 }
@@ -73,7 +73,7 @@ function truthOf(value: YamlText): string {
   throw expected("true or false", value, truth === undefined ? "" : " in quotes");
 }
 
-/** A plain number means what it means to etcd: for a duration, nanoseconds. */
+/** As in etcd, a bare number for a duration is in nanoseconds. */
 function integerOf(flag: FlagDefinition, value: YamlText): string {
   const { text, isQuoted } = value;
   const isDuration = flag.kind === "duration";
@@ -83,7 +83,7 @@ function integerOf(flag: FlagDefinition, value: YamlText): string {
     ? parseDurationMs(text) !== undefined
     : (flag.normalize?.(text) ?? text) !== text;
   if (hasUnit) return text;
-  const number = isDuration ? "a whole number of nanoseconds" : "a whole number";
+  const number = isDuration ? "an integer number of nanoseconds" : "an integer";
   const withUnit = integer === undefined ? unitHint(flag) : undefined;
   if (withUnit !== undefined) throw expected(`${number} or ${withUnit}`, value);
   throw expected(number, value, isQuoted ? " in quotes" : "");

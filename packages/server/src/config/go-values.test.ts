@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { parseGoInteger } from "./go-values.ts";
 
-test("durations: are printed like Go's", () => {
+test("durations: are formatted as in Go", () => {
   const shown = [0, 0.5, 100, 1500, 60_000, 3_600_000, -1000].map(formatGoDuration);
   assert.deepEqual(shown, ["0s", "500µs", "100ms", "1.5s", "1m0s", "1h0m0s", "-1s"]);
 });
@@ -26,15 +26,15 @@ const INTEGERS: [string, number | string][] = [
   ["--1", "syntax"],
 ];
 for (const [text, value] of INTEGERS) {
-  test(`integers: reads ${JSON.stringify(text)}`, () =>
+  test(`integers: parses ${JSON.stringify(text)}`, () =>
     assert.equal(parseGoInteger(text, range), value));
 }
 
-test("integers: unsigned ones take no sign", () => {
+test("integers: unsigned values reject a sign", () => {
   assert.equal(parseGoInteger("+1", { min: 0n, max: 9n }), "syntax");
 });
 
-test("integers: above 2^53 all become the greatest safe integer", () => {
+test("integers: values above 2^53 are clamped to the maximum safe integer", () => {
   const greatest = parseGoInteger("18446744073709551615", { min: 0n, max: 2n ** 64n - 1n });
   assert.equal(greatest, Number.MAX_SAFE_INTEGER);
 });

@@ -1,6 +1,6 @@
 /**
- * Values in the syntax of Go's `flag` and `strconv` packages, with their error texts: operators
- * and scripts for etcd rely on both.
+ * Parses values with the syntax and error messages of Go's `flag` and `strconv` packages, which etcd
+ * operators and scripts rely on.
  */
 
 const TRUE_WORDS: ReadonlySet<string> = new Set(["1", "t", "T", "TRUE", "true", "True"]);
@@ -32,8 +32,8 @@ export interface IntegerRange {
 export type IntegerFailure = "syntax" | "range";
 
 /**
- * Parses an integer like Go's `strconv` with base 0 (`0x`, `0o`, `0b`, underscores). Numbers above 2^53
- * are reduced to that: they mean "no limit", and no count gets that far.
+ * Parses an integer like Go's `strconv` with base 0 (`0x`, `0o`, `0b`, underscores). Values above 2^53 are
+ * clamped, since they effectively mean "no limit".
  */
 export function parseGoInteger(text: string, range: IntegerRange): number | IntegerFailure {
   const sign = /^[+-]/.exec(text)?.[0] ?? "";

@@ -1,6 +1,6 @@
 /**
- * `--join`. What the member has kept of an earlier one counts wherever neither command line, environment nor file says
- * otherwise.
+ * Settings for `--join`. Flags saved by an earlier join apply unless the command line, environment or
+ * configuration file overrides them.
  */
 import { isJoinToken, parseJoinToken } from "../lib/join-token.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -10,21 +10,21 @@ import type { FlagSet } from "./flags/flag-set.ts";
 import { addKeptFlags, type JoinedSettings, type ReadKept, readJoined } from "./joined-settings.ts";
 
 export interface JoinSettings {
-  /** A token, or client URLs of the cluster. */
+  /** A join token, or client URLs of the cluster. */
   readonly from: string;
-  /** The flags that were given, in their own syntax; the others depend on the cluster. */
+  /** The explicitly set flags, in flag syntax. The others depend on the cluster. */
   readonly given: ReadonlyMap<string, string>;
 }
 
-/** Flags that say which cluster the member belongs to, as `--join` does. */
+/** Flags that conflict with `--join`, because they also determine the member's cluster. */
 const OTHER_WAYS = ["initial-cluster", "discovery-srv", "discovery-endpoints", "force-new-cluster"];
 
-/** `--join` works beside a configuration file, too, although that replaces all other flags. */
+/** `--join` is honored even with a configuration file, which otherwise replaces all other flags. */
 export function joinText(commandLine: FlagSet, env: Environment): string {
   return commandLine.get("join", "string") || (env["ETCD_JOIN"] ?? "");
 }
 
-/** Adds the kept flags to the given ones. Throws `ValueError`. */
+/** Resolves `--join` and merges any saved flags into `flags`. Throws `ValueError`. */
 export function settleJoining(
   flags: FlagSet,
   commandLine: string,
@@ -52,5 +52,5 @@ export function settleJoining(
 
 function refuseOtherWays(flags: FlagSet): void {
   const other = OTHER_WAYS.find((name) => flags.isSet(name) && !flags.isDefault(name));
-  if (other !== undefined) throw new ValueError(`--join and --${other} exclude each other`);
+  if (other !== undefined) throw new ValueError(`--join and --${other} are mutually exclusive`);
 }

@@ -1,32 +1,32 @@
-/** A member that has joined a cluster keeps these settings in its data directory, so that a restart needs no flags. */
+/** Settings that a member saves in its data directory when it joins, so that a restart needs no flags. */
 import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 
-/** The content of `JOINED_FILE`. Ids are hexadecimal. */
+/** The contents of `JOINED_FILE`. IDs are hexadecimal. */
 export interface JoinedSettings {
-  /** The invitation that the member came by; empty if it needed none. */
+  /** The invitation that the member used, or empty if it needed none. */
   readonly invitation: string;
   readonly memberId: string;
   readonly clusterId: string;
   readonly flags: Readonly<Record<string, string>>;
-  /** Flags whose value is a file beside this one, with the flag's name. */
+  /** Flags whose value is a file in the same directory, named after the flag. */
   readonly files: readonly string[];
 }
 
-/** Below the data directory. */
+/** Relative to the data directory. */
 export const JOINED_FOLDER = "joined";
 export const JOINED_FILE = "settings.json";
 
-/** The name of the file that a flag of `JoinedSettings.files` names. */
+/** Returns the file name for a flag in `JoinedSettings.files`. */
 export function keptFile(flag: string): string {
   return `${flag}.pem`;
 }
 
-/** Reads a file of the data directory; undefined if there is none. */
+/** Reads a file in the data directory. Returns undefined if it does not exist. */
 export type ReadKept = (path: string) => Uint8Array | undefined;
 
-/** Undefined if the member has not joined by `--join`. Throws `ValueError` if the file is damaged. */
+/** Returns undefined if the member did not join with `--join`. Throws `ValueError` if the file is corrupt. */
 export function readJoined(dataDir: string, readKept: ReadKept): JoinedSettings | undefined {
   const path = pathIn(dataDir);
   const bytes = readKept(path);
@@ -36,12 +36,12 @@ export function readJoined(dataDir: string, readKept: ReadKept): JoinedSettings 
   return stored;
 }
 
-/** Sets the kept flags that were not given. Throws `ValueError` if the file is damaged. */
+/** Applies the saved flags that are not already set. Throws `ValueError` if the file is corrupt. */
 export function addKeptFlags(flags: FlagSet, joined: JoinedSettings, dataDir: string): void {
   const folder = `${dataDir}/${JOINED_FOLDER}`;
   const files = joined.files.map((name) => [name, `${folder}/${keptFile(name)}`] as const);
   for (const [name, value] of [...Object.entries(joined.flags), ...files]) {
-    if (!FLAGS.has(name)) throw damaged(pathIn(dataDir), ` (no flag is named ${quote(name)})`);
+    if (!FLAGS.has(name)) throw damaged(pathIn(dataDir), ` (unknown flag ${quote(name)})`);
     if (flags.isSet(name)) continue;
     try {
       flags.set(name, value);
@@ -57,7 +57,9 @@ function pathIn(dataDir: string): string {
 }
 
 function damaged(path: string, what = ""): ValueError {
-  return new ValueError(`${path} is damaged${what}: remove it, and give the member's flags`);
+  return new ValueError(
+    `${path} is corrupt${what}: remove it and pass the member's flags explicitly`,
+  );
 }
 
 function parseJson(text: string): unknown {

@@ -7,13 +7,13 @@ const DAY_MS = 86_400_000;
 const NO_FILE =
   "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 
-/** When a log file is rotated, and how many old files are kept. */
+/** Controls when a log file is rotated and how many old files are retained. */
 export interface LogRotation {
   /** A file is rotated before it would exceed this size. */
   readonly bytesMax: number;
-  /** Older rotated files are removed; Infinity for never. */
+  /** Rotated files older than this are deleted. Infinity disables the limit. */
   readonly ageMsMax: number;
-  /** If there are more rotated files, the oldest are removed; Infinity for never. */
+  /** Rotated files beyond this count are deleted, oldest first. Infinity disables the limit. */
   readonly backupsMax: number;
   /** Rotated files are named in local time instead of UTC. */
   readonly usesLocalTime: boolean;
@@ -28,7 +28,7 @@ interface RotationJson {
   compress: boolean;
 }
 
-/** `outputs` must name exactly one file; standard outputs are allowed beside it. Throws `ValueError`. */
+/** `outputs` must contain exactly one file, optionally with standard streams. Throws `ValueError`. */
 export function parseLogRotation(text: string, outputs: readonly string[]): LogRotation {
   const files = outputs.filter((output) => !["default", "stderr", "stdout"].includes(output));
   if (files.length > 1 || (files.length === 0 && outputs.length === 1)) {
@@ -44,7 +44,7 @@ export function parseLogRotation(text: string, outputs: readonly string[]): LogR
   };
 }
 
-/** As in Go, names match in any case, unknown names are ignored, and `null` keeps the default. */
+/** As in Go, keys are case-insensitive, unknown keys are ignored, and `null` keeps the default. */
 function readRotation(text: string): RotationJson {
   const settings: RotationJson = {
     maxsize: 0,
@@ -91,7 +91,7 @@ function parseJson(text: string): unknown {
     return JSON.parse(text);
   } catch (error) {
     const { message } = error as Error;
-    // Newer releases of Node name line and column too.
+    // Newer Node.js releases append the line and column.
     const reason = message.replace(/ \(line \d+ column \d+\)$/, "");
     const isCutOff = reason.startsWith("Unexpected end") || reason.endsWith(` ${text.length}`);
     const shown = isCutOff ? "unexpected end of JSON input" : reason;

@@ -1,6 +1,9 @@
 import { closest, distance } from "fastest-levenshtein";
 
-/** Suggests a known name for a misspelt one: a name that begins with it, or one that differs in few letters. */
+/**
+ * Suggests a known name for a misspelled one: either one that it is a prefix of, or one within a small edit
+ * distance.
+ */
 export function nearestName(written: string, known: readonly string[]): string | undefined {
   const longer = written === "" ? undefined : known.find((name) => name.startsWith(written));
   const nearest = longer ?? closest(written, known);

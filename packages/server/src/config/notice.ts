@@ -1,4 +1,4 @@
-/** A log line for later, because settings are parsed before there is a logger. */
+/** A deferred log line. Configuration is parsed before the logger exists. */
 export interface ConfigNotice {
   readonly level: "info" | "warn" | "fatal";
   readonly msg: string;

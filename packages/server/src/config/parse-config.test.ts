@@ -27,7 +27,7 @@ function exit(argv: string[], more: Partial<ConfigInput> = {}) {
   return result;
 }
 
-/** The `error` field of the log line that reports refused flags. */
+/** Returns the `error` field of the log line that reports rejected flags. */
 function refused(argv: string[], more: Partial<ConfigInput> = {}): unknown {
   const result = exit(argv, more);
   assert.equal(result.code, 1);
@@ -38,7 +38,7 @@ function refused(argv: string[], more: Partial<ConfigInput> = {}): unknown {
   return last.fields["error"];
 }
 
-test("a damaged record of the member's joining is refused in one line", () => {
+test("a corrupt saved join file is rejected with a one-line error", () => {
   const record = {
     invitation: "ab",
     memberId: "8e9e05c52164694d",
@@ -146,7 +146,7 @@ const syntaxErrors: [string[], string][] = [
   ],
 ];
 for (const [argv, line] of syntaxErrors) {
-  test(`command line: refuses ${argv.join(" ")} with exit code 2`, () => {
+  test(`command line: rejects ${argv.join(" ")} with exit code 2`, () => {
     const result = exit(argv);
     assert.equal(result.code, 2);
     assert.equal(result.stderr, `${line}\n${USAGE}`);
@@ -154,7 +154,7 @@ for (const [argv, line] of syntaxErrors) {
   });
 }
 
-test("command line: takes one or two dashes, and values after = or as the next argument", () => {
+test("command line: accepts one or two dashes, and values after = or as the next argument", () => {
   const config = run(["-name", "a", "--data-dir=/d", "-wal-dir=/w", "--snapshot-count", "0x10"]);
   assert.equal(config.name, "a");
   assert.equal(config.dataDir, "/d");
@@ -162,13 +162,13 @@ test("command line: takes one or two dashes, and values after = or as the next a
   assert.equal(config.snapshotCount, 16);
 });
 
-test("command line: takes booleans bare or after =, never as the next argument", () => {
+test("command line: accepts booleans bare or after =, never as the next argument", () => {
   assert.equal(run(["--pre-vote=false"]).preVote, false);
   assert.equal(run(["--unsafe-no-fsync"]).unsafeNoFsync, true);
   assert.equal(refused(["--pre-vote", "false"]), '"false" is not a valid flag');
 });
 
-test("command line: refuses arguments that are not flags", () => {
+test("command line: rejects arguments that are not flags", () => {
   assert.equal(refused(["extra"]), '"extra" is not a valid flag');
   assert.equal(refused(["--", "--name=a"]), '"--name=a" is not a valid flag');
 });
@@ -181,7 +181,7 @@ test("command line: prints the version with the line that scripts look for", () 
 });
 
 for (const flag of ["-h", "-help", "--help"]) {
-  test(`command line: answers ${flag} with the flags on stdout and the usage on stderr`, () => {
+  test(`command line: ${flag} prints the flags on stdout and the usage on stderr`, () => {
     const result = exit([flag]);
     assert.equal(result.code, 0);
     assert.equal(result.stderr, USAGE);
@@ -201,11 +201,11 @@ test("command line: accepts ignored flags and reports them", () => {
   );
 });
 
-test("command line: names subcommands that are not supported", () => {
+test("command line: reports unsupported subcommands by name", () => {
   assert.match(exit(["grpc-proxy", "start"]).stderr, /kvorum grpc-proxy is not supported/);
 });
 
-test("defaults: are etcd's", () => {
+test("defaults: match etcd's", () => {
   const config = run([]);
   assert.equal(config.name, "default");
   assert.equal(config.dataDir, "default.etcd");
@@ -226,7 +226,7 @@ test("defaults: are etcd's", () => {
   assert.deepEqual(config.logOutputs, ["default"]);
 });
 
-test("defaults: accept every flag given at its default", () => {
+test("defaults: every flag accepts its default value", () => {
   const argv = [...FLAGS.values()]
     .filter((flag) => !["config-file", "version", "data-dir"].includes(flag.name))
     .map((flag) => `--${flag.name}=${flag.default}`);
@@ -240,11 +240,11 @@ test("defaults: name the initial cluster after the member", () => {
   );
 });
 
-test("defaults: keep a URL list that is given empty", () => {
+test("defaults: an explicitly empty URL list stays empty", () => {
   assert.equal(run(["--listen-peer-urls="]).listenPeerUrls[0]?.text, "http://localhost:2380");
 });
 
-test("defaults: are 0 for a quota that is switched off", () => {
+test("defaults: a disabled quota is 0", () => {
   assert.equal(run(["--quota-backend-bytes=-1"]).quotaBackendBytes, 0);
 });
 
@@ -252,7 +252,7 @@ test("defaults: raise a progress interval below its minimum", () => {
   assert.equal(run(["--watch-progress-notify-interval=1ms"]).watchProgressNotifyMs, 100);
 });
 
-test("defaults: raise timeouts between members to their minimum, and say so", () => {
+test("defaults: raise peer timeouts to their minimum and log it", () => {
   const result = parse(["--raft-read-timeout=1s", "--raft-write-timeout=7s"]);
   assert.equal(result.kind, "run");
   const { raftReadTimeoutMs, raftWriteTimeoutMs } = result.config;
@@ -446,11 +446,11 @@ table.push(
   jwt(",color=red", 'there is no option "color"'),
 );
 for (const [argv, text] of table) {
-  test(`validation: refuses ${argv.join(" ")}`, () => assert.equal(refused(argv), text));
+  test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(refused(argv), text));
 }
 
 for (const argument of ["--log-outputs=systemd/journal"]) {
-  test(`settings that are not supported yet: refuses ${argument} by name`, () => {
+  test(`unsupported settings: rejects ${argument} by name`, () => {
     const name = argument.split("=")[0] ?? "";
     const text = String(refused([argument]));
     assert.ok(text.startsWith(name), text);
@@ -458,7 +458,7 @@ for (const argument of ["--log-outputs=systemd/journal"]) {
   });
 }
 
-test("logging: rotation only when it is switched on, with lumberjack's defaults", () => {
+test("logging: rotation applies only when enabled, with lumberjack's defaults", () => {
   assert.equal(run(["--log-rotation-config-json=x"]).logRotation, undefined);
   assert.deepEqual(run(rotating("{}", "a.log", "stderr")).logRotation, {
     bytesMax: 104_857_600,
@@ -477,13 +477,13 @@ test("logging: rotation only when it is switched on, with lumberjack's defaults"
   });
 });
 
-test("logging: levels and formats have the names that etcd's logger takes", () => {
+test("logging: level and format names match etcd's logger", () => {
   assert.equal(run(["--log-level="]).logLevel, "info");
   assert.equal(run(["--log-level=WARNING"]).logLevel, "warn");
   assert.equal(run(["--log-format="]).logFormat, "json");
 });
 
-test("metrics: on ports of their own, and extensive only when asked for", () => {
+test("metrics: can use separate ports, and are extensive only on request", () => {
   const url = "--listen-metrics-urls=http://127.0.0.1:1";
   assert.deepEqual(
     run([url]).listenMetricsUrls.map(({ text }) => text),
@@ -493,7 +493,7 @@ test("metrics: on ports of their own, and extensive only when asked for", () => 
   assert.equal(run(["--metrics=extensive"]).metrics, "extensive");
 });
 
-test("discovery: takes the place of the initial cluster", () => {
+test("discovery: replaces the initial cluster", () => {
   const service = ["--discovery-token=t", "--discovery-endpoints=b, a"];
   const { initialCluster, discovery } = run([...service, "--discovery-user=u:p:q"]);
   assert.equal(initialCluster, "");
@@ -572,7 +572,7 @@ test("TLS: client flags apply to URLs with TLS, and cause warnings for others", 
   assert.ok(open.some((msg) => msg.startsWith("connecting peers need no certificate")));
 });
 
-test("settings that are not supported yet: warns of a flag that has no effect here", () => {
+test("unsupported settings: warns about a flag that has no effect", () => {
   const result = parse(["--backend-bbolt-freelist-type=array"]);
   assert.equal(result.kind, "run");
   assert.ok(result.notices.some((notice) => notice.msg === "flag has no effect"));
@@ -586,7 +586,7 @@ test("environment: sets flags", () => {
   assert.equal(config.preVote, true);
 });
 
-test("environment: a variable beside the flag of the same name is fatal", () => {
+test("environment: setting both a variable and its flag is fatal", () => {
   const result = exit(["--name=b"], { env: { ETCD_NAME: "a" } });
   assert.equal(result.code, 1);
   const [notice] = result.notices;
@@ -600,7 +600,7 @@ test("environment: an invalid value is reported with its variable", () => {
   assert.equal(refused([], { env }), 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error');
 });
 
-test("environment: reports used and unknown variables, but no secrets", () => {
+test("environment: reports used and unknown variables, with secrets redacted", () => {
   const env = {
     ETCD_NAME: "a",
     ETCD_FOO: "1",
@@ -691,7 +691,7 @@ test("configuration file: discovery settings are in nested maps", () => {
   assert.equal(initialCluster, "");
 });
 
-test("configuration file: reads JSON, from the variable's path too", () => {
+test("configuration file: reads JSON, and takes the path from the environment", () => {
   const more = { ...file('{"name": "j", "max-txn-ops": 7}'), env: { ETCD_CONFIG_FILE: "c" } };
   const config = run([], more);
   assert.equal(config.name, "j");
@@ -732,7 +732,7 @@ const bad: [string, string][] = [
   ],
 ];
 for (const [text, error] of bad) {
-  test(`configuration file: refuses ${text.replace("\n", " / ")}`, () =>
+  test(`configuration file: rejects ${text.replace("\n", " / ")}`, () =>
     assert.equal(refused(FILE_ARGS, file(text)), `kvorum.yml:${error}`));
 }
 
@@ -747,11 +747,11 @@ const inconsistent: [string, string][] = [
   ],
 ];
 for (const [text, error] of inconsistent) {
-  test(`configuration file: refuses ${text}`, () =>
+  test(`configuration file: rejects ${text}`, () =>
     assert.equal(refused(FILE_ARGS, file(text)), error));
 }
 
-test("configuration file: refuses broken YAML and a missing file", () => {
+test("configuration file: rejects invalid YAML and a missing file", () => {
   assert.match(String(refused(FILE_ARGS, file("x: y\na: b: c"))), /^kvorum.yml:2: Nested mappings/);
   assert.equal(refused(["--config-file=nope"]), "open nope: no such file or directory");
 });
@@ -765,7 +765,7 @@ test("configuration file: prints an invalid URL without a log line", () => {
   );
 });
 
-test("configuration file: aliases that expand to very much cost nothing", () => {
+test("configuration file: aliases with a huge expansion are cheap to load", () => {
   const names = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
   const levels = names.map((name, i) => {
     const before = names[i - 1];
@@ -776,7 +776,7 @@ test("configuration file: aliases that expand to very much cost nothing", () => 
   assert.equal(run(FILE_ARGS, file(`${levels.join("\n")}\nname: n\nk: &k [*k]`)).name, "n");
 });
 
-test("a member that joins may name https URLs before it has a certificate", () => {
+test("a joining member can use https URLs before it has a certificate", () => {
   const urls = [
     "--listen-client-urls=https://10.0.0.2:2379",
     "--listen-peer-urls=https://10.0.0.2:2380",

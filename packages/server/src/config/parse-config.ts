@@ -1,6 +1,6 @@
 /**
- * Turns the command line, environment variables and an optional file into a `Config`, or into texts to
- * print instead. Pure: it reads only through `ConfigInput`, and neither writes nor logs.
+ * Converts the command line, environment variables and an optional file into a `Config`, or into output to
+ * print before exiting. Pure: it reads only through `ConfigInput`, and never writes or logs.
  */
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
@@ -19,21 +19,21 @@ import { tlsAdvice } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
 
 export interface ConfigInput {
-  /** The arguments without the program's name. */
+  /** The arguments, without the binary name. */
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly versions: VersionFacts;
-  /** Reads the configuration file; errors of the file system may pass through. */
+  /** Reads the configuration file. May throw file system errors. */
   readonly readFile: (path: string) => Uint8Array;
-  /** Default: the data directory is empty. */
+  /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
   readonly readKept?: ReadKept;
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
 }
 
 /**
- * `notices` are log lines, in order. On `exit`, `stdout` and `stderr` are printed as they are, the
- * notices logged, and the process ends with `code`.
+ * `notices` are log lines, in order. For `exit`, the caller prints `stdout` and `stderr` verbatim, logs the
+ * notices, and exits with `code`.
  */
 export type ConfigResult =
   | { readonly kind: "run"; readonly config: Config; readonly notices: readonly ConfigNotice[] }
@@ -77,7 +77,7 @@ function failed(input: ConfigInput, reason: string, before: readonly ConfigNotic
   return exit(1, { notices: [running(input), ...before, notice] });
 }
 
-/** Never throws, whatever an operator writes. */
+/** Never throws on invalid operator input. */
 export function parseConfig(input: ConfigInput): ConfigResult {
   if (input.argv[0] === "grpc-proxy") {
     return exit(1, { stderr: "Error: kvorum grpc-proxy is not supported by this version\n" });

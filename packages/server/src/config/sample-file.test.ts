@@ -23,12 +23,12 @@ function parse(text: string) {
   return { config: result.config, warnings };
 }
 
-test("the sample file is the one that the tables of flags make", () => {
+test("the sample file matches the one generated from the flag tables", () => {
   const committed = readFileSync(join(import.meta.dirname, "../../../..", path), "utf8");
   assert.equal(committed, sampleFile(), `${path} is stale; run: pnpm generate`);
 });
 
-test("the sample file has every setting; those that are commented out say what counts without them", () => {
+test("the sample file has every setting, and commented-out ones show their defaults", () => {
   const text = sampleFile();
   const allOn = text.replaceAll(/^#(?=[a-z])/gm, "");
   const keys = [...allOn.matchAll(/^([a-z][\w-]*): /gm)].map(([, key]) => key);

@@ -1,4 +1,4 @@
-/** The text of deploy/kvorum.conf.yml: every setting, explained in the words of the tables of flags. */
+/** Generates deploy/kvorum.conf.yml, which lists every setting with its description from the flag tables. */
 import { isFileSetting } from "./config-file.ts";
 import { writeFileValue } from "./file-values.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
@@ -22,35 +22,35 @@ interface Choice {
   readonly remark?: string;
 }
 
-/** Settings that nearly every member has, with values that work beside deploy/kvorum.service. */
+/** Settings that nearly every member needs, with values that work with deploy/kvorum.service. */
 const CHOICES: readonly Choice[] = [
-  { name: "name", value: "m1", remark: "Each member has its own." },
+  { name: "name", value: "m1", remark: "Must be unique per member." },
   { name: "data-dir", value: "/var/lib/kvorum/data" },
   {
     name: "listen-client-urls",
     value: "http://127.0.0.1:2379",
     remark:
-      "Add this machine's address to serve others: http://127.0.0.1:2379,http://10.0.0.1:2379.",
+      "Add this host's address to serve remote clients: http://127.0.0.1:2379,http://10.0.0.1:2379.",
   },
   { name: "advertise-client-urls", value: "http://127.0.0.1:2379" },
   {
     name: "listen-peer-urls",
     value: "http://127.0.0.1:2380",
-    remark: "In a cluster of several: this machine's address, http://10.0.0.1:2380.",
+    remark: "In a multi-member cluster, use this host's address: http://10.0.0.1:2380.",
   },
   { name: "initial-advertise-peer-urls", value: "http://127.0.0.1:2380" },
   {
     name: "initial-cluster",
     value: "m1=http://127.0.0.1:2380",
     remark:
-      "The same on all of them: " +
+      "Must be identical on all members: " +
       "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380.",
   },
   { name: "initial-cluster-state", value: "new" },
   {
     name: "auto-compaction-retention",
     value: "1h",
-    remark: "Without it the history fills the database.",
+    remark: "Without it, old revisions eventually fill the database.",
   },
   { name: "quota-backend-bytes", value: "2GiB" },
 ];
@@ -73,7 +73,7 @@ function setting(flag: FlagDefinition, text: string): string {
   return `${flag.name}: ${writeFileValue(flag, text)}\n`;
 }
 
-/** Lines that begin with "# ", broken between words. */
+/** Word-wraps text into lines that start with "# ". */
 function comment(text: string): string {
   const lines: string[] = [];
   for (const paragraph of text.split("\n")) {

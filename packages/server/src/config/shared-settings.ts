@@ -1,15 +1,15 @@
-/** Settings that all members of a cluster should have alike. A member that joins gets them from another one. */
+/** Settings that should be identical on all members. A joining member receives them from an existing one. */
 import { COMPARED_SETTINGS } from "@kvorum/proto";
 import type { FlagSet } from "./flags/flag-set.ts";
 
-/** A flag without its dashes, and its value in the flag's own syntax. */
+/** A flag name without dashes, and its value in flag syntax. */
 export interface SharedSetting {
   readonly flag: string;
   readonly value: string;
 }
 
 const SHARED = [
-  // `auth-token` names files, which the operator brings to each machine.
+  // `auth-token` refers to files, which the operator must copy to each host.
   ...COMPARED_SETTINGS.filter((flag) => flag !== "auth-token"),
   "max-learners",
   "join-timeout",

@@ -1,28 +1,31 @@
-/** The TLS settings for serving clients or peers, from the flags of either. */
+/** TLS settings for the client or peer side, built from that side's flags. */
 import { quote, ValueError } from "../lib/value-error.ts";
 import { toOpensslCiphers } from "./cipher-suites.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
-/** Files are paths as given; empty if not set. */
+/** File paths are unresolved, and empty if not set. */
 export interface TlsSettings {
   readonly side: "client" | "peer";
   readonly certFile: string;
   readonly keyFile: string;
-  /** The pair presented when connecting to members, instead of the served one. */
+  /** The client certificate and key for dialing members, used instead of the server pair. */
   readonly dialCertFile: string;
   readonly dialKeyFile: string;
   readonly trustedCaFile: string;
   readonly crlFile: string;
   /** Clients must present a certificate. A `trustedCaFile` has the same effect. */
   readonly clientCertAuth: boolean;
-  /** Common names or host names, one of which a certificate must have; any if both lists are empty. */
+  /**
+   * A certificate must match one of these common names or host names. Any is accepted if both lists are
+   * empty.
+   */
   readonly allowedNames: readonly string[];
   readonly allowedHostnames: readonly string[];
-  /** A client must connect from an address that its certificate names, if it names any. */
+  /** A client must connect from an address in its certificate's SANs, if it has any. */
   readonly checksAddress: boolean;
-  /** The member creates its own certificate. */
+  /** The member generates a self-signed certificate. */
   readonly isSelfMade: boolean;
-  /** How long that certificate is valid. */
+  /** The validity period of the self-signed certificate. */
   readonly selfSignedYears: number;
   /** OpenSSL's cipher list; empty for the default. */
   readonly ciphers: string;

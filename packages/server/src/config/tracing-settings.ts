@@ -9,11 +9,11 @@ export interface TracingSettings {
   readonly serviceName: string;
   /** Empty for none. */
   readonly instanceId: string;
-  /** How many of a million calls are traced if their clients have not decided themselves. */
+  /** Calls sampled per million, when the client has not made a sampling decision. */
   readonly samplesPerMillion: number;
 }
 
-/** Returns undefined when tracing is off. */
+/** Returns undefined if tracing is disabled. */
 export function tracingSettings(flags: FlagSet): TracingSettings | undefined {
   if (!flags.get("enable-distributed-tracing", "bool")) return undefined;
   return {
@@ -24,7 +24,7 @@ export function tracingSettings(flags: FlagSet): TracingSettings | undefined {
   };
 }
 
-/** Throws `ValueError` with etcd's texts, spelling mistakes included. */
+/** Throws `ValueError` with etcd's messages, including their typos. */
 export function checkTracing(settings: TracingSettings | undefined): void {
   const samples = settings?.samplesPerMillion ?? 0;
   if (samples >= 0 && samples <= MILLION) return;

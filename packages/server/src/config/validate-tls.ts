@@ -1,4 +1,4 @@
-/** Checks that certificates, authorities and URLs go together. */
+/** Validates that certificates, CAs and URLs are consistent. */
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { clientSideUrls, type Config } from "./config.ts";
@@ -44,7 +44,7 @@ function checkSelfMade(tls: TlsSettings): void {
   if (!tls.clientCertAuth && tls.trustedCaFile === "" && !restrictsClients(tls)) return;
   throw new ValueError(
     `${flag(tls, "auto-tls")} creates a self-signed certificate and cannot be combined with ` +
-      `${flag(tls, "trusted-ca-file")} or other rules for clients' certificates`,
+      `${flag(tls, "trusted-ca-file")} or other client certificate restrictions`,
   );
 }
 
@@ -55,7 +55,8 @@ function checkAllowed(tls: TlsSettings): void {
     ["cn", tls.allowedNames],
     ["hostname", tls.allowedHostnames],
   ] as const) {
-    if (names.includes("")) throw new ValueError(`${prefix}-allowed-${what} holds an empty name`);
+    if (names.includes(""))
+      throw new ValueError(`${prefix}-allowed-${what} contains an empty name`);
   }
 }
 
@@ -71,16 +72,18 @@ function checkSide(tls: TlsSettings): void {
   }
 }
 
-/** `without` is the error text for a missing certificate. A member that joins may get one from its cluster. */
+/** `missingCertError` is the message for a missing certificate. A joining member may get one from the cluster. */
 function checkListened(tls: TlsSettings, join: Config["join"], without: string): void {
   if (!hasCertificate(tls) && !tls.isSelfMade && join === undefined) throw new ValueError(without);
-  // etcd would accept a certificate of any authority that the machine trusts.
+  // etcd would accept a certificate from any CA that the host trusts.
   if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfMade) {
-    throw new ValueError(`${flag(tls, "client-cert-auth")} needs ${flag(tls, "trusted-ca-file")}`);
+    throw new ValueError(
+      `${flag(tls, "client-cert-auth")} requires ${flag(tls, "trusted-ca-file")}`,
+    );
   }
 }
 
-/** Throws `ValueError`. The client side's flags are checked only if a URL for clients uses TLS. */
+/** Throws `ValueError`. Client-side flags are checked only if a client URL uses TLS. */
 export function checkTls(config: Config): void {
   const { clientTls, peerTls, join, listenMetricsUrls, listenPeerUrls } = config;
   const clientUrl = clientSideUrls(config).find(isSecureUrl);
@@ -121,14 +124,14 @@ function sideAdvice(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[
   if (tls.trustedCaFile === "" && restrictsClients(tls)) {
     const msg =
       tls.side === "client"
-        ? "clients need no certificate: the flags that restrict client certificates are ignored"
-        : "connecting peers need no certificate: the flags that restrict peer certificates apply only to peers that this member connects to";
+        ? "client certificates are not required, so the flags that restrict them are ignored"
+        : "inbound peer connections do not require a certificate, so the flags that restrict peer certificates apply only to outbound connections";
     notices.push(warn(msg));
   }
   return notices;
 }
 
-/** Warns of valid combinations of settings that may not do what was intended. */
+/** Returns warnings for settings that are valid but may not do what was intended. */
 export function tlsAdvice(config: Config, flags: FlagSet): ConfigNotice[] {
   const isIgnored = ({ side, isSelfMade }: TlsSettings): boolean =>
     !isSelfMade && flags.get(side === "peer" ? "peer-auto-tls" : "auto-tls", "bool");

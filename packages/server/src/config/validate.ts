@@ -1,4 +1,4 @@
-/** Checks that settings go together, in etcd's order and with its texts. */
+/** Validates the combination of settings, in etcd's order and with its messages. */
 import { parseDurationMs } from "@kvorum/proto";
 import { parseCompaction } from "./auto-compaction.ts";
 import type { Config } from "./config.ts";
@@ -48,7 +48,7 @@ function checkLogging(config: Config): void {
   if (config.logOutputs.length > 1 && config.logOutputs.includes("default")) {
     throw new ValueError('multi logoutput for "default" is not supported yet');
   }
-  if (config.logOutputs.includes("")) throw new ValueError("--log-outputs holds an empty name");
+  if (config.logOutputs.includes("")) throw new ValueError("--log-outputs contains an empty name");
   if (config.logOutputs.includes("systemd/journal")) {
     throw notSupported("--log-outputs=systemd/journal");
   }
