@@ -19,8 +19,9 @@ export type WalDumpItem =
   | { readonly kind: "corrupt"; readonly path: string; readonly message: string };
 
 /**
- * Shows tools everything in the files of a log, including overwritten entries. Only reads. Damage is an item
- * after the intact records of its file; the following files are still shown.
+ * Yields everything in the files of a log, including overwritten entries, for inspection tools. It does not
+ * modify the files. Corruption is reported as an item after the intact records of its file, and the following
+ * files are still dumped.
  */
 export async function* dumpWal(fs: FileSystem, directory: string): AsyncGenerator<WalDumpItem> {
   const segments = await listSegments(fs, directory);

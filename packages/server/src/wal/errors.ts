@@ -5,15 +5,15 @@ export type WalErrorCode =
   | "wal/exists"
   /** The directory holds no log. */
   | "wal/not-found"
-  /** A write or sync failed earlier; what is on disk is unknown, so nothing more is written. */
+  /** An earlier write or sync failed. The state on disk is unknown, so no more writes are accepted. */
   | "wal/failed"
-  /** The system refuses to read or write a file when the log is opened. */
+  /** A file could not be read or written while opening the log. */
   | "wal/io"
   | "wal/closed"
-  /** More is waiting to be written than the queue may hold. */
+  /** The write queue has exceeded its size limit. */
   | "wal/overloaded";
 
-/** The log refuses a call. Damaged files are reported as `CorruptionError`. */
+/** A call rejected by the log. Corrupt files are reported as `CorruptionError` instead. */
 export class WalError extends Error {
   override readonly name = "WalError";
   readonly code: WalErrorCode;
@@ -24,7 +24,7 @@ export class WalError extends Error {
   }
 }
 
-/** Waits for work on a file; a failure names the file, which the system's own message does not. */
+/** Awaits a file operation and adds the file's path to its error, because the system's message lacks it. */
 export async function onFile<T>(
   path: string,
   kind: "read" | "written",

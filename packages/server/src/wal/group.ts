@@ -10,7 +10,7 @@ import { SECTOR_BYTES } from "./segment-header.ts";
 import type { LogPosition } from "./segment-header.ts";
 
 const INITIAL_BYTES = 64 * 1024;
-/** A buffer that grew beyond this for one group is not kept for the next. */
+/** A buffer that has grown beyond this size is not reused for the next group. */
 const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** The state of the log after some record. A segment's header holds the state before the segment. */
@@ -23,8 +23,8 @@ export interface LogHead {
 }
 
 /**
- * Records that go to disk as one write, encoded as they are handed in, so that the disk never waits
- * for the encoder. The buffer is reused from group to group.
+ * A batch of records that is written to disk in one write (group commit). Records are encoded as they are
+ * added, so the disk never waits for the encoder. The buffer is reused across groups.
  */
 export class Group {
   readonly waiters: Deferred<void>[] = [];
@@ -42,7 +42,7 @@ export class Group {
     this.#chain = head.chain;
   }
 
-  /** Bytes of the records so far, without the padding of the group. */
+  /** The size of the records so far, excluding the group's padding. */
   get length(): number {
     return this.#length;
   }
@@ -68,7 +68,7 @@ export class Group {
     if (this.#buffer.length > KEPT_BYTES_MAX) this.#buffer = Buffer.alloc(INITIAL_BYTES);
   }
 
-  /** The bytes to write: the records, with zeros up to the end of the sector. Valid until `reset`. */
+  /** Returns the bytes to write: the records, zero-padded to a sector boundary. Valid until `reset`. */
   toBytes(): Uint8Array {
     const end = Math.ceil(this.#length / SECTOR_BYTES) * SECTOR_BYTES;
     this.#reserve(end - this.#length);
@@ -118,7 +118,10 @@ export class Group {
     this.#seal(at);
   }
 
-  /** Makes room for a record and fills in all of its header but the checksum; returns its offset. */
+  /**
+   * Reserves space for a record and fills in its header, except for the checksum. Returns the record's
+   * offset.
+   */
   #begin(kind: number, payloadBytes: number): number {
     const at = this.#length;
     const size = RECORD_HEADER_BYTES + padded(payloadBytes);
@@ -129,7 +132,7 @@ export class Group {
     putUint32(buffer, at + 12, at);
     putUint32(buffer, at + 16, kind * 0x100_0000);
     putUint32(buffer, at + 20, 0);
-    // The caller writes the whole payload, so that only the padding needs zeros.
+    // The caller writes the whole payload, so only the padding needs to be zeroed.
     buffer.fill(0, at + RECORD_HEADER_BYTES + payloadBytes, at + size);
     this.#length = at + size;
     return at;

@@ -1,24 +1,24 @@
 /**
- * The seal: six bytes in the header of a record. If the record does not match its checksum, they tell whether a
- * sector was never written or bytes have changed:
+ * The seal is six bytes in a record's header. If the record fails its checksum, the seal distinguishes a
+ * sector that was never written from corrupted bytes:
  *
  *   offset 18  number of sectors after the first in which the record has only zeros (u16, at most 65535)
- *          20  CRC-32C of the sixteen bytes before: all of the header but the record's checksum (u32)
+ *          20  CRC-32C of the preceding sixteen bytes: the header without the record's checksum (u32)
  *
- * A sector is missing only if more sectors are zero than the seal says. Earlier builds wrote zeros here; they
- * can read sealed records, because they ignore these bytes.
+ * A sector is missing only if more sectors are zero than the seal records. Earlier builds wrote zeros here.
+ * They can read sealed records, because they ignore these bytes.
  */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { isZero } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
-/** From a record's start to the end of its seal. */
+/** The distance from a record's start to the end of its seal. */
 export const SEALED_BYTES = 24;
 
 const COUNT_MAX = 0xffff;
 
-/** Fills in the seal of the record at `at`, which is complete but for its checksum. */
+/** Fills in the seal of the record at `at`, which must be complete except for its checksum. */
 export function sealHeader(bytes: Uint8Array, at: number, end: number): void {
   const count = countZeroSectors(bytes, at, end);
   bytes[at + 18] = count >>> 8;
@@ -28,7 +28,7 @@ export function sealHeader(bytes: Uint8Array, at: number, end: number): void {
 
 export type Seal =
   | { readonly kind: "intact"; readonly zeroSectors: number }
-  /** The record is of an earlier build. */
+  /** The record was written by an earlier build. */
   | { readonly kind: "none" }
   | { readonly kind: "broken" };
 
@@ -39,7 +39,7 @@ export function readSeal(bytes: Uint8Array, at: number, crc: typeof crc32c = crc
     : { kind: "broken" };
 }
 
-/** Counts the sectors under `[at, end)`, from the second on, that hold only zeros there. */
+/** Counts the sectors after the first in which the range `[at, end)` holds only zeros. */
 export function countZeroSectors(bytes: Uint8Array, at: number, end: number): number {
   let count = 0;
   for (let start = nextSector(at); start < end; start += SECTOR_BYTES) {
@@ -49,7 +49,7 @@ export function countZeroSectors(bytes: Uint8Array, at: number, end: number): nu
   return Math.min(count, COUNT_MAX);
 }
 
-/** Where the sector after that of `at` starts. */
+/** Returns the start of the sector after the one that contains `at`. */
 export function nextSector(at: number): number {
   return at - (at % SECTOR_BYTES) + SECTOR_BYTES;
 }

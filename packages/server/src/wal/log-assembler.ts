@@ -3,8 +3,8 @@ import type { WalRecord } from "./record.ts";
 import type { LogPosition, SegmentHeader } from "./segment-header.ts";
 
 /**
- * Turns records into the log they describe: a later entry of the same or a lower index voids what
- * followed it, a snapshot voids everything before it.
+ * Rebuilds the log from its records. An entry overwrites all entries at or after its index, and a snapshot
+ * discards everything before it.
  */
 export class LogAssembler {
   /** The entry before the first of `entries`. */
@@ -13,7 +13,7 @@ export class LogAssembler {
   hardState: HardState;
   checkpoint: LogPosition;
 
-  /** Starts with the state before the first segment that is still there. */
+  /** Starts from the state before the oldest remaining segment. */
   constructor(first: SegmentHeader) {
     this.previous = first.previous;
     this.hardState = first.hardState;
@@ -25,7 +25,7 @@ export class LogAssembler {
     return entry === undefined ? this.previous : entry;
   }
 
-  /** Takes one record in. Returns what is wrong with it, if anything. */
+  /** Adds one record. Returns an error description if it is inconsistent with the log. */
   add(record: WalRecord): string | undefined {
     switch (record.kind) {
       case "entry":
@@ -48,7 +48,7 @@ export class LogAssembler {
       return `entry ${entry.index} follows entry ${this.last.index}`;
     }
     if (entry.index <= this.previous.index) {
-      // The entry it replaces was only in a removed segment, so the new entry is committed by now.
+      // The overwritten entry was in a removed segment, so the new entry must since have been committed.
       this.previous = { index: entry.index, term: entry.term };
       this.entries = [];
       return undefined;
@@ -56,7 +56,7 @@ export class LogAssembler {
     const kept = entry.index - this.previous.index - 1;
     if (kept < this.entries.length) this.entries.length = kept;
     if (entry.term < this.last.term) {
-      return `entry ${entry.index} has term ${entry.term}, the one before ${this.last.term}`;
+      return `entry ${entry.index} has term ${entry.term}, but the previous entry has term ${this.last.term}`;
     }
     this.entries.push(entry);
     return undefined;
@@ -64,7 +64,7 @@ export class LogAssembler {
 
   #addHardState(hardState: HardState): string | undefined {
     if (hardState.term < this.hardState.term) {
-      return `the term goes back from ${this.hardState.term} to ${hardState.term}`;
+      return `the term decreases from ${this.hardState.term} to ${hardState.term}`;
     }
     this.hardState = hardState;
     return undefined;

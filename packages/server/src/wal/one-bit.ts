@@ -1,4 +1,4 @@
-/** Tells whether a single changed bit is the reason why a record does not match its checksum. */
+/** Detects whether a single flipped bit explains a record's checksum mismatch. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { type Crc32cParts, joinCrc32c } from "../lib/crc32c-parts.ts";
@@ -7,8 +7,8 @@ import { isZero, padded, RECORD_HEADER_BYTES } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
 /**
- * The record is `[at, end)`. A sector whose only set bit is missing counts as lost instead, because that is more
- * likely.
+ * Reports whether one flipped bit explains the mismatch of the record at `[at, end)`. If the flip would have
+ * cleared a sector's only set bit, the sector is treated as lost instead, because that is more likely.
  */
 export function oneBitExplains(
   bytes: Uint8Array,
@@ -17,7 +17,7 @@ export function oneBitExplains(
   parts: Crc32cParts,
 ): boolean {
   const difference = (parts.of(at + 4, end) ^ getUint32(bytes, at)) >>> 0;
-  // No bit differs, or one bit of the checksum itself.
+  // Either no bit differs, or the flipped bit is in the checksum itself.
   if ((difference & (difference - 1)) === 0) return true;
   const distance = findFlippedBit(difference, end - at - 4)?.distance;
   if (distance === undefined) return isLengthBit(bytes, at, parts);
@@ -25,7 +25,7 @@ export function oneBitExplains(
   return !isZero(bytes, sector, Math.min(sector + SECTOR_BYTES, bytes.length));
 }
 
-/** True if one changed bit of the length, which moves the record's end, is the reason. */
+/** Reports whether the flipped bit is in the length field, which moves the record's end. */
 function isLengthBit(bytes: Uint8Array, at: number, parts: Crc32cParts): boolean {
   const dataStart = at + RECORD_HEADER_BYTES;
   const header = bytes.slice(at, dataStart);

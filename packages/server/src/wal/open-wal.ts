@@ -1,4 +1,4 @@
-/** Creates a log, and opens one for writing, however its last use ended. */
+/** Creates a log, or opens an existing one for writing after a clean shutdown or a crash. */
 import type { Env } from "../env/env.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
@@ -26,19 +26,20 @@ export type WalEnv = Pick<Env, "clock" | "fs" | "log">;
 export interface WalOptions {
   /** Size of a segment file, a multiple of 512. Default 64 MiB. */
   readonly segmentBytes?: number;
-  /** Size of the first; each further one doubles up to `segmentBytes`. Default 4 MiB. */
+  /** The size of the first segment. Each later one doubles, up to `segmentBytes`. Default 4 MiB. */
   readonly firstSegmentBytes?: number;
-  /** Appends are refused while more than this waits to be written. Default 64 MiB. */
+  /** Appends are rejected while more than this many bytes are queued. Default 64 MiB. */
   readonly queueBytesMax?: number;
   readonly observe?: WalObserver;
   /**
-   * Gets the content of an existing log before any byte of it changes. If it rejects, the log stays as it is.
+   * Called with the content of an existing log before anything is modified. If it rejects, the log is left
+   * unchanged.
    */
   readonly beforeWriting?: (content: WalContent) => Promise<void>;
 }
 
 export interface CreateWalOptions extends WalOptions {
-  /** Where the log starts if not at the beginning: the state of a restored snapshot. */
+  /** The initial position and hard state, for a log that starts from a restored snapshot. */
   readonly start?: { readonly position: LogPosition; readonly hardState: HardState };
 }
 
@@ -46,7 +47,7 @@ export interface OpenedWal extends WalContent {
   readonly wal: Wal;
 }
 
-/** Whether the directory holds a log. False also if there is no such directory. */
+/** Reports whether the directory holds a log. Returns false if the directory does not exist. */
 export async function hasWal(fs: FileSystem, directory: string): Promise<boolean> {
   try {
     return (await listSegments(fs, directory)).length > 0;
@@ -57,8 +58,8 @@ export async function hasWal(fs: FileSystem, directory: string): Promise<boolean
 }
 
 /**
- * Creates a log in a directory that holds none (the directory is created with mode 0700). Durable
- * when resolved; after a crash before that, the directory still counts as empty.
+ * Creates a log in a directory that has none, creating the directory with mode 0700 if needed. The log is
+ * durable when the promise resolves. After a crash before that, the directory is still considered empty.
  */
 export async function createWal(
   env: WalEnv,
@@ -78,9 +79,9 @@ export async function createWal(
 }
 
 /**
- * Opens a log for writing and gives its content, all of which is durable by then. A tail torn by a
- * crash is cut, with a warning, and a copy of the file stays as `<segment>.broken`. Rejects with `WalError`
- * `wal/not-found`, and with `CorruptionError` if the log cannot be trusted.
+ * Opens a log for writing and returns its content, all of which is durable by then. A tail torn by a crash is
+ * truncated with a warning, and a copy of the file is kept as `<segment>.broken`. Rejects with `WalError`
+ * `wal/not-found` if there is no log, and with `CorruptionError` if the log cannot be trusted.
  */
 export async function openWal(
   env: WalEnv,

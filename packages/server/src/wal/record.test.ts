@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isZero } from "./record.ts";
 
-test("one bit anywhere in a range is seen, none outside of it", () => {
+test("isZero detects a set bit anywhere in the range, and ignores bits outside it", () => {
   const length = 150_000;
   const bytes = new Uint8Array(length);
   for (const [start, end] of [

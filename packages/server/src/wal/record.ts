@@ -1,8 +1,8 @@
 /**
- * Records of the log. Every record starts on a multiple of 8 and is padded to one with zeros:
+ * The WAL record format. Every record starts at a multiple of 8 and is zero-padded to one:
  *
  *   offset  0  CRC-32C of all that follows, padding included (u32)
- *           4  CRC of the record before: the chain (u32)
+ *           4  CRC of the previous record, which forms a chain (u32)
  *           8  payload bytes, without padding (u32)
  *          12  distance from the start of the group it was written with (u32)
  *          16  payload: kind (u8), entry type (u8), seal (`header-seal.ts`), then by kind
@@ -11,9 +11,9 @@
  *                checkpoint  index, term
  *                snapshot    index, term
  *
- * A record carries its predecessor's checksum, so that it can be verified alone, and it says where its group
- * started. A group is written only after the one before is on disk, so an intact record proves that everything
- * before its group was durable. This distinguishes a torn tail from damage.
+ * A record stores its predecessor's checksum, so that it can be verified on its own, and the start of its
+ * group. A group is written only after the previous one is on disk, so an intact record proves that
+ * everything before its group was durable. This distinguishes a torn tail from corruption.
  */
 import { getBigUint64, getUint32, tryGetUint64 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
@@ -36,17 +36,17 @@ export const PAYLOAD_BYTES_MIN = 24;
 export type WalRecord =
   | { readonly kind: "entry"; readonly entry: Entry }
   | { readonly kind: "hardState"; readonly hardState: HardState }
-  /** All entries up to here are durable in the engine. */
+  /** All entries up to this position are durable in the storage engine. */
   | { readonly kind: "checkpoint"; readonly position: LogPosition }
-  /** A received snapshot has replaced the log: all entries before it are void. */
+  /** A received snapshot has replaced the log, and all earlier entries are discarded. */
   | { readonly kind: "snapshot"; readonly position: LogPosition };
 
-/** The next multiple of 8. */
+/** Rounds up to a multiple of 8. */
 export function padded(length: number): number {
   return Math.ceil(length / 8) * 8;
 }
 
-/** The form of the bytes at an offset, before the payload is decoded. */
+/** The result of parsing a record's framing, before its payload is decoded. */
 export type Frame =
   | {
       readonly status: "intact";
@@ -63,7 +63,7 @@ export type Frame =
   | { readonly status: "zero" }
   | { readonly status: "bad"; readonly reason: string };
 
-/** Looks at the record at `at`, which is a multiple of 8. Never throws, never looks past `bytes`. */
+/** Parses the framing of the record at `at`, a multiple of 8. Never throws or reads past the end of `bytes`. */
 export function readFrame(bytes: Uint8Array, at: number): Frame {
   if (at + RECORD_HEADER_BYTES > bytes.length) {
     return isZero(bytes, at, bytes.length)
@@ -87,7 +87,10 @@ export function readFrame(bytes: Uint8Array, at: number): Frame {
   return { status: "intact", crc, previousCrc, groupStart, payloadStart, payloadEnd, end };
 }
 
-/** Decodes the payload of an intact record; `undefined` if its kind or shape is unknown. Copies the data. */
+/**
+ * Decodes the payload of an intact record, copying its data. Returns `undefined` if its kind or shape is
+ * unknown.
+ */
 export function decodePayload(
   bytes: Uint8Array,
   start: number,
@@ -140,10 +143,10 @@ function decodePosition(
 }
 
 const ZEROS = Buffer.alloc(64 * 1024);
-/** For fewer bytes a loop is faster than the native comparison. */
+/** Up to this length, a loop is faster than the native comparison. */
 const LOOP_BYTES_MAX = 64;
 
-/** Whether all of `bytes[start, end)` is zero. */
+/** Reports whether all of `bytes[start, end)` is zero. */
 export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start;
   for (; end - at > LOOP_BYTES_MAX; at += ZEROS.length) {

@@ -6,13 +6,13 @@ import { toError } from "../lib/error-code.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** The name of a segment that is being prepared. The next open removes a leftover file. */
+/** The name of the segment being preallocated. A leftover file is removed on the next open. */
 export const preparedName = "next.tmp";
 
 /**
- * Prepares the file of the next segment: real zeros, written and synced in chunks in the background,
- * so that later syncs have neither size nor extents to write. Works only as fast as the current
- * segment fills up, so an idle log writes nothing and a busy one spreads the load.
+ * Preallocates the next segment file by writing and syncing zeros in chunks in the background, so that later
+ * syncs need not update the file's size or extents. It keeps pace with the current segment's fill rate, so an
+ * idle log writes nothing and a busy one spreads the load.
  */
 export class SegmentAllocator {
   readonly #fs: FileSystem;
@@ -26,7 +26,7 @@ export class SegmentAllocator {
   #failure: Error | undefined;
   #work: Promise<void> | undefined;
 
-  /** `size` is that of the file to prepare, in bytes. */
+  /** `size` is the size of the file to preallocate, in bytes. */
   constructor(fs: FileSystem, clock: Clock, directory: string, size: number) {
     this.#fs = fs;
     this.#clock = clock;
@@ -43,7 +43,10 @@ export class SegmentAllocator {
     return this.#size;
   }
 
-  /** Lets the work go on to twice the given fraction of the file. Never throws; `take` reports failures. */
+  /**
+   * Raises the preallocation target to twice the given fraction of the file. Never throws; `take` reports
+   * failures.
+   */
   advance(fraction: number): void {
     this.#target = Math.max(this.#target, Math.min(this.#size, 2 * fraction * this.#size));
     if (this.#work === undefined && this.#failure === undefined && this.#written < this.#target) {
@@ -57,14 +60,14 @@ export class SegmentAllocator {
     }
   }
 
-  /** Finishes the file and hands it over, opened for durable writes. Rejects if any step failed. */
+  /** Finishes preallocating and returns the file, opened for durable writes. Rejects if any step failed. */
   async take(): Promise<File> {
     await this.#finish(1);
     assert(this.#written >= this.#size, `prepared ${this.#written} of ${this.#size} bytes`);
     return this.#file!;
   }
 
-  /** Stops and removes the file. */
+  /** Stops preallocating and removes the file. */
   async discard(): Promise<void> {
     await this.#work;
     await this.#file?.close();

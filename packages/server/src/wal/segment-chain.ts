@@ -1,4 +1,7 @@
-/** The segment files of an open log: the one being written, those before it, the one after it. */
+/**
+ * Manages the segment files of an open log: the active segment, the earlier ones, and the preallocated next
+ * one.
+ */
 import type { Env } from "../env/env.ts";
 import type { File } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
@@ -9,9 +12,9 @@ import { encodeHeader, HEADER_BYTES, segmentName } from "./segment-header.ts";
 import type { WalMetadata } from "./segment-header.ts";
 
 export interface SegmentSizes {
-  /** Size of segments, once they have grown to it. */
+  /** The full size of a segment. */
   readonly segmentBytes: number;
-  /** Size of the first; each further one is twice as large, up to `segmentBytes`. */
+  /** The size of the first segment. Each later one is twice as large, up to `segmentBytes`. */
   readonly firstSegmentBytes: number;
 }
 
@@ -19,13 +22,13 @@ export interface SegmentSizes {
 export interface SegmentInfo {
   readonly sequence: number;
   readonly path: string;
-  /** Index of the entry before it. */
+  /** The index of the last entry before this segment. */
   readonly previousIndex: number;
 }
 
 export interface OpenSegment {
   readonly file: File;
-  /** Where the next group goes. */
+  /** The offset of the next group. */
   readonly position: number;
   /** Size of the file in bytes. */
   readonly capacity: number;
@@ -46,7 +49,7 @@ export class SegmentChain {
   #capacity: number;
   #next: SegmentAllocator;
 
-  /** `segments` are those on disk, `open` is the last of them. */
+  /** `segments` lists the segments on disk, and `open` is the last of them. */
   constructor(options: SegmentChainOptions, segments: readonly SegmentInfo[], open: OpenSegment) {
     this.#options = options;
     this.#segments = [...segments];
@@ -60,7 +63,7 @@ export class SegmentChain {
     return this.#segments;
   }
 
-  /** Creates the first segment in a directory without any. Durable when resolved. */
+  /** Creates the first segment in a directory that has none. It is durable when the promise resolves. */
   static async create(options: SegmentChainOptions, head: LogHead): Promise<SegmentChain> {
     const { env, directory, sizes } = options;
     const allocator = new SegmentAllocator(env.fs, env.clock, directory, sizes.firstSegmentBytes);
@@ -68,7 +71,7 @@ export class SegmentChain {
     return new SegmentChain(options, [segment.info], segment);
   }
 
-  /** Writes a group durably. `head` is the log before it. */
+  /** Writes a group durably. `head` is the state of the log before the group. */
   async write(bytes: Uint8Array, head: LogHead): Promise<void> {
     if (this.#position + bytes.length > this.#capacity) await this.cut(head, 2);
     if (this.#position + bytes.length > this.#capacity) {
@@ -79,7 +82,7 @@ export class SegmentChain {
     this.#next.advance(this.#position / this.#capacity);
   }
 
-  /** Removes segments, oldest first, that hold only entries up to `index`; never the last. */
+  /** Removes the segments that hold only entries up to `index`, oldest first. Never removes the last segment. */
   async release(index: number): Promise<void> {
     const { fs } = this.#options.env;
     while (this.#segments.length > 1 && this.#segments[1]!.previousIndex <= index) {
@@ -103,14 +106,18 @@ export class SegmentChain {
     await env.fs.syncDirectory(directory);
   }
 
-  /** Finishes the file of the next segment, so that a cut does not hold up writes while it is filled. */
+  /**
+   * Finishes preallocating the next segment, so that a cut does not block writes while the file is being
+   * zeroed.
+   */
   async prepareCut(): Promise<void> {
     if (this.#position > HEADER_BYTES) await this.#next.take();
   }
 
   /**
-   * Ends the current segment at its last group, if it has any, and goes on in the prepared one. The one after it is
-   * `growth` times as large: a segment that is cut before it is full shows no need for more.
+   * Truncates the current segment after its last group and switches to the preallocated one. Does nothing if
+   * the current segment is empty. The following segment is `growth` times as large; a segment that is cut
+   * before it is full does not justify growing.
    */
   async cut(head: LogHead, growth = 1): Promise<void> {
     if (this.#position <= HEADER_BYTES) return;
@@ -133,7 +140,7 @@ export class SegmentChain {
   }
 
   /**
-   * Makes room for a group that is larger than a segment. The zeros must be durable before the group is
+   * Extends the file for a group that is larger than a segment. The zeros must be durable before the group is
    * written.
    */
   async #extend(size: number): Promise<void> {
@@ -154,7 +161,7 @@ interface InstalledSegment extends OpenSegment {
   readonly info: SegmentInfo;
 }
 
-/** Gives a prepared file its header and its name; all of it is durable when resolved. */
+/** Writes the header to a preallocated file and renames it. Both are durable when the promise resolves. */
 async function installSegment(
   options: SegmentChainOptions,
   allocator: SegmentAllocator,

@@ -4,10 +4,10 @@ import { readFully } from "../env/file-io.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { parseSegmentName } from "./segment-header.ts";
 
-/** No segment is larger. The limit keeps a wrong file size from becoming a huge allocation. */
+/** The maximum segment size. It prevents a bogus file size from causing a huge allocation. */
 const SEGMENT_BYTES_MAX = 2 ** 32;
 
-/** Ends the name of the copy that is kept of a segment with a torn tail. */
+/** The suffix of the copy that is kept of a segment with a torn tail. */
 export const BROKEN_SUFFIX = ".broken";
 
 export interface SegmentFile {
@@ -17,7 +17,7 @@ export interface SegmentFile {
   readonly firstIndex: number;
 }
 
-/** Segments by rising sequence; rejects with `CorruptionError` if one is missing in between. */
+/** Returns the segments in ascending sequence order. Rejects with `CorruptionError` if the sequence has a gap. */
 export async function listSegments(fs: FileSystem, directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = [];
   for (const name of await fs.readdir(directory)) {
@@ -34,13 +34,13 @@ export async function listSegments(fs: FileSystem, directory: string): Promise<S
   return segments;
 }
 
-/** The whole content of a segment file. */
+/** Reads a whole segment file. */
 export async function readSegmentBytes(fs: FileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {
     const { size } = await file.stat();
     if (size > SEGMENT_BYTES_MAX) {
-      throw new CorruptionError(path, 0, `a segment of ${size} bytes is not possible`);
+      throw new CorruptionError(path, 0, `invalid segment size of ${size} bytes`);
     }
     const bytes = new Uint8Array(size);
     return bytes.subarray(0, await readFully(file, bytes, 0));

@@ -1,16 +1,16 @@
 /**
- * The first sector of a segment file, and its name.
+ * The header (the first sector) and the name of a segment file.
  *
  *   offset  0  magic "KVRMWAL\n"        48  term of the entry before this segment
  *           8  format version (u32)     56  hard state: term, vote, commit
  *          12  header bytes (u32)       80  last checkpoint: index, term
- *          16  cluster id               96  checksum the record chain goes on from (u32)
+ *          16  cluster id               96  checksum that the record chain starts from (u32)
  *          24  node id                 100  zeros
- *          32  sequence number         508  CRC-32C of all before (u32)
+ *          32  sequence number         508  CRC-32C of bytes 0 to 507 (u32)
  *          40  index of the entry before this segment
  *
- * Integers are big-endian, 64 bits unless noted. A header is durable before the file gets its final name, so a
- * crash never leaves a damaged one.
+ * Integers are big-endian, 64 bits unless noted. A header is durable before the file gets its final name, so
+ * a crash never leaves a corrupt one.
  */
 import {
   getBigUint64,
@@ -24,7 +24,7 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { HardState } from "../raft/messages.ts";
 
-/** The unit a disk writes as a whole. Groups and headers start on its multiples. */
+/** The unit that a disk writes atomically. Groups and headers are aligned to it. */
 export const SECTOR_BYTES = 512;
 export const HEADER_BYTES: number = SECTOR_BYTES;
 
@@ -38,7 +38,7 @@ export interface WalMetadata {
   readonly nodeId: bigint;
 }
 
-/** A place in the replicated log. */
+/** A position in the replicated log. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
@@ -111,7 +111,7 @@ export function segmentName(sequence: number, firstIndex: number): string {
   return `${hex(sequence)}-${hex(firstIndex)}.wal`;
 }
 
-/** The numbers in a segment's name; `undefined` if it is not one. */
+/** Parses a segment's file name. Returns `undefined` for any other name. */
 export function parseSegmentName(
   name: string,
 ): { sequence: number; firstIndex: number } | undefined {

@@ -1,4 +1,4 @@
-/** Reads the records of one segment, and decides whether it ends as a segment may end. */
+/** Reads the records of one segment, and validates how it ends. */
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { readSeal } from "./header-seal.ts";
 import { decodePayload, isZero, readFrame } from "./record.ts";
@@ -11,14 +11,14 @@ export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
 export interface SegmentContent {
   /**
-   * The bytes from here to `end` may exist in the kernel's cache alone (see `write-anew.ts`). They are the
-   * group of the last good record, or the whole segment if that record is of the first release, which never
-   * wrote a group again.
+   * The bytes from this offset to `end` may exist only in the page cache (see `rewrite-tail.ts`). They are
+   * the group of the last good record, or the whole segment if that record was written by the first release,
+   * which never rewrote a group.
    */
   readonly unsure: number;
-  /** Where the last good record and its group's padding end. */
+  /** The end of the last good record, including its group's padding. */
   readonly goodEnd: number;
-  /** Where the next group goes: a multiple of the sector size. */
+  /** The offset of the next group, a multiple of the sector size. */
   readonly end: number;
   /** Checksum of the last record. */
   readonly chain: number;
@@ -32,7 +32,7 @@ class SegmentReader {
   readonly #visit: RecordVisitor;
   #at: number = HEADER_BYTES;
   #goodEnd: number = HEADER_BYTES;
-  /** The last good record. */
+  /** The offset of the last good record. */
   #last: number | undefined;
   groupStart: number = HEADER_BYTES;
   #chain: number;
@@ -48,7 +48,7 @@ class SegmentReader {
     return this.#last !== undefined && readSeal(this.#bytes, this.#last).kind !== "none";
   }
 
-  /** Visits records up to the first place that does not hold a good one. */
+  /** Visits records up to the first offset that does not hold a good one. */
   read(): Stop {
     for (;;) {
       if (this.#endsWithSector()) this.#skipPadding();
@@ -59,7 +59,7 @@ class SegmentReader {
         continue;
       }
       if (frame.previousCrc !== this.#chain) {
-        return this.#stop("a record does not continue the chain of checksums");
+        return this.#stop("a record does not continue the checksum chain");
       }
       if (!this.#continuesGroup(frame.groupStart)) {
         return this.#stop("a record does not belong to its group");
@@ -115,13 +115,13 @@ export interface ReadSegmentOptions {
   readonly path: string;
   /** Checksum of the record before this segment. */
   readonly chain: number;
-  /** Only the last segment may end in space not yet used, or torn. */
+  /** True for the last segment. Only it may end in unused space or a torn write. */
   readonly last: boolean;
 }
 
 /**
- * Visits the records of a segment in order. `bytes` is the whole file. Throws `CorruptionError` at the
- * first thing that no crash can explain; records before it have been visited by then.
+ * Visits the records of a segment in order. `bytes` is the whole file. Throws `CorruptionError` at the first
+ * inconsistency that a crash cannot explain, after visiting the records before it.
  */
 export function readSegment(
   bytes: Uint8Array,

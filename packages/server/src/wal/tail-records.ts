@@ -1,4 +1,4 @@
-/** Examines records after the place where reading ended, without the records before them. */
+/** Examines the records after the offset at which reading stopped, independently of the earlier records. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import type { crc32c } from "../lib/crc32c.ts";
 import { Crc32cParts, joinCrc32c } from "../lib/crc32c-parts.ts";
@@ -13,14 +13,17 @@ export class TailRecords {
   readonly #crc: typeof crc32c;
   #parts: Crc32cParts | undefined;
 
-  /** Reading ended at `start`. */
+  /** `start` is the offset at which reading stopped. */
   constructor(bytes: Uint8Array, start: number, crc: typeof crc32c) {
     this.#bytes = bytes;
     this.#start = start;
     this.#crc = crc;
   }
 
-  /** The offset of a record of a later group, which proves that everything up to `start` was durable. */
+  /**
+   * Returns the offset of a record from a later group, if any. Such a record proves that everything up to
+   * `start` was durable.
+   */
   findLaterGroup(): number | undefined {
     const bytes = this.#bytes;
     for (let at = this.#searchStart(); at + SEALED_BYTES <= bytes.length; at += 8) {
@@ -33,7 +36,8 @@ export class TailRecords {
   }
 
   /**
-   * True if a group starts at `at` after a record with checksum `chain`, even if one of its bits has changed.
+   * Reports whether a group starts at `at` following a record with checksum `chain`, even if one of its bits
+   * is flipped.
    */
   isGroupStart(at: number, chain: number): boolean {
     if (getUint32(this.#bytes, at + 4) === chain) return true;
@@ -48,7 +52,7 @@ export class TailRecords {
     return crc === getUint32(header, 0);
   }
 
-  /** Where the record at `at` ends; undefined if its length is impossible. */
+  /** Returns the end of the record at `at`, or undefined if its length is invalid. */
   endOf(at: number): number | undefined {
     if (at + SEALED_BYTES > this.#bytes.length) return undefined;
     const length = getUint32(this.#bytes, at + 8);
@@ -60,18 +64,18 @@ export class TailRecords {
     return readSeal(this.#bytes, at, this.#crc);
   }
 
-  /** True if the record `[at, end)` matches its checksum, or would with one bit changed. */
+  /** Reports whether the record `[at, end)` matches its checksum, or would with one bit flipped. */
   oneBitMends(at: number, end: number): boolean {
     return oneBitExplains(this.#bytes, at, end, this.#sums());
   }
 
-  /** Starts after the first record if its length can be trusted, because its data may look like records. */
+  /** Skips the first record if its length can be trusted, because its data may look like records. */
   #searchStart(): number {
     const end = this.endOf(this.#start);
     return end !== undefined && this.sealOf(this.#start).kind === "intact" ? end : this.#start + 8;
   }
 
-  /** True if a record was written at `at`. The data of a record with a seal may be damaged. */
+  /** Reports whether a record was written at `at`. A sealed record qualifies even if its data is corrupt. */
   #isRecord(at: number): boolean {
     const end = this.endOf(at);
     if (end === undefined) return false;

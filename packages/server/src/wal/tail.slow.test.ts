@@ -1,5 +1,6 @@
 /**
- * A log with a torn write opens, one with a changed bit is damaged. Groups are random, with many zero sectors.
+ * A log with a torn write opens, and a log with a flipped bit is corrupt. Groups are random, with many zero
+ * sectors.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,7 +13,7 @@ import { readSegment } from "./segment-reader.ts";
 import { classifyTail } from "./tail.ts";
 import { type Build, buildSegment, type BuiltSegment } from "./testing/built-segment.ts";
 
-/** Data with runs of zeros, of random bytes, and of zeros with a few others. */
+/** Returns data with runs of zeros, of random bytes, and of mostly zeros. */
 function randomData(prng: Prng): Uint8Array {
   const pieces = Array.from({ length: 1 + prng.nextInt(4) }, () => {
     const length = prng.nextInt(prng.chance(0.3) ? 3000 : 300);
@@ -30,7 +31,7 @@ function randomSegment(prng: Prng, build: Build): BuiltSegment {
   return buildSegment(groups, build);
 }
 
-/** The number of entries read and the state of the tail, or the error. */
+/** Returns the number of entries read and the state of the tail, or the error. */
 function read(bytes: Uint8Array): { count: number; tail: string } | CorruptionError {
   let count = 0;
   try {
@@ -45,7 +46,7 @@ function read(bytes: Uint8Array): { count: number; tail: string } | CorruptionEr
 }
 
 for (const build of ["this", "released"] as const) {
-  test(`whatever sectors a crash leaves out, the log opens with all before (${build} build)`, () => {
+  test(`the log opens with all earlier groups, whichever sectors a crash loses (${build} build)`, () => {
     let torn = 0;
     for (let seed = 0; seed < 1000; seed++) {
       const prng = new Prng(seed);
@@ -62,7 +63,7 @@ for (const build of ["this", "released"] as const) {
     assert.ok(torn > 300, `only ${torn} torn`);
   });
 
-  test(`a changed bit never takes an entry away in silence (${build} build)`, () => {
+  test(`a flipped bit never silently drops an entry (${build} build)`, () => {
     let lookedTorn = 0;
     for (let seed = 0; seed < 3000; seed++) {
       const prng = new Prng(seed);
@@ -80,7 +81,7 @@ for (const build of ["this", "released"] as const) {
   });
 }
 
-/** Data that look like records at every eighth byte until their checksum is computed. */
+/** Data that looks like a record at every eighth byte until its checksum is computed. */
 const lookalikes: Record<string, (data: Uint8Array, at: number) => void> = {
   "pairs of numbers": (data, at) => {
     const view = new DataView(data.buffer);
@@ -91,7 +92,7 @@ const lookalikes: Record<string, (data: Uint8Array, at: number) => void> = {
     if (at % 24 !== 0 || at + 24 > data.length) return;
     const view = new DataView(data.buffer);
     view.setUint32(at + 8, data.length / 2);
-    // The data start 40 bytes behind the record, which starts behind the header's sector.
+    // The data starts 40 bytes into the record, which starts after the header sector.
     view.setUint32(at + 12, (at + 40) % SECTOR_BYTES);
     data[at + 16] = 1;
   },
@@ -104,7 +105,7 @@ const lookalikes: Record<string, (data: Uint8Array, at: number) => void> = {
   },
 };
 
-test("the search after a torn write hashes at most a few times the bytes there, whatever they are", () => {
+test("the search after a torn write hashes at most a small multiple of the input size, for any content", () => {
   for (const [what, fill] of Object.entries(lookalikes)) {
     for (const size of [1 << 16, 1 << 18, 1 << 20]) {
       const data = new Uint8Array(size);

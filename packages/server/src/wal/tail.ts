@@ -1,10 +1,10 @@
 /**
- * Judges the bytes after the last good record of the last segment.
+ * Classifies the bytes after the last good record of the last segment.
  *
- * Space is zero before it is written, a group starts on a sector of its own, and a group is written
- * only after the one before is durable. So a crash can only leave some sectors of the *last* group
- * zero; it can neither touch earlier groups nor change bits. Everything else is damage: then records
- * that were acknowledged may be gone, and cutting them off would lose them silently.
+ * Unwritten space is zero, each group starts in a new sector, and a group is written only after the previous
+ * one is durable. A crash can therefore only leave some sectors of the *last* group zero; it cannot affect
+ * earlier groups or flip bits. Anything else is corruption: acknowledged records may be affected, and
+ * truncating the log would lose them silently.
  */
 import { crc32c } from "../lib/crc32c.ts";
 import { countZeroSectors, nextSector, SEALED_BYTES } from "./header-seal.ts";
@@ -13,15 +13,15 @@ import { SECTOR_BYTES } from "./segment-header.ts";
 import { TailRecords } from "./tail-records.ts";
 
 export type Tail =
-  /** Nothing but zeros. */
+  /** Only zeros. */
   | { readonly kind: "clean" }
-  /** The trace of a write that a crash interrupted, and that was never reported as durable. */
+  /** A partial write that was interrupted by a crash and never reported as durable. */
   | { readonly kind: "torn" }
   | { readonly kind: "damaged"; readonly reason: string };
 
-/** Where reading ended, and the last good record before it. */
+/** The offset at which reading stopped, and the last good record before it. */
 export interface Stop {
-  /** A multiple of 8 that holds no good record. */
+  /** An offset, a multiple of 8, that holds no good record. */
   readonly at: number;
   readonly reason: string;
   /** End of the last good record, without the padding of its group; `chain` is its checksum. */
@@ -29,7 +29,10 @@ export interface Stop {
   readonly chain: number;
 }
 
-/** Judges `bytes` after `stop`. `crc` computes the checksums, over at most a few times the bytes there are. */
+/**
+ * Classifies `bytes` after `stop`. `crc` computes the checksums, and hashes at most a small multiple of the
+ * input size.
+ */
 export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c = crc32c): Tail {
   const { at, reason } = stop;
   if (isZero(bytes, at, bytes.length)) return { kind: "clean" };
@@ -42,7 +45,7 @@ export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c =
   const records = new TailRecords(bytes, at, crc);
   const later = records.findLaterGroup();
   if (later !== undefined) {
-    return { kind: "damaged", reason: `${reason}, but the log goes on at ${later}` };
+    return { kind: "damaged", reason: `${reason}, but the log continues at ${later}` };
   }
   return lacksBeginning(bytes, stop, records) || lacksSector(bytes, at, records)
     ? { kind: "torn" }
@@ -50,9 +53,9 @@ export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c =
 }
 
 /**
- * True if the sector in which the next record began is lost, and the last good record only survived because it
- * ended there with zeros. It looks as if the group had ended in that sector, but then another group would
- * follow.
+ * Reports whether the sector in which the next record began was lost, and the last good record survived only
+ * because its part of that sector was all zeros. The group then appears to end in that sector, but if it had,
+ * the next sector would start a new group.
  */
 function lacksBeginning(bytes: Uint8Array, stop: Stop, records: TailRecords): boolean {
   const sector = stop.at - SECTOR_BYTES;
@@ -65,15 +68,15 @@ function lacksBeginning(bytes: Uint8Array, stop: Stop, records: TailRecords): bo
   );
 }
 
-/** True if a sector under the bad record at `at` is zero but was not written as zeros. */
+/** Reports whether a sector of the bad record at `at` is zero although it was not written as zeros. */
 function lacksSector(bytes: Uint8Array, at: number, records: TailRecords): boolean {
   const isLost = (start: number): boolean =>
     isZero(bytes, start, Math.min(start + SECTOR_BYTES, bytes.length));
-  // No record begins with a sector of zeros, and no header continues with one.
+  // A record never starts with a zero sector, and a header never continues into one.
   if (at % SECTOR_BYTES === 0 && isLost(at)) return true;
   const next = nextSector(at);
   if (at + SEALED_BYTES > next && isLost(next)) return true;
-  // So the whole header was written, though it may be damaged.
+  // At this point the whole header was written, though it may be corrupt.
   const end = records.endOf(at);
   if (end === undefined) return false;
   const seal = records.sealOf(at);

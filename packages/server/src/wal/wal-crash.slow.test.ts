@@ -1,4 +1,4 @@
-/** A short script is cut off at every operation on the disk, in every way a crash can do it. */
+/** Crashes a short script at every disk operation, with every kind of crash outcome. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
@@ -12,12 +12,12 @@ import type { TestEnv } from "./testing/wal-fixture.ts";
 
 interface Step {
   readonly entries: readonly Entry[];
-  /** Begins a new segment after the entries. */
+  /** Starts a new segment after the entries. */
   readonly cut?: true;
   readonly release?: number;
 }
 
-/** Groups of many sizes, an overwrite, cuts, a release. */
+/** Covers groups of many sizes, an overwrite, segment cuts and a release. */
 const script: readonly Step[] = [
   { entries: entries(1, 1, 1) },
   { entries: entries(2, 20, 1, 100) },
@@ -31,7 +31,7 @@ const script: readonly Step[] = [
   { entries: entries(46, 1, 4) },
 ];
 
-/** The acknowledged entries, and those that were being written when the crash came. */
+/** The acknowledged entries, and the entries in flight at the time of the crash. */
 interface Progress {
   acked: Entry[];
   inFlight: readonly Entry[];
@@ -58,7 +58,7 @@ async function runScript(env: TestEnv, fs: FaultFileSystem, progress: Progress):
 
 const isMutation = (operation: Operation): boolean => mutatingKinds.has(operation.kind);
 
-/** Counts the mutating operations of an undisturbed run. */
+/** Counts the mutating operations of a run without faults. */
 async function countOperations(): Promise<number> {
   const env = testEnv();
   let count = 0;
@@ -96,7 +96,7 @@ async function crashAt(
   });
 }
 
-/** The acknowledged log, or that log with some of the entries that were being written. */
+/** Returns the allowed outcomes: the acknowledged log, optionally with some of the in-flight entries. */
 function allowedLogs(progress: Progress): string[] {
   const logs = [progress.acked];
   for (let count = 1; count <= progress.inFlight.length; count++) {
@@ -128,7 +128,7 @@ async function verify(env: TestEnv, progress: Progress, where: string): Promise<
 }
 
 for (const how of ["before", "random", "lost", "kept"] as const) {
-  test(`nothing acknowledged is lost, whatever operation a crash cuts off (${how})`, async () => {
+  test(`nothing acknowledged is lost, whichever operation a crash interrupts (${how})`, async () => {
     const operations = await countOperations();
     assert.ok(operations > 30, `only ${operations} operations`);
     const seeds = how === "lost" || how === "kept" ? 1 : 4;
@@ -144,7 +144,7 @@ for (const how of ["before", "random", "lost", "kept"] as const) {
   });
 }
 
-test("a crash during the repair of a crash is repaired as well", async () => {
+test("the log recovers from a crash during crash recovery", async () => {
   const operations = await countOperations();
   for (let n = 0; n < operations; n++) {
     for (let second = 0; second < 4; second++) {
@@ -161,7 +161,7 @@ test("a crash during the repair of a crash is repaired as well", async () => {
   }
 });
 
-test("a torn tail is kept beside the log and reported", async () => {
+test("a torn tail is reported, and a copy is kept next to the log", async () => {
   let torn = 0;
   for (let seed = 0; seed < 40; seed++) {
     const env = testEnv();
@@ -184,7 +184,7 @@ test("a torn tail is kept beside the log and reported", async () => {
   assert.ok(torn > 5, `only ${torn} torn tails in 40 crashes`);
 });
 
-test("what an open returns is durable, though the process that wrote it never synced it", async () => {
+test("the content returned by open is durable, even if the process that wrote it never synced it", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   void wal.append({ entries: entries(1, 3, 1) }, sync);

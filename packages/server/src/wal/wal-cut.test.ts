@@ -1,11 +1,11 @@
-/** Removing old records from the disk ahead of time. */
+/** Tests the early removal of old records from the disk. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile } from "../env/file-io.ts";
 import { createWal, openWal } from "./open-wal.ts";
 import { entry, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
 
-test("after a cut, a release removes the older records only together with all entries beside them", async () => {
+test("after a cut, a release removes an older segment only once all of its entries are released", async () => {
   const env = testEnv();
   const hasSecret = async (): Promise<boolean> => {
     const names = await env.fs.readdir("wal");
@@ -28,7 +28,7 @@ test("after a cut, a release removes the older records only together with all en
   await opened.wal.close();
 });
 
-test("a cut counts as a write under way, and does not grow the segments", async () => {
+test("a cut is reported as an in-flight write, and does not increase the segment size", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   const rename = env.fs.rename.bind(env.fs);

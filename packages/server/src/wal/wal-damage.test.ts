@@ -1,4 +1,7 @@
-/** Damaged files: found, named, and never explained away as a crash when they cannot be one. */
+/**
+ * Corruption is detected and reported with its file. It is never mistaken for a torn write when a crash
+ * cannot explain it.
+ */
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import type { MemoryFileSystem } from "../env/memory-file-system.ts";
@@ -28,7 +31,7 @@ async function contentOf(fs: MemoryFileSystem, path: string): Promise<Uint8Array
   return bytes;
 }
 
-/** The entries that reading these files returns, or the error. */
+/** Returns the entries read from these files, or the error. */
 async function read(files: ReadonlyMap<string, Uint8Array>): Promise<readonly string[] | Error> {
   const env = testEnv();
   await env.fs.mkdir("wal", 0o700);
@@ -55,7 +58,7 @@ function assertPrefix(found: readonly string[], where: string): void {
   assert.deepEqual(found, original.entries.slice(0, found.length), where);
 }
 
-describe("a damaged log", () => {
+describe("a corrupt log", () => {
   before(async () => {
     const env = testEnv();
     const wal = await createWal(env, "wal", metadata, sizes);
@@ -109,7 +112,7 @@ describe("a damaged log", () => {
     }
   });
 
-  test("a flipped bit in the last group is corruption, a missing sector of it a torn write", async () => {
+  test("in the last group, a flipped bit is corruption and a missing sector is a torn write", async () => {
     const name = [...original.files.keys()].at(-1)!;
     const { lastGroup } = original;
     for (let at = lastGroup; at < lastGroup + 16; at++) {
@@ -137,7 +140,7 @@ describe("a damaged log", () => {
     }
   });
 
-  test("whatever is done to the files, no record behind the first bad one is returned", async () => {
+  test("no record after the first bad one is returned, however the files are altered", async () => {
     const prng = new Prng(2);
     const names = [...original.files.keys()];
     const mutate = (bytes: Uint8Array): Uint8Array => {
@@ -168,7 +171,7 @@ describe("a damaged log", () => {
     assert.ok(readable > 10, `only ${readable} of 600 readable`);
   });
 
-  test("random bytes behind a good header, and as a whole file, give typed errors", async () => {
+  test("random bytes after a valid header, or as a whole file, cause typed errors", async () => {
     const prng = new Prng(3);
     const name = segmentName(0, 1);
     const header = original.files.get(name)!.slice(0, 512);

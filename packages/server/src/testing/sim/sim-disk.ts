@@ -1,7 +1,8 @@
 /**
- * A machine's disk as one life of its process sees it. It can hang or be full for a while. It can fail once, and this life
- * must assume that it stays broken. Results of operations do not arrive while the process is stopped. Data of a failed write
- * stay in the kernel's cache, where the next life finds them as if they were on the disk.
+ * A machine's disk as seen by one incarnation of its process. It can stall or be full for a while. It can
+ * also fail once, after which this incarnation must assume that it stays broken. Operations do not complete
+ * while the process is paused. The data of a failed write stays in the page cache, where the next incarnation
+ * reads it as if it were on disk.
  */
 import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import {
@@ -23,7 +24,7 @@ export class SimDisk extends FaultFileSystem {
   #breaks: { readonly code: string; readonly onFailed: (operation: Operation) => void } | undefined;
   #hasFailed = false;
   #hanging: Promise<void> | undefined;
-  /** While this is true, nothing that needs room succeeds. */
+  /** While true, every operation that needs free space fails with ENOSPC. */
   isFull = false;
 
   constructor(inner: FileSystem, clock: SimClock) {
@@ -41,12 +42,12 @@ export class SimDisk extends FaultFileSystem {
     return { totalBytes: TOTAL_BYTES, freeBytes: this.isFull ? 0 : TOTAL_BYTES };
   }
 
-  /** Makes the next change fail with this code; `onFailed` gets the failed operation. */
+  /** Makes the next mutating operation fail with this code. `onFailed` receives that operation. */
   break(code: string, onFailed: (operation: Operation) => void): void {
     this.#breaks = { code, onFailed };
   }
 
-  /** Changes and syncs that begin in this time wait for its end. */
+  /** Stalls the disk: mutations and syncs that start within this duration block until it ends. */
   hang(durationMs: number): void {
     const hanging = this.#clock.sleep(durationMs).then(() => {
       if (this.#hanging === hanging) this.#hanging = undefined;
@@ -54,7 +55,7 @@ export class SimDisk extends FaultFileSystem {
     this.#hanging = hanging;
   }
 
-  /** Cancels a failure that has not happened yet. */
+  /** Cancels a pending failure. */
   mend(): void {
     this.#breaks = undefined;
   }

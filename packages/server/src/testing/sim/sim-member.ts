@@ -1,6 +1,6 @@
 /**
  * One simulated machine: a disk that survives crashes, and the member that runs on it. Each run of the
- * member's process is one life.
+ * member's process is one incarnation.
  */
 import type { PasswordHashing } from "../../auth/passwords.ts";
 import { DiskRoom } from "../../env/disk-room.ts";
@@ -28,13 +28,13 @@ export interface SimMemberOptions {
   readonly prng: Prng;
   readonly settings: MemberSettings;
   readonly founding: FoundingOptions;
-  /** Disk writes take up to this long. */
+  /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
   /** See `SimTime.createClock`. */
   readonly readingMs: number;
-  /** Applying an entry takes up to this long. */
+  /** The maximum time that applying an entry takes. */
   readonly applyMs: number;
-  /** Plants the fault of `ForgetfulFileSystem`. */
+  /** Injects the fault of `NoWalSyncFileSystem`. */
   readonly forgetsWal: boolean;
   readonly report: (event: string) => void;
   /** Called for a violation, which ends the run. */
@@ -48,11 +48,11 @@ interface Life {
   stopping: boolean;
 }
 
-/** Time that a member has to stop when it is told to, or when its disk has failed. */
+/** The time within which a member must stop after a shutdown request or a disk failure. */
 const STOP_MS = 15_000;
 const REPAIR_MS = 1_000;
 
-/** Passwords are not hashed, because hashing takes a thread, whose timing no seed controls. */
+/** Passwords are not hashed, because hashing runs on another thread, whose timing the seed cannot control. */
 const PLAIN_PASSWORDS: PasswordHashing = {
   hash: async (password) => password,
   matches: async (password, hash) => password === hash,
@@ -75,7 +75,7 @@ export class SimMember {
     });
   }
 
-  /** The member as clients use it; undefined while it is not running. */
+  /** The member's client API, or undefined while it is not running. */
   get api(): MemberPort | undefined {
     const member = this.#life?.member;
     return member === undefined ? undefined : MemberApi.forClients(member);
@@ -89,17 +89,17 @@ export class SimMember {
     return this.#life !== undefined;
   }
 
-  /** True while it is stopping in good order. */
+  /** True during a graceful shutdown. */
   get isStopping(): boolean {
     return this.#life?.stopping === true;
   }
 
-  /** True if it will not be started again, for example because it was removed from the cluster. */
+  /** True if the member will never restart, for example because it was removed from the cluster. */
   get isGone(): boolean {
     return this.#stoppedForGood;
   }
 
-  /** Resolves when the process can act: not while it is paused, and never if it dies. */
+  /** Resolves when the process can run. Waits while it is paused, and never resolves if it dies. */
   async whenIdle(): Promise<void> {
     await this.#life?.clock.whenIdle();
   }
@@ -129,8 +129,8 @@ export class SimMember {
   }
 
   /**
-   * The machine loses power. Some of the data that was not synced is lost, and nothing that the process
-   * awaited happens.
+   * Simulates a power failure. Some unsynced data is lost, and nothing that the process was awaiting
+   * completes.
    */
   crash(): void {
     const life = this.#life;
@@ -143,7 +143,7 @@ export class SimMember {
     this.#disk.crash("random", prng);
   }
 
-  /** Crashes the member, which is never started again. */
+  /** Crashes the member permanently. */
   retire(): void {
     this.crash();
     this.#stoppedForGood = true;
@@ -154,7 +154,7 @@ export class SimMember {
     this.#life?.clock.pause(durationMs);
   }
 
-  /** Acts like SIGTERM: the member stops in good order, in limited time, and is then started again. */
+  /** Acts like SIGTERM: the member must shut down gracefully within a time limit, and is then restarted. */
   shutDown(handOver: boolean, restartMs: number): void {
     const life = this.#life;
     const member = life?.member;
@@ -172,18 +172,18 @@ export class SimMember {
     );
   }
 
-  /** The disk completes nothing for a while. */
+  /** Stalls the disk for this duration. */
   hangDisk(durationMs: number): void {
-    this.#options.report(`${this.name}'s disk hangs for ${durationMs.toFixed(0)} ms`);
+    this.#options.report(`${this.name}'s disk stalls for ${durationMs.toFixed(0)} ms`);
     this.#life?.disk.hang(durationMs);
   }
 
-  /** Disk writes take up to this long, unless the disk hangs. */
+  /** The maximum latency of a disk write, unless the disk is stalled. */
   get diskLatencyMs(): number {
     return this.#options.diskLatencyMs;
   }
 
-  /** The member must outlive this. */
+  /** Makes the disk full for this duration. The member must survive that. */
   fillDisk(durationMs: number): void {
     const disk = this.#life?.disk;
     if (disk === undefined) return;
@@ -194,20 +194,20 @@ export class SimMember {
     });
   }
 
-  /** Makes the next write fail. A member must end after a failed write to its log. */
+  /** Makes the next write fail. A member must exit after a failed WAL write. */
   breakDisk(): void {
     const life = this.#life;
     if (life === undefined) return;
     life.disk.break("EIO", ({ kind, path }) => {
       this.#options.report(`${this.name}: ${kind} ${path} fails`);
       if (path.endsWith(".wal") && kind !== "unlink") {
-        this.#expectEnd(life, "goes on after a failed write");
+        this.#expectEnd(life, "keeps running after a failed write");
       }
     });
   }
 
   /**
-   * Cancels a planned failure. If the disk has failed already, the member crashes, as it may not have
+   * Cancels a pending disk failure. If the disk has already failed, crashes the member, which may not have
    * noticed yet.
    */
   mendDisk(): void {
@@ -233,7 +233,7 @@ export class SimMember {
     this.#disk.kill();
   }
 
-  /** Ends the process, and starts it again after a while. */
+  /** Terminates the process and restarts it after a delay. */
   #restartAfter(life: Life, delayMs: number): void {
     if (this.#life !== life) return;
     this.#ended(life);
@@ -287,8 +287,8 @@ export class SimMember {
   }
 
   /**
-   * The membership has changed since this member was added, so it cannot start. An operator would begin
-   * again.
+   * Abandons a member that cannot start because the membership has changed since it was added. An operator
+   * would start over.
    */
   #giveUp(life: Life): void {
     this.#life = undefined;
@@ -333,7 +333,7 @@ class SimLog implements Log {
 
   error(msg: string, fields?: LogFields): void {
     this.#line("error", msg, fields);
-    // Simulated disks never damage synced data, so the store must have lost the record.
+    // Simulated disks never corrupt synced data, so the store must have lost the record.
     if (msg.includes("record is damaged")) this.#onViolation(new Error(`${this.#name}: ${msg}`));
   }
 

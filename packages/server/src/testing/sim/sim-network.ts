@@ -1,6 +1,6 @@
 /**
- * A network that loses, delays, duplicates and reorders messages, and cuts links in one direction or both.
- * Messages under way to a member that dies are lost. Every message is encoded and decoded on its way.
+ * A network that drops, delays, duplicates and reorders messages, and disconnects links in one direction or
+ * both. In-flight messages to a member that dies are lost. Every message is encoded and decoded in transit.
  */
 import type {
   LeaseTimeToLiveRequest,
@@ -16,7 +16,7 @@ import type { Message, NodeId } from "../../raft/messages.ts";
 import type { SimClock } from "./sim-clock.ts";
 
 export interface NetworkFaults {
-  /** Share of messages lost, and share delivered twice. */
+  /** The fractions of messages that are dropped and that are delivered twice. */
   readonly loss: number;
   readonly duplicate: number;
   readonly delayMinMs: number;
@@ -33,9 +33,9 @@ export interface SimNode {
   readonly leaderPriority: number;
 }
 
-/** A peer that has been silent for longer counts as disconnected. */
+/** A peer that has been unresponsive for longer than this is considered disconnected. */
 const SILENCE_MS = 5_000;
-/** A sender waits longer for the answer to a snapshot. */
+/** A snapshot has a longer response timeout than other requests. */
 const SNAPSHOT_TIMEOUT_MS = 30_000;
 
 export class SimNetwork {
@@ -43,7 +43,7 @@ export class SimNetwork {
   readonly #prng: Prng;
   readonly #clock: SimClock;
   readonly #nodes = new Map<NodeId, SimNode>();
-  /** Cut links, one way: "from>to". */
+  /** The disconnected links, one per direction: "from>to". */
   readonly #cuts = new Set<string>();
 
   constructor(prng: Prng, clock: SimClock) {
@@ -93,7 +93,7 @@ export class SimNetwork {
       this.#clock.setTimer(this.delayMs(), () => {
         const node = this.#nodes.get(to);
         if (node?.clock.isAlive !== true || this.isCut(from, to)) return;
-        // A process that is stopped or busy receives the message afterwards.
+        // A process that is paused or busy receives the message later.
         node.clock.defer(() => this.#arrive(node, from, to, deliver));
       });
     }
@@ -106,13 +106,16 @@ export class SimNetwork {
     deliver(node.host);
   }
 
-  /** The number of chunks that arrive before the connection breaks; all of them if it does not break. */
+  /**
+   * Returns the number of chunks that arrive before the connection breaks, or all of them if it does not
+   * break.
+   */
   chunksDelivered(from: NodeId, to: NodeId, chunks: number): number {
     if (this.isCut(from, to)) return 0;
     return this.#prng.nextFloat() < this.faults.loss * 2 ? this.#prng.nextInt(chunks + 1) : chunks;
   }
 
-  /** Tells a removed member that it was removed, as the peer port does. */
+  /** Notifies a removed member of its removal, as the peer port does. */
   #turnAway(from: NodeId, removed: NodeId): void {
     this.#clock.setTimer(this.delayMs(), () => {
       const node = this.#nodes.get(removed);
@@ -122,7 +125,7 @@ export class SimNetwork {
     });
   }
 
-  /** Waits on the clock of a member. */
+  /** Sleeps on a member's clock. */
   pause(of: NodeId, durationMs: number): Promise<void> {
     return (this.#nodes.get(of)?.clock ?? this.#clock).sleep(durationMs);
   }
@@ -148,8 +151,8 @@ export class SimTransport implements Transport {
   }
 
   /**
-   * Returns the messages to members that are down, because there is no connection to them. The sender does
-   * not know that a link is cut.
+   * Sends the messages, and returns those addressed to members that are down and so have no connection. The
+   * sender cannot detect a partition.
    */
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
@@ -160,7 +163,7 @@ export class SimTransport implements Transport {
       }
       const bytes = Buffer.from(encodeMessage(message));
       // A real stream delivers at most once. Raft tolerates duplicates, but a duplicate proposal would be
-      // carried out twice.
+      // applied twice.
       const once = message.type === "MsgProp";
       this.#network.carry(
         this.#id,
@@ -182,7 +185,7 @@ export class SimTransport implements Transport {
     await this.#ask(to, receive, SNAPSHOT_TIMEOUT_MS);
   }
 
-  /** Yields the chunks as they arrive. If the connection breaks, the receiver learns of it much later. */
+  /** Yields the chunks as they arrive. If the connection breaks, the receiver detects it only after a timeout. */
   async *#replay(to: NodeId, chunks: readonly Buffer[]): AsyncIterable<Uint8Array> {
     const whole = this.#network.chunksDelivered(this.#id, to, chunks.length);
     for (const chunk of chunks.slice(0, whole)) {
@@ -218,7 +221,10 @@ export class SimTransport implements Transport {
     return this.activeSince(id) === undefined ? undefined : KVORUM_VERSION;
   }
 
-  /** Call it for everything that arrives from a peer. A peer that has dialled us can be answered. */
+  /**
+   * Call this for everything received from a peer. Once a peer has dialed this member, it can be responded
+   * to.
+   */
   meet(id: NodeId): void {
     this.#peers.add(id);
     const now = this.#clock.monotonicMs();
@@ -248,13 +254,10 @@ export class SimTransport implements Transport {
     return Promise.resolve();
   }
 
-  /**
-   * Sends a request and resolves with its answer. If either is lost, the sender learns of it after a
-   * timeout.
-   */
+  /** Sends a request and resolves to its response. If either is lost, rejects after a timeout. */
   #ask<T>(to: NodeId, request: (host: PeerHost) => Promise<T>, timeoutMs = SILENCE_MS): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#clock.setTimer(timeoutMs, () => reject(new Error("no answer")));
+      this.#clock.setTimer(timeoutMs, () => reject(new Error("no response")));
       this.#network.carry(this.#id, to, (host) => {
         const answer = (settle: () => void): void => this.#network.carry(to, this.#id, settle);
         request(host).then(

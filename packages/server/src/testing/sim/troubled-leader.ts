@@ -1,7 +1,7 @@
 /**
- * The last fault of a run, in a cluster that is well otherwise: the leader's disk hangs, or its process stands
- * still. Soon another member must lead, and writes must go on before the trouble is over. A client that is alive
- * must keep its lease, even if it knows only the member whose disk hangs.
+ * The last fault of a run, injected into an otherwise healthy cluster: the leader's disk stalls, or its
+ * process is paused. Another member must soon become leader, and writes must resume before the stall ends. A
+ * live client must keep its lease, even if its only endpoint is the member with the stalled disk.
  */
 import { EtcdError, EtcdErrors, LeaseGrantRequest, PutRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
@@ -11,7 +11,7 @@ import type { SimMember } from "./sim-member.ts";
 
 export interface TroubledLeaderOptions {
   readonly trouble: "disk" | "process";
-  /** The members that work and reach each other. */
+  /** The healthy members, which can all reach each other. */
   readonly members: readonly SimMember[];
   readonly clock: SimClock;
   readonly history: History;
@@ -20,15 +20,15 @@ export interface TroubledLeaderOptions {
 
 const ELECTION_TIMEOUT_MS = 1_000;
 /**
- * Election timeouts until another member leads. If the process stands still, two followers may campaign at the
- * same time, and neither wins at first.
+ * The number of election timeouts allowed for a new leader to emerge. If the process is paused, two followers
+ * may campaign at the same time and split the vote.
  */
 const PATIENCE = { disk: 2, process: 6 };
 const TROUBLE_MS = 9_000;
 const KEEP_ALIVE_MS = 100;
-/** The clients of a run do not get that far. */
+/** Higher than any value number that the workload's clients reach. */
 const VALUES_MIN = 1_000_000_000;
-/** Writes to the disks of the others, one after the other, until one of them leads. */
+/** The number of sequential disk writes that the other members need to elect a leader. */
 const ELECTION_WRITES = 8;
 
 export class TroubledLeader {
@@ -43,11 +43,14 @@ export class TroubledLeader {
     this.#others = members.filter((each) => each !== this.#leader);
   }
 
-  /** False if the others are no quorum, or if the leader has handed over lately and so may wait longer. */
+  /**
+   * False if the other members are not a quorum, or if the leader has recently transferred leadership and may
+   * therefore back off.
+   */
   get isPossible(): boolean {
     const leader = this.#leader?.member;
     if (leader === undefined || leader.succession.counts.disk > 0) return false;
-    // A disk that was full a moment ago may still raise the NOSPACE alarm during the trial.
+    // A disk that was recently full may still raise the NOSPACE alarm during this test.
     if (this.#options.members.some(({ member }) => member?.disk.isShort === true)) return false;
     const voters = leader.core.members.filter(({ isLearner }) => !isLearner);
     const left = this.#others.filter(({ member }) => member?.isLearner === false);
@@ -58,7 +61,7 @@ export class TroubledLeader {
     const { clock, trouble } = this.#options;
     const leader = this.#leader!;
     const friend = trouble === "disk" ? leader : this.#others[0]!;
-    // An earlier fault may have left any of them too little space for writes, which has its own checks.
+    // An earlier fault may have left a member too low on space for writes. That case has its own checks.
     for (const other of this.#others) if ((await this.#grant(other)) === undefined) return;
     const lease = await this.#grant(friend);
     if (lease === undefined) return;
@@ -66,7 +69,8 @@ export class TroubledLeader {
     if (trouble === "disk") leader.hangDisk(TROUBLE_MS);
     else leader.pause(TROUBLE_MS);
     const renewing = this.#keepAlive(friend, lease, endMs);
-    // Without a write, nobody would notice the disk. A write that only the leader's process knows is lost with it.
+    // A disk stall goes undetected without a write. A paused leader gets none, because a write known only to
+    // it would be lost.
     const noticed = trouble === "disk" ? this.#write(1, this.#others[0]!) : undefined;
     const next = await this.#nextLeader();
     await Promise.all([noticed, this.#write(2, next)]);
@@ -79,12 +83,13 @@ export class TroubledLeader {
     const slowestWriteMs = Math.max(...this.#others.map(({ diskLatencyMs }) => diskLatencyMs));
     await clock.sleep(PATIENCE[trouble] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs);
     const next = this.#others.find(({ member }) => member?.isLeader === true);
-    if (next === undefined) throw new Violation(`nobody leads instead of ${this.#leader?.name}`);
-    report(`${next.name} leads instead of ${this.#leader?.name}`);
+    if (next === undefined)
+      throw new Violation(`no member replaced ${this.#leader?.name} as leader`);
+    report(`${next.name} replaced ${this.#leader?.name} as leader`);
     return next;
   }
 
-  /** Undefined if there is no space for writes. */
+  /** Grants a lease. Resolves to undefined if the cluster is out of space. */
   async #grant({ api }: SimMember): Promise<bigint | undefined> {
     const { clock, history } = this.#options;
     const sentMs = clock.monotonicMs();
@@ -108,7 +113,7 @@ export class TroubledLeader {
         history.keepAlives.push({ lease, sentMs, ttlSeconds });
       } catch (error) {
         const isGone = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
-        if (isGone) throw new Violation("a lease ended although its client was alive");
+        if (isGone) throw new Violation("a lease expired although its client was alive");
         history.fail(error);
       }
       await clock.sleep(KEEP_ALIVE_MS);

@@ -1,6 +1,6 @@
 /**
- * Clients of a simulated cluster. Each makes one request after the other, to random members, and records
- * the responses. If the member dies, the request is never answered. The client continues after a while,
+ * The clients of a simulated cluster. Each sends sequential requests to random members and records the
+ * responses. If the member dies, the request never gets a response, and the client continues after a timeout
  * without knowing the outcome.
  */
 import {
@@ -55,7 +55,7 @@ export class Workload {
     this.#options = options;
   }
 
-  /** Resolves when all clients have ended. */
+  /** Resolves when all clients have finished. */
   async run(clients: number): Promise<void> {
     const loops: Promise<void>[] = [];
     for (let client = 0; client < clients; client++) loops.push(this.#client());
@@ -64,7 +64,7 @@ export class Workload {
     await Promise.all(loops);
   }
 
-  /** Clients end after their current request. */
+  /** Makes each client stop after its current request. */
   stop(): void {
     this.#running = false;
   }
@@ -99,7 +99,7 @@ export class Workload {
     await this.#write(requestText, api.put(request));
   }
 
-  /** Records the outcome of a write, as the client is told. */
+  /** Records the outcome of a write as reported to the client. */
   async #write(
     requestText: string,
     answer: Later<{ readonly header?: ResponseHeader | undefined }>,
@@ -173,7 +173,10 @@ export class Workload {
     if (revision > 0) await this.#patiently(api.compact(CompactionRequest.create({ revision })));
   }
 
-  /** Watches for a while, from a revision near the present, past or future; then again on another member. */
+  /**
+   * Repeatedly opens a watch on a random member, starting slightly before or after the current revision, and
+   * closes it after a while.
+   */
   async #watcher(): Promise<void> {
     const { prng, clock } = this.#options;
     while (this.#running) {
@@ -226,7 +229,7 @@ export class Workload {
     });
   }
 
-  /** Holds a lease on a key, keeps it alive for a while, then lets it run out or revokes it. */
+  /** Attaches a key to a lease, keeps the lease alive for a while, then lets it expire or revokes it. */
   async #leaseHolder(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
@@ -276,13 +279,16 @@ export class Workload {
     }
   }
 
-  /** Purges keys, and has the members cut their logs and rewrite their stores while faults strike. */
+  /**
+   * Purges keys, and makes the members truncate their logs and rewrite their stores while faults are
+   * injected.
+   */
   async #purger(): Promise<void> {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 4_000);
       const api = await this.#arrive();
-      // A late purge would spoil the check of the history.
+      // A purge after the workload stops would invalidate the history check.
       if (api === undefined || this.#isStopped()) continue;
       await this.#patiently(this.#purge(api)).catch((error: unknown) => history.fail(error));
     }
@@ -327,7 +333,7 @@ export class Workload {
     return all[prng.nextInt(all.length)]?.api;
   }
 
-  /** The member that a request reaches. If the member is paused, the request waits until it runs again. */
+  /** Picks a random member for a request. If the member is paused, waits until it resumes. */
   async #arrive(): Promise<MemberPort | undefined> {
     const { members, prng } = this.#options;
     const all = members();
