@@ -1,4 +1,4 @@
-/** Reads a whole log without changing it. */
+/** Reads a whole log without modifying it. */
 import type { FileSystem } from "../env/file-system.ts";
 import { EMPTY } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -12,15 +12,15 @@ import type { LogPosition, SegmentHeader, WalMetadata } from "./segment-header.t
 import { readSegment } from "./segment-reader.ts";
 import type { SegmentContent } from "./segment-reader.ts";
 
-/** The content of the log: everything a member needs to go on from where it stopped. */
+/** The content of the log: everything that a member needs to resume where it stopped. */
 export interface WalContent {
   readonly metadata: WalMetadata;
   readonly hardState: HardState;
   /** The entry before the first of `entries`. */
   readonly previous: LogPosition;
-  /** Without overwritten entries. Includes entries below the checkpoint that are still in the log. */
+  /** Excludes overwritten entries. Includes entries below the checkpoint that are still in the log. */
   readonly entries: Entry[];
-  /** All entries up to here were durable in the engine. */
+  /** All entries up to this position were durable in the storage engine. */
   readonly checkpoint: LogPosition;
 }
 
@@ -34,14 +34,13 @@ export interface ReadSegmentInfo extends SegmentFile {
 export interface WalReading {
   readonly content: WalContent;
   readonly segments: readonly ReadSegmentInfo[];
-  /** The last segment's file. */
+  /** The content of the last segment file. */
   readonly lastBytes: Uint8Array;
 }
 
 /**
- * Rejects with `WalError` `wal/not-found` if there is no segment, and with `CorruptionError` for
- * anything that a crash cannot explain. A torn tail of the last segment is left out and reported in
- * its `content.tail`.
+ * Rejects with `WalError` `wal/not-found` if there is no segment, and with `CorruptionError` for anything
+ * that a crash cannot explain. A torn tail of the last segment is omitted and reported in its `content.tail`.
  */
 export async function readWal(fs: FileSystem, directory: string): Promise<WalReading> {
   const files = await listSegments(fs, directory);
@@ -75,7 +74,10 @@ function readRecords(
   });
 }
 
-/** A header repeats the state of the log before it; any difference means that files do not belong together. */
+/**
+ * A header repeats the state of the log before it, so any mismatch means that the files do not belong
+ * together.
+ */
 function verifyHeader(
   file: SegmentFile,
   header: SegmentHeader,
@@ -84,15 +86,15 @@ function verifyHeader(
 ): void {
   const problem =
     header.sequence !== file.sequence || header.previous.index + 1 !== file.firstIndex
-      ? "the header does not match the name"
+      ? "the header does not match the file name"
       : before === undefined
         ? undefined
         : header.chain !== before.content.chain
-          ? "the segment does not continue the chain of checksums"
+          ? "the segment does not continue the checksum chain"
           : !sameMetadata(header.metadata, before.header.metadata)
             ? "the segment belongs to another member"
             : !sameState(header, log)
-              ? "the header contradicts the segment before"
+              ? "the header is inconsistent with the previous segment"
               : undefined;
   if (problem !== undefined) throw new CorruptionError(file.path, 0, problem);
 }

@@ -29,7 +29,7 @@ test("a new log opens empty, with its metadata", async () => {
   await opened.wal.close();
 });
 
-test("what was appended is read back, over several opens and segments", async () => {
+test("appended records are read back across reopens and segments", async () => {
   const env = testEnv();
   let wal = await createWal(env, "wal", metadata, sizes);
   const expected: Entry[] = [];
@@ -49,7 +49,7 @@ test("what was appended is read back, over several opens and segments", async ()
   await wal.close();
 });
 
-test("types and binary data of entries survive", async () => {
+test("entry types and binary data round-trip", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   const data = new Uint8Array(600).map((_, at) => at);
@@ -62,7 +62,7 @@ test("types and binary data of entries survive", async () => {
   await opened.wal.close();
 });
 
-test("an entry voids what it overwrites, also in an earlier segment", async () => {
+test("an entry discards the entries that it overwrites, even in an earlier segment", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 60, 1, 40) }, sync);
@@ -152,7 +152,7 @@ test("calls made while a group is written share the next one and resolve in orde
   await wal.close();
 });
 
-test("a state appended without sync costs no write and goes out with the next group", async () => {
+test("a hard state appended without sync causes no write and is flushed with the next group", async () => {
   const env = testEnv();
   let writes = 0;
   const fs = new FaultFileSystem(env.fs, (operation) => {
@@ -171,7 +171,7 @@ test("a state appended without sync costs no write and goes out with the next gr
   await opened.wal.close();
 });
 
-test("a marker that waited does not undo a snapshot that overtook it", async () => {
+test("a deferred checkpoint does not undo a later snapshot", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   await wal.append({ entries: entries(1, 5, 1) }, sync);
@@ -194,7 +194,7 @@ test("a group larger than a segment is written whole", async () => {
   await opened.wal.close();
 });
 
-test("the first failed write poisons the log for ever", async () => {
+test("the first failed write poisons the log permanently", async () => {
   for (const code of ["EIO", "ENOSPC"]) {
     const env = testEnv();
     const fs = new FaultFileSystem(env.fs);
@@ -228,7 +228,7 @@ test("short writes are continued", async () => {
   await opened.wal.close();
 });
 
-test("too much waiting is refused, and the log lives on", async () => {
+test("appends are rejected while the queue is full, and the log stays usable", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, { ...sizes, queueBytesMax: 1000 });
   const accepted = wal.append({ entries: [entry(1, 1, "z".repeat(2000))] }, sync);
@@ -240,7 +240,7 @@ test("too much waiting is refused, and the log lives on", async () => {
   await assert.rejects(wal.append({}, sync), { name: "WalError", code: "wal/closed" });
 });
 
-test("creating over a log, and opening none, are refused", async () => {
+test("creating an existing log and opening a missing one are rejected", async () => {
   const env = testEnv();
   await env.fs.mkdir("wal", 0o700);
   await assert.rejects(openWal(env, "wal"), { code: "wal/not-found" });
@@ -257,7 +257,7 @@ test("a directory that others may read causes a warning", async (t) => {
   assert.equal(warn.mock.calls[0]?.arguments[0], "check file permission");
 });
 
-test("a log can start behind a restored snapshot", async () => {
+test("a log can start after a restored snapshot", async () => {
   const env = testEnv();
   const start = { position: { index: 77, term: 3 }, hardState: { term: 3, vote: 0n, commit: 77 } };
   const wal = await createWal(env, "wal", metadata, { ...sizes, start });
@@ -268,7 +268,7 @@ test("a log can start behind a restored snapshot", async () => {
   await opened.wal.close();
 });
 
-test("a missing segment and a foreign one are corruption", async () => {
+test("a missing segment or one from another log is corruption", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   for (let at = 0; at < 30; at++) {
@@ -287,7 +287,7 @@ test("a missing segment and a foreign one are corruption", async () => {
   await assert.rejects(openWal(env, "wal"), CorruptionError);
 });
 
-test("a dump shows every record with its place", async () => {
+test("a dump shows every record with its position", async () => {
   const env = testEnv();
   const wal = await createWal(env, "wal", metadata, sizes);
   const hardState = { term: 1, vote: 5n, commit: 1 };
@@ -300,7 +300,7 @@ test("a dump shows every record with its place", async () => {
   assert.deepEqual(items, ["segment", "entry@512", "entry@576", "hardState@640"]);
 });
 
-test("random scripts with random reopens agree with a plain model", async () => {
+test("random operations with random reopens match a simple model", async () => {
   for (let seed = 0; seed < 10; seed++) {
     const prng = new Prng(seed);
     const env = testEnv();

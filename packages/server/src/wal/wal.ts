@@ -1,13 +1,13 @@
 /**
- * The write-ahead log keeps what a member must not forget. Entries, the hard state and markers are encoded when
- * they are appended, and go to disk in groups: while one group is being written, new records collect in the
- * next, which is then one write, durable on return (`O_DSYNC`; measured about a tenth faster than a write and
- * an fdatasync, which need two trips to the thread pool).
+ * The write-ahead log, which holds a member's durable Raft state. Entries, the hard state and markers are
+ * encoded when they are appended, and written with group commit: while one group is being written, new
+ * records accumulate in the next. Each group is a single write that is durable on return (`O_DSYNC`). That
+ * measured about 10% faster than a write followed by an fdatasync, which takes two trips to the thread pool.
  *
  *   append → [ filling group ] → [ group being written ] → durable → callers resolved in order
  *
- * The first failed write poisons the log for ever: after a failed sync the kernel may have dropped the
- * data and call the next sync a success, so nothing that follows could be trusted.
+ * The first failed write poisons the log permanently. After a failed sync, the kernel may drop the data and
+ * report success for the next sync, so nothing written afterward could be trusted.
  */
 import type { Clock, Log } from "../env/env.ts";
 import { assert, fail } from "../lib/assert.ts";
@@ -20,28 +20,29 @@ import type { LogHead } from "./group.ts";
 import type { SegmentChain } from "./segment-chain.ts";
 import type { LogPosition } from "./segment-header.ts";
 
-/** A sync that takes longer is worth a warning. */
+/** A sync that takes longer than this logs a warning. */
 const SLOW_WRITE_MS = 1000;
 
 export interface WalAppend {
-  /** A received snapshot replaces the log: earlier entries are void, and `entries` follow it. */
+  /** A received snapshot that replaces the log. Earlier entries are discarded, and `entries` follow it. */
   readonly snapshot?: LogPosition | undefined;
-  /** The first may overwrite earlier ones; the others follow without a gap. */
+  /** Consecutive entries. The first may overwrite existing ones. */
   readonly entries?: readonly Entry[] | undefined;
   readonly hardState?: HardState | undefined;
-  /** All entries up to here are durable in the engine. */
+  /** All entries up to this position are durable in the storage engine. */
   readonly checkpoint?: LogPosition | undefined;
 }
 
 export interface AppendOptions {
   /**
-   * True: the call resolves when the records are durable. False, allowed without entries and snapshot: the
-   * records go to disk with the next durable append or at `close`, and may be lost until then.
+   * If true, the call resolves when the records are durable. If false, the records are written with the next
+   * durable append or on `close`, and may be lost until then. False is not allowed with entries or a
+   * snapshot.
    */
   readonly sync: boolean;
 }
 
-/** A group of records on its way to the disk. */
+/** An in-flight write of a group of records. */
 export interface WalWrite {
   /** Index of the last entry that the log holds once the group is written. */
   readonly lastIndex: number;
@@ -66,16 +67,16 @@ export class Wal {
   readonly #parts: WalParts;
   #filling: Group;
   #spare: Group;
-  /** The log up to the last group that is durable. */
+  /** The state of the log as of the last durable group. */
   #durable: LogHead;
-  /** Waits for the next durable append. */
+  /** Deferred until the next durable append. */
   #lazyHardState: HardState | undefined;
   #lazyCheckpoint: LogPosition | undefined;
   #writing: Promise<void> | undefined;
   #underWay: WalWrite | undefined;
   #releasing: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
-  /** True if the next group is to begin a new segment. */
+  /** True if the next group must start a new segment. */
   #isCutDue = false;
   #closed = false;
 
@@ -86,25 +87,25 @@ export class Wal {
     this.#durable = parts.head;
   }
 
-  /** The last entry handed in. */
+  /** The position of the last appended entry. */
   get last(): LogPosition {
     return this.#filling.head.last;
   }
 
-  /** What the disk has not confirmed yet: the same object until it does. `undefined` while nothing waits for it. */
+  /** The in-flight write, or `undefined` if there is none. Returns the same object until that write completes. */
   get underWay(): WalWrite | undefined {
     return this.#underWay;
   }
 
-  /** Why the log takes nothing more; `undefined` while it works. */
+  /** The error that poisoned the log, or `undefined` if it is healthy. */
   get failure(): Error | undefined {
     return this.#failure;
   }
 
   /**
-   * Adds records in this order: snapshot, entries, hard state, checkpoint. They are encoded before
-   * the call returns, so buffers may be reused. Resolves in the order of the calls. Rejects with
-   * `WalError`; after `wal/failed` the process must end.
+   * Adds records in this order: snapshot, entries, hard state, checkpoint. They are encoded before the call
+   * returns, so buffers may be reused. Calls resolve in order. Rejects with `WalError`; after `wal/failed`
+   * the process must exit.
    */
   append(records: WalAppend, options: AppendOptions): Promise<void> {
     const refusal = this.#refusal();
@@ -121,8 +122,8 @@ export class Wal {
   }
 
   /**
-   * Removes segments that hold nothing above `index`. The caller has made everything up to there
-   * durable elsewhere. At most the current segment's worth of older entries stays.
+   * Removes the segments that hold no entries above `index`. The caller must have made everything up to that
+   * index durable elsewhere. At most one segment's worth of older entries remains.
    */
   release(index: number): Promise<void> {
     const release = this.#releasing.then(async () => {
@@ -139,8 +140,8 @@ export class Wal {
   }
 
   /**
-   * Begins a new segment. Resolves to the index that `release` needs in order to remove every record that was durable
-   * at the call. Entries up to that index may still be uncommitted.
+   * Starts a new segment. Resolves to the index to pass to `release` to remove every record that was durable
+   * at the time of the call. Entries up to that index may still be uncommitted.
    */
   async cut(): Promise<number> {
     const { chain } = this.#parts;
@@ -152,12 +153,12 @@ export class Wal {
     return Math.max(...chain.segments.map(({ previousIndex }) => previousIndex));
   }
 
-  /** Removes the copies that starts have kept of segments with a torn tail. The log never reads them. */
+  /** Removes the copies of torn segments that were kept at startup. The log never reads them. */
   removeBroken(): Promise<void> {
     return this.#parts.chain.removeBroken();
   }
 
-  /** Writes what is waiting and closes the files. Idempotent. Later calls reject. */
+  /** Flushes pending records and closes the files. Idempotent. Later appends are rejected. */
   async close(): Promise<void> {
     if (this.#closed) return;
     const hasMore = this.#lazyHardState !== undefined || this.#lazyCheckpoint !== undefined;
@@ -172,7 +173,7 @@ export class Wal {
     if (this.#failure !== undefined) return this.#failure;
     if (this.#closed) return new WalError("wal/closed", "the write-ahead log is closed");
     if (this.#filling.length > this.#parts.queueBytesMax) {
-      const waiting = `${this.#filling.length} bytes wait to be written`;
+      const waiting = `${this.#filling.length} bytes are waiting to be written`;
       return new WalError("wal/overloaded", `the write-ahead log is overloaded: ${waiting}`);
     }
     return undefined;
@@ -195,15 +196,15 @@ export class Wal {
     if (records.snapshot !== undefined) group.addSnapshot(records.snapshot);
     if (records.entries !== undefined) addEntries(group, records.entries);
     if (hardState !== undefined) group.addHardState(hardState);
-    // A snapshot may have overtaken a checkpoint that waited.
+    // A snapshot may have superseded a deferred checkpoint.
     if (checkpoint !== undefined && checkpoint.index > group.head.checkpoint.index) {
       group.addCheckpoint(checkpoint);
     }
   }
 
-  /** Writes group after group until nothing waits. Never rejects; errors go to the waiters. */
+  /** Writes groups until none is pending. Never rejects; errors are passed to the waiters. */
   async #writeGroups(): Promise<void> {
-    // Other appends of this turn join the first group.
+    // Let other appends from the current synchronous run join the first group.
     await Promise.resolve();
     while (this.#filling.waiters.length > 0) {
       const group = this.#swap();
@@ -223,7 +224,7 @@ export class Wal {
     this.#writing = undefined;
   }
 
-  /** Closes the filling group and starts the next one behind it. */
+  /** Closes the filling group and starts the next one. */
   #swap(): Group {
     const group = this.#filling;
     this.#filling = this.#spare;
@@ -237,7 +238,7 @@ export class Wal {
     const { clock, chain, observe } = this.#parts;
     if (this.#isCutDue) {
       this.#isCutDue = false;
-      // A disk that hangs here holds up all appends, so a leader must notice it.
+      // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
       this.#underWay = { lastIndex: group.head.last.index };
       await chain.cut(this.#durable);
       this.#underWay = undefined;

@@ -1,6 +1,4 @@
-/**
- * The disk refuses a write, but the kernel's cache keeps it: a start must not mistake the cache for the disk.
- */
+/** A write fails, but its data stays in the page cache. Startup must not mistake the cache for the disk. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFile } from "../env/memory-file-system.ts";
@@ -14,7 +12,7 @@ import { buildSegment } from "./testing/built-segment.ts";
 import { entries, metadata, sizes, summary, sync, testEnv } from "./testing/wal-fixture.ts";
 import type { TestEnv } from "./testing/wal-fixture.ts";
 
-/** The `n`-th operation that changes the disk fails: data stay in the cache, names do not change. */
+/** Fails the `n`-th mutating operation. Its data stays in the cache, and directory entries do not change. */
 function failAt(n: number): FaultPlan {
   let seen = 0;
   return ({ kind }) => {
@@ -24,7 +22,7 @@ function failAt(n: number): FaultPlan {
   };
 }
 
-/** The operator learns which file failed. */
+/** The error must name the file that failed. */
 function assertDiskFailed(error: unknown): void {
   assert.ok(error instanceof Error);
   if (error.name !== "WalError") return assert.match(error.message, /^EIO: /);
@@ -32,7 +30,7 @@ function assertDiskFailed(error: unknown): void {
   assert.match(String(error.cause), /EIO/);
 }
 
-/** Appends the rest of `steps`, without the entries that the log has already. */
+/** Appends the rest of `steps`, skipping the entries that the log already has. */
 async function goOn(env: TestEnv, fs: FaultFileSystem, steps: readonly Entry[][]): Promise<void> {
   const world = { ...env, fs };
   const wal = (await hasWal(fs, "wal"))
@@ -48,7 +46,7 @@ async function goOn(env: TestEnv, fs: FaultFileSystem, steps: readonly Entry[][]
 const steps = [entries(1, 3, 1), entries(4, 9, 1, 300), entries(13, 9, 1, 400), entries(22, 1, 1)];
 const all = summary(steps.flat());
 
-test("data that a failed write left in the cache is on the disk before the log goes on", async () => {
+test("data that a failed write left in the cache is persisted before the log accepts appends", async () => {
   const env = testEnv();
   const fs = new FaultFileSystem(env.fs);
   const wal = await createWal({ ...env, fs }, "wal", metadata, sizes);
@@ -66,7 +64,7 @@ test("data that a failed write left in the cache is on the disk before the log g
   await again.wal.close();
 });
 
-test("two failures, wherever they strike, and then a lost cache lose nothing acknowledged", async () => {
+test("no acknowledged entry is lost after any two failures followed by a cache loss", async () => {
   let failures = 0;
   for (let first = 0; first < 60; first++) {
     for (const second of [0, 1, 2, 3, 5, 8, 13]) {
@@ -89,7 +87,7 @@ test("two failures, wherever they strike, and then a lost cache lose nothing ack
   assert.ok(failures > 300, `only ${failures} failures`);
 });
 
-test("a torn tail that could not be cut at once leaves nothing behind", async () => {
+test("a torn tail whose first truncation failed leaves no stale data", async () => {
   for (let n = 0; n < 12; n++) {
     for (let seed = 0; seed < 10; seed++) {
       const env = testEnv();
@@ -111,7 +109,7 @@ test("a torn tail that could not be cut at once leaves nothing behind", async ()
   }
 });
 
-test("a log of the first release, which went on after a failed write, is written anew", async () => {
+test("a log from the first release, which continued after a failed write, is rewritten", async () => {
   const env = testEnv();
   const data = [1, 2, 3].map((index) => new Uint8Array(700).fill(index));
   const { bytes } = buildSegment([[data[0]!], [data[1]!], [data[2]!]], "released");

@@ -1,11 +1,11 @@
 /**
- * After a failed write or sync the kernel may keep the data in its cache and treat it as written. The next
- * start then reads it from the cache, but no sync brings it to the disk any more: only another write does.
+ * After a failed write or sync, the kernel may keep the data in the page cache and mark it clean. The next
+ * start then reads the data from the cache, but no sync will flush it to disk; only rewriting it does.
  *
- * Only the last group can be in this state: each group is durable before the next one begins, and a start
- * writes the last group again before it appends to the log. The zeros after that group are on the disk, because
- * a file gets its name only when all of it is durable. To keep it so, a file with a torn tail is replaced
- * rather than changed.
+ * Only the last group can be in this state: each group is durable before the next one begins, and startup
+ * rewrites the last group before appending to the log. The zeros after that group are on disk, because a file
+ * gets its final name only once all of it is durable. To preserve this invariant, a file with a torn tail is
+ * replaced rather than modified in place.
  */
 import type { File, FileSystem } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
@@ -14,9 +14,9 @@ import { BROKEN_SUFFIX } from "./segment-files.ts";
 import type { ReadSegmentInfo } from "./wal-reader.ts";
 
 /**
- * Opens a segment for durable writes and writes its last group again. It takes the group from `bytes`, the file
- * as it was read, because a second read might return something else. A crash meanwhile does no harm, because
- * the new bytes equal the old ones.
+ * Opens a segment for durable writes and rewrites its last group. The group is taken from `bytes`, the file
+ * as it was read, because a second read might return different data. A crash during the rewrite is harmless,
+ * because the new bytes equal the old ones.
  */
 export async function openDurably(
   fs: FileSystem,
@@ -31,8 +31,8 @@ export async function openDurably(
 }
 
 /**
- * Replaces the segment by a file with zeros after the last good record, and keeps a copy of the old file for
- * inspection. Changes `bytes`, the file as it was read, in the same way.
+ * Replaces the segment with a file that is zeroed after the last good record, and keeps a copy of the old
+ * file for inspection. Zeroes `bytes`, the file as it was read, in the same way.
  */
 export async function cutTornTail(
   fs: FileSystem,

@@ -1,4 +1,4 @@
-/** Segments in memory, as this build writes them and as the first release did. */
+/** Builds in-memory segments in the format of this build or of the first release. */
 import { putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { Group, type LogHead } from "../group.ts";
@@ -13,13 +13,13 @@ export interface BuiltSegment {
   readonly lastGroup: number;
   readonly end: number;
   readonly entries: number;
-  /** In all groups but the last. */
+  /** The number of entries in all groups but the last. */
   readonly entriesBefore: number;
 }
 
 const ROOM_BYTES = 8192;
 
-/** A segment with an entry for each of the data, and zeros behind the last group. */
+/** Builds a segment with one entry per data element, followed by zeros after the last group. */
 export function buildSegment(
   groups: readonly (readonly Uint8Array[])[],
   build: Build,
@@ -50,7 +50,8 @@ export function buildSegment(
 }
 
 /**
- * Turns a group into one of the first release, which wrote zeros instead of seals; returns its last checksum.
+ * Converts a group to the format of the first release, which wrote zeros instead of seals. Returns its last
+ * checksum.
  */
 function unseal(group: Uint8Array, chain: number): number {
   let last = chain;
