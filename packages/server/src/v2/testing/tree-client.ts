@@ -1,4 +1,4 @@
-/** A tree over a simulated member, with short calls for tests. */
+/** A `KeyTree` on a simulated member, with shorthand methods for tests. */
 import assert from "node:assert/strict";
 import type { MemberPort } from "../../member/ports.ts";
 import { type KeyPort, KeyTree } from "../keys/key-tree.ts";
@@ -20,7 +20,7 @@ export class TreeClient {
     return new TreeClient(member, member.port);
   }
 
-  /** Another client of the same member, some of whose requests the test answers. */
+  /** Returns another client of the same member, with some of its requests stubbed by the test. */
   with(replaced: Partial<KeyPort>, port: MemberPort = this.member.port): TreeClient {
     return new TreeClient(this.member, {
       range: (request) => port.range(request),
@@ -58,13 +58,13 @@ export class TreeClient {
   }
 }
 
-/** `path=value`, or `path/[…]` with what is in the directory. */
+/** Formats a node as `path=value`, or a directory as `path/[…]` with its children. */
 function outline({ key = "", value, dir, nodes = [] }: TreeNode): string {
   if (dir !== true) return `${key}=${value}`;
   return `${key}/[${nodes.map(outline).join(" ")}]`;
 }
 
-/** For `assert.rejects`. */
+/** Returns a matcher for `assert.rejects`. */
 export function refuses(code: number, about: string): (error: unknown) => boolean {
   return (error) => {
     assert.ok(error instanceof TreeError, String(error));

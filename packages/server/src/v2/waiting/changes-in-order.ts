@@ -4,15 +4,15 @@ import type { MemberPort } from "../../member/ports.ts";
 import { type KeyChange, RangeChanges } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
-/** The changes of several ranges of keys, one revision after the other. */
+/** Merges the changes of several key ranges in revision order. */
 export class ChangesInOrder {
   readonly #ranges: RangeChanges[] = [];
   #news = createDeferred<void>();
   #isClosed = false;
 
   /**
-   * Begins with the revision `from`. Leaves out what the client may not read, and throws an `EtcdError` if nothing
-   * remains.
+   * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if
+   * none remains.
    */
   constructor(member: MemberPort, ranges: readonly WatchedRange[], from: number) {
     const onNews = (): void => this.#news.resolve();
@@ -29,14 +29,14 @@ export class ChangesInOrder {
   }
 
   /**
-   * Resolves once changes up to `revision` have begun to arrive. Rejects with a `TreeError` if the oldest ones are
-   * no longer known.
+   * Resolves once the changes up to `revision` have started to arrive. Rejects with a `TreeError` if the
+   * oldest ones have been removed from the history.
    */
   async begin(revision: number): Promise<void> {
     await this.#until(() => this.#hasAll(revision) || this.#next() !== Infinity || undefined);
   }
 
-  /** All changes that the next revision has made in the ranges; undefined after `close`. */
+  /** Resolves to all changes of the next revision in the ranges, or to undefined after `close`. */
   next(): Promise<KeyChange[] | undefined> {
     return this.#until(() => {
       const revision = this.#next();
@@ -55,14 +55,17 @@ export class ChangesInOrder {
     return Math.min(...this.#ranges.map(({ nextRevision }) => nextRevision));
   }
 
-  /** Ranges that are behind are asked to say how far they are. */
+  /**
+   * Reports whether every range has caught up to `revision`, and requests a progress notification from those
+   * that have not.
+   */
   #hasAll(revision: number): boolean {
     const behind = this.#ranges.filter(({ through }) => through < revision);
     for (const range of behind) range.ask();
     return behind.length === 0;
   }
 
-  /** Calls `find` again after each piece of news, until it returns something. Undefined after `close`. */
+  /** Calls `find` after each update until it returns a value. Resolves to undefined after `close`. */
   async #until<T>(find: () => T | undefined): Promise<T | undefined> {
     while (!this.#isClosed) {
       this.#news = createDeferred();

@@ -2,7 +2,7 @@ import { EtcdError, RangeRequest } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import { keysBelow, parentOf, prefixesOf } from "../keys/paths.ts";
 
-/** The directories as a revision has left them. A directory ends with the last key in it. */
+/** The state of the directories at one revision. A directory ceases to exist when its last key is deleted. */
 export class DirectoriesAt {
   readonly #member: Pick<MemberPort, "range">;
   readonly #revision: number;
@@ -13,7 +13,10 @@ export class DirectoriesAt {
     this.#revision = revision;
   }
 
-  /** The keys in a directory, its marker included, but none above two. Two if the client may not know it. */
+  /**
+   * Counts the keys in a directory, including its marker, up to a maximum of two. Returns two if the
+   * directory cannot be read.
+   */
   count(path: string): Promise<number> {
     let count = this.#counts.get(path);
     if (count === undefined) {
@@ -23,7 +26,7 @@ export class DirectoriesAt {
     return count;
   }
 
-  /** The uppermost node that has ended together with a deleted one. */
+  /** Returns the topmost node that was removed together with the deleted node at `path`. */
   async topOf(path: string): Promise<string> {
     let top = path;
     for (let at = parentOf(path); at !== "" && (await this.count(at)) === 0; at = parentOf(at)) {
@@ -42,7 +45,7 @@ export class DirectoriesAt {
       }
       return Math.min(count, 2);
     } catch (error) {
-      // The revision may be compacted, and the client may have no right to read the directory.
+      // The revision may be compacted, or the client may lack permission to read the directory.
       if (error instanceof EtcdError) return 2;
       throw error;
     }

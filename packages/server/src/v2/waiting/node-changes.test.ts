@@ -4,7 +4,7 @@ import { Event, Event_EventType, KeyValue, RangeResponse } from "@kvorum/proto";
 import { nodeChanges } from "./node-changes.ts";
 import { WatchedPath } from "./watched-path.ts";
 
-test("a large directory that ends is one change, and lets other requests through", async () => {
+test("removing a large directory is one change, and yields to other requests", async () => {
   const changes = Array.from({ length: 1200 }, (_none, at) => {
     const kv = KeyValue.create({ key: Buffer.from(`/dir/${at}`), modRevision: 9 });
     return { event: Event.create({ type: Event_EventType.DELETE, kv }), isExpiry: false };

@@ -1,4 +1,4 @@
-/** Turns the changes of a revision into changes of the nodes that a client watches. */
+/** Converts the key changes of a revision into changes of the nodes that a client watches. */
 import { Event_EventType, type KeyValue } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import { hasNewTime, isSilent } from "../keys/lease-id.ts";
@@ -9,22 +9,22 @@ import { nodeAt, type WatchedPath } from "./watched-path.ts";
 export interface NodeChange {
   readonly path: string;
   readonly revision: number;
-  /** Whether the node is a directory, or was one until it ended. */
+  /** True if the node is a directory, or was one before it was removed. */
   readonly isDirectory: boolean;
-  /** The key that shows the node; undefined if the node has ended. */
+  /** The key that represents the node after the change, or undefined if the node was removed. */
   readonly now?: KeyValue | undefined;
-  /** The node before the change; undefined if it is new, or no longer known. */
+  /** The node before the change. Undefined if the node is new or its previous version is unavailable. */
   readonly before?: { readonly kv: KeyValue; readonly isDirectory: boolean } | undefined;
-  /** True if the end of a lease has ended the node. */
+  /** True if the node was removed because its lease expired. */
   readonly isExpiry: boolean;
 }
 
-/** Changes gone through between looks at other requests. */
+/** The number of changes processed before yielding to the event loop. */
 const CHANGES_IN_TURN = 500;
 
 /**
- * `changes` are all of a revision. A directory that has ended is one node, whatever was in it. `pause` gives the event
- * loop a turn.
+ * `changes` must be all the changes of one revision. A removed directory is reported as one node, regardless
+ * of its contents. `pause` yields to the event loop.
  */
 export async function nodeChanges(
   changes: readonly KeyChange[],
@@ -47,12 +47,15 @@ export async function nodeChanges(
   return all.filter((node) => watched.shows(node.path) && !isAside(node, all));
 }
 
-/** True for a key that was deleted with the directory that it was in. */
+/** Reports whether the key was deleted as part of this removed directory. */
 function endedWith({ path }: NodeChange, { event }: KeyChange): boolean {
   return event.type === Event_EventType.DELETE && nodeAt(event.kv!).path.startsWith(`${path}/`);
 }
 
-/** Undefined if the key has only another time to live, or marks a directory that was or is there without it. */
+/**
+ * Returns undefined if only the key's TTL changed, or if the key is the marker of a directory that exists
+ * without it.
+ */
 async function nodeOf(
   { event, isExpiry }: KeyChange,
   directories: DirectoriesAt,
@@ -71,7 +74,10 @@ async function nodeOf(
   return { path: top, revision, isDirectory, now: isDeletion ? undefined : kv, before, isExpiry };
 }
 
-/** A text may give way to a directory of the same name, or the other way round. The first key shows a directory. */
+/**
+ * Merges two changes of one path, as when a value replaces a directory of the same name or vice versa. A
+ * directory is represented by its first key.
+ */
 function joined(one: NodeChange | undefined, other: NodeChange): NodeChange {
   if (one === undefined) return other;
   const [shown, hidden] =
@@ -79,7 +85,7 @@ function joined(one: NodeChange | undefined, other: NodeChange): NodeChange {
   return { ...shown, before: shown.before ?? hidden.before };
 }
 
-/** True for a directory that was only marked to stay when the last node in it ended. */
+/** Reports whether the change only adds a marker that keeps a directory alive after its last node was removed. */
 function isAside({ path, isDirectory, now }: NodeChange, all: readonly NodeChange[]): boolean {
   return isDirectory && now !== undefined && all.some((other) => other.path.startsWith(`${path}/`));
 }

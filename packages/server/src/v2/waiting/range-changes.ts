@@ -1,6 +1,7 @@
 /**
- * The changes of one range of keys, from a revision on, in order: first from the member's history, as far as
- * they are compacted, and then from a watch. A reader that is slow holds both up, and misses nothing.
+ * Streams the changes of one key range in order, starting at a revision. Compacted changes come from the
+ * member's history, and later ones from a watch. A slow reader applies backpressure to both and misses
+ * nothing.
  */
 import {
   ChangesRequest,
@@ -19,17 +20,17 @@ import type { MemberPort, WatchStreamPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
-/** So many changes, with so many bytes, may wait for the reader, and the rest of the last revision. */
+/** The limits on the changes buffered for the reader. The rest of the last revision may exceed them. */
 const WAITING_MAX = 1000;
 const WAITING_BYTES_MAX = 1024 * 1024;
 
 export interface KeyChange {
   readonly event: Event;
-  /** True if the end of a lease has deleted the key. */
+  /** True if the key was deleted because its lease expired. */
   readonly isExpiry: boolean;
 }
 
-/** Only a change from the history comes with its origin. */
+/** Only changes read from the history have revision metadata. */
 interface Change {
   readonly event: Event;
   readonly origin?: Origin;
@@ -39,7 +40,7 @@ export interface RangeChangesOptions {
   readonly member: MemberPort;
   readonly range: WatchedRange;
   readonly from: number;
-  /** Called when there may be more to read, or a failure. */
+  /** Called when more changes may be available, or on failure. */
   readonly onNews: () => void;
 }
 
@@ -72,18 +73,21 @@ export class RangeChanges {
     return this.#through;
   }
 
-  /** The revision of the next change; Infinity if none has arrived. Throws if none will. */
+  /** The revision of the next change, or Infinity if none is buffered. Throws if the stream has failed. */
   get nextRevision(): number {
     if (this.#failure !== undefined) throw this.#failure;
     return this.#waiting[0]?.event.kv!.modRevision ?? Infinity;
   }
 
-  /** Lets `through` reach the newest revision soon, even if nothing changes. It must not lie before the first one. */
+  /**
+   * Requests a progress notification, so that `through` soon reaches the current revision even without
+   * changes. The current revision must not be before the start revision.
+   */
   ask(): void {
     this.#stream.requestProgress();
   }
 
-  /** The changes of a revision, which must be the next. */
+  /** Removes and returns the changes of `revision`, which must be the next revision. */
   take(revision: number): KeyChange[] {
     const end = this.#waiting.findIndex(({ event }) => event.kv!.modRevision > revision);
     const changes = this.#waiting.splice(0, end < 0 ? Infinity : end);
@@ -106,7 +110,10 @@ export class RangeChanges {
     this.#taken?.resolve();
   }
 
-  /** A revision that is not complete does not count: the reader cannot take it. */
+  /**
+   * The buffer is not considered full until it holds a complete revision, because the reader cannot take a
+   * partial one.
+   */
   get #isFull(): boolean {
     const isLong = this.#waiting.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
     return isLong && this.nextRevision <= this.#through;
@@ -117,7 +124,10 @@ export class RangeChanges {
     this.#waitingBytes += bytesOf(change.event);
   }
 
-  /** The member notes who made a revision only after it has told the watchers. So this comes later than an event. */
+  /**
+   * The member records a revision's metadata only after notifying the watchers, so this must be called later
+   * than the event's delivery.
+   */
   #isExpiry(revision: number): boolean {
     return this.#options.member.history.isExpiry(revision);
   }
@@ -138,7 +148,8 @@ export class RangeChanges {
     const { events, canceled, compactRevision, cancelReason, header } = response;
     if (compactRevision > 0) {
       this.#readPast()
-        // Changes that are left were removed meanwhile. Asked again, the history says how far back it reaches now.
+        // The remaining changes were removed during the read. On a retry, the history reports its new oldest
+        // revision.
         .catch((error: unknown) => (isCompacted(error) ? this.#readPast() : Promise.reject(error)))
         .catch((error: unknown) => this.#fail(error));
       return true;
@@ -148,7 +159,7 @@ export class RangeChanges {
       return true;
     }
     for (const event of events) this.#add({ event });
-    // A response has whole revisions.
+    // A response contains only whole revisions.
     this.#through = events.at(-1)?.kv!.modRevision ?? header!.revision;
     this.#options.onNews();
     return !this.#isFull;

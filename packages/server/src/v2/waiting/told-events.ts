@@ -1,4 +1,4 @@
-/** Changes of nodes as v2's clients are told of them. */
+/** Converts node changes into the events of the etcd v2 API. */
 import type { KeyValue } from "@kvorum/proto";
 import { changedAt, directoryNode, indexes, textNode } from "../keys/change.ts";
 import type { Lifetime } from "../keys/lifetimes.ts";
@@ -8,7 +8,7 @@ import type { NodeChange } from "./node-changes.ts";
 
 const IN_ORDER = /\/\d{20}$/;
 
-/** Returns the time to live that a node with this lease shows. */
+/** Returns the TTL to report for a node with this lease. */
 export type LifetimeOf = (lease: bigint) => Lifetime;
 
 export function eventsOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf): TreeEvent[] {
@@ -16,8 +16,9 @@ export function eventsOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf)
 }
 
 /**
- * One event for all changes of a revision. Clients that wait go on after its index, so several events with the same
- * index would be lost on them. It names the deepest directory that has all that changed.
+ * Combines all changes of a revision into one event. A waiting client resumes after the event's index, so it
+ * would miss further events with the same index. The event names the deepest directory that contains all the
+ * changes.
  */
 export function eventOfAll(changes: readonly NodeChange[], lifetimeOf: LifetimeOf): [TreeEvent] {
   const [first, ...others] = changes as readonly [NodeChange, ...NodeChange[]];
@@ -47,7 +48,7 @@ function eventOf(change: NodeChange, lifetimeOf: LifetimeOf): TreeEvent {
   };
 }
 
-/** The store does not tell how a value was written. But only a POST gives such names. */
+/** The store does not record how a value was written, but only a POST generates in-order key names. */
 function actionOf({ path, now, isExpiry }: NodeChange): Action {
   if (now !== undefined) return now.version === 1 && IN_ORDER.test(path) ? "create" : "set";
   return isExpiry ? "expire" : "delete";

@@ -34,7 +34,7 @@ async function open(): Promise<Fixture> {
 }
 
 interface Reader {
-  /** The next events, as `action path=value@index`. */
+  /** Returns the next events as `action path=value@index`. */
   read(count?: number): Promise<string[]>;
   close(): void;
 }
@@ -64,7 +64,7 @@ function describe({ action, node }: TreeEvent): string {
   return `${action} ${node.key ?? ""}${content}@${node.modifiedIndex}`;
 }
 
-test("a wait ends with the first change of its node, however the key is spelled", async () => {
+test("a wait returns the first change of its node, for any spelling of the key", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   const waits = [await wait(fixture, "/a"), await wait(fixture, "/a/b"), await wait(fixture, "/")];
@@ -78,7 +78,7 @@ test("a wait ends with the first change of its node, however the key is spelled"
   assert.equal(fixture.watch.watchable.counts.streams, 0);
 });
 
-test("a recursive wait sees what is below, but not what is hidden there", async () => {
+test("a recursive wait sees descendants, except hidden ones", async () => {
   const fixture = await open();
   const below = await wait(fixture, "/a", { recursive: true });
   const byName = await wait(fixture, "/a/_b", { recursive: true });
@@ -91,7 +91,7 @@ test("a recursive wait sees what is below, but not what is hidden there", async 
   assert.deepEqual(await byName.read(), ["set /a/_b/c=1@2"]);
 });
 
-test("nothing is missed by a client that goes on after the last index", async () => {
+test("a client that resumes after the last index misses nothing", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   t.put("/a/x", "1");
@@ -113,7 +113,7 @@ function putAll({ watch }: Fixture, ...keys: readonly string[]): void {
   txn.end();
 }
 
-test("a revision with several changes is one event for the directory that has them all", async () => {
+test("a revision with several changes is one event on their common directory", async () => {
   const fixture = await open();
   const options = { recursive: true };
   const waits = [
@@ -130,7 +130,7 @@ test("a revision with several changes is one event for the directory that has th
   stream.close();
 });
 
-test("a directory ends with the last key in it, and everybody in it is told", async () => {
+test("deleting a directory's last key removes the directory and notifies all watchers inside it", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   putAll(fixture, "/a/b/x", "/a/b/y/z", "a/c");
@@ -149,7 +149,7 @@ test("a directory ends with the last key in it, and everybody in it is told", as
   waits[2]!.close();
 });
 
-test("a directory that is only marked to stay is not what changed", async () => {
+test("a marker that only keeps a directory alive is not reported as a change", async () => {
   const fixture = await open();
   const first = await wait(fixture, "/", { recursive: true });
   putAll(fixture, "/a/", "/a/x");
@@ -159,7 +159,7 @@ test("a directory that is only marked to stay is not what changed", async () => 
   assert.deepEqual(await second.read(), ["set /b/@3"]);
 });
 
-test("a key that goes with its lease expires", async () => {
+test("a key deleted with its lease is reported as expired", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   t.put("/a", "1");
@@ -181,7 +181,7 @@ test("a slow reader of a stream misses nothing", async () => {
   stream.close();
 });
 
-/** A history of the keys `/a` and `b`, as a member would read it after a compaction. */
+/** Stubs a history of the keys `/a` and `b`, as a member would read it after a compaction. */
 function scriptHistory({ member }: Fixture, reachRevision: number): void {
   const all = ["/a", "b", "/a", "b"].map((key, place) => ({ key, modRevision: place + 2 }));
   member.history.changes = async function* ({ key, fromRevision, toRevision }) {
@@ -197,7 +197,7 @@ function scriptHistory({ member }: Fixture, reachRevision: number): void {
   };
 }
 
-test("what is compacted comes from the history, and what follows from a watch", async () => {
+test("compacted changes come from the history, and later ones from a watch", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
@@ -209,7 +209,7 @@ test("what is compacted comes from the history, and what follows from a watch", 
   stream.close();
 });
 
-test("a wait from before the history is refused, and leaves nothing open", async () => {
+test("a wait from before the retained history is rejected and leaves no watch open", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
@@ -220,7 +220,7 @@ test("a wait from before the history is refused, and leaves nothing open", async
   assert.equal(fixture.watch.watchable.counts.streams, 0);
 });
 
-test("a wait is refused if the history that it needs goes while it begins", async () => {
+test("a wait is rejected if the history that it needs is removed while it starts", async () => {
   const fixture = await open();
   const { t } = fixture.watch;
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
@@ -240,7 +240,7 @@ test("a wait is refused if the history that it needs goes while it begins", asyn
   await assert.rejects(wait(fixture, "/a", { waitIndex: 3 }), { code: 401, about, index: 5 });
 });
 
-test("a wait that cannot go on ends with the reason", async () => {
+test("a wait that cannot continue fails with the cause", async () => {
   const fixture = await open();
   const sinks: WatchSink[] = [];
   const openStream = fixture.member.openWatchStream.bind(fixture.member);
@@ -255,7 +255,7 @@ test("a wait that cannot go on ends with the reason", async () => {
   events.close();
 });
 
-test("a client watches the keys that it may read, and at least one of them", async () => {
+test("a client watches only the keys that it may read, and must be allowed at least one", async () => {
   const fixture = await open();
   const { member, watch } = fixture;
   const allowed = new Set(["/a/", "a/"]);

@@ -1,4 +1,4 @@
-/** `wait=true`: the next change of a node, or with `stream=true` all of them. */
+/** Implements `wait=true`, which returns the next change of a node, or all changes with `stream=true`. */
 import { EtcdError } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import type { KeyClock } from "../keys/key-tree.ts";
@@ -14,11 +14,14 @@ export interface WaitOptions {
   readonly path: string;
   readonly recursive: boolean;
   readonly stream: boolean;
-  /** The first revision that counts; 0 for the next one. */
+  /** The first revision to report, or 0 for the next revision. */
   readonly waitIndex: number;
 }
 
-/** Resolves once it is certain that no event is missing. Rejects with a `TreeError` if some are. */
+/**
+ * Resolves once it is certain that no event is missing from the history. Rejects with a `TreeError`
+ * otherwise.
+ */
 export async function waitForEvents(
   member: MemberPort,
   clock: KeyClock,
@@ -47,7 +50,7 @@ export async function waitForEvents(
   return { [Symbol.asyncIterator]: events, close: () => changes.close() };
 }
 
-/** Only the leader knows how long leases last. Without one, events don't say it. */
+/** Only the leader knows the remaining TTL of leases. If there is no leader, events omit it. */
 async function lifetimesIn(
   changes: readonly NodeChange[],
   lifetimes: Lifetimes,

@@ -1,4 +1,4 @@
-/** A client watches a node, and maybe all nodes below it. */
+/** The node that a client watches, optionally with all of its descendants. */
 import { type KeyRange, type KeyValue, toKeyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import {
@@ -12,7 +12,10 @@ import {
 } from "../keys/paths.ts";
 
 export interface WatchedRange extends KeyRange {
-  /** A directory ends with the last key in it. Otherwise, its content is nothing to those who watch it alone. */
+  /**
+   * True for the contents of a non-recursively watched directory. Only deletions matter there, because
+   * deleting the last key removes the directory.
+   */
   readonly deletionsOnly: boolean;
 }
 
@@ -25,7 +28,7 @@ export class WatchedPath {
     this.#isRecursive = isRecursive;
   }
 
-  /** The keys that may change the watched nodes. */
+  /** The key ranges whose changes may affect the watched nodes. */
   get ranges(): WatchedRange[] {
     const path = this.#path;
     const below = prefixesOf(path).map((prefix) => ({
@@ -41,8 +44,9 @@ export class WatchedPath {
   }
 
   /**
-   * False for nodes that no path leads to, and for hidden ones: they are told only to those who watch them by name.
-   * The end of a directory is told to all who watch anything in it.
+   * Reports whether a change of this node is visible to the watcher. Nodes without a valid path are not.
+   * Hidden nodes are visible only to clients that watch them by name. The removal of a directory is visible
+   * to every watcher of anything inside it.
    */
   shows(path: string): boolean {
     const names = path.slice(this.#path.length).split("/").slice(1);
@@ -51,7 +55,7 @@ export class WatchedPath {
   }
 }
 
-/** The node that a key belongs to. */
+/** Returns the node that a key belongs to. */
 export function nodeAt({ key }: Pick<KeyValue, "key">): { path: string; isMarker: boolean } {
   const text = bytesToKey(key).replace(/^(?!\/)/, "/");
   const isMarker = text.endsWith("/");
