@@ -1,11 +1,11 @@
 /**
- * Reads a YAML file into texts, lists and maps that know their lines. A text without quotes is kept as
- * written: whether `on`, `010` or `1.10` is a name, a number or a boolean depends on the setting.
+ * Parses a YAML file into strings, lists and maps with line numbers. An unquoted scalar is kept as written,
+ * because whether `on`, `010` or `1.10` is a string, a number or a boolean depends on the setting.
  */
 import type { Document, isAlias, isMap, isScalar, isSeq, Node, parseDocument, YAMLMap } from "yaml";
 import { ValueError } from "../lib/value-error.ts";
 
-/** The YAML library. Loading it takes longer than most other parts of a start. */
+/** The YAML library, injected because loading it is one of the slowest parts of startup. */
 export interface Yaml {
   readonly parseDocument: typeof parseDocument;
   readonly isAlias: typeof isAlias;
@@ -28,16 +28,16 @@ export interface YamlEntry {
 
 const NULL_WORDS: ReadonlySet<string> = new Set(["", "~", "null", "Null", "NULL"]);
 const MERGE_KEY = "<<";
-/** Matches the markers, comments and white space that may follow a file's only document. */
+/** Matches the markers, comments and whitespace that may follow a file's only document. */
 const NOTHING = /^(?:(?:---|\.\.\.)?[ \t]*(?:#.*)?(?:\n|$))*$/;
 
-/** Replaces messages of the library that would not help an operator. */
+/** Replacements for library error messages that would not help an operator. */
 const REASONS: Readonly<Record<string, string>> = {
-  MULTILINE_IMPLICIT_KEY: 'this is no setting; write "name: value", and "#" before a remark',
-  MULTIPLE_DOCS: "a second document begins here, and only one is read",
+  MULTILINE_IMPLICIT_KEY: 'not a valid setting; write "name: value", or start a comment with "#"',
+  MULTIPLE_DOCS: "a second YAML document starts here, but only one is supported",
 };
 
-/** Throws `ValueError`, which begins with path and line, if the text is not valid YAML. */
+/** Throws a `ValueError` prefixed with the path and line if the text is not valid YAML. */
 export function readYaml(path: string, text: string, yaml: Yaml): YamlValue {
   return new YamlReader(path, text, yaml).read();
 }
@@ -47,10 +47,7 @@ class YamlReader {
   readonly #text: string;
   readonly #yaml: Yaml;
   readonly #document: Document.Parsed;
-  /**
-   * Each node is read only once: aliases may repeat large parts, and even refer to a part that contains
-   * them.
-   */
+  /** Each node is converted only once, because aliases may repeat large subtrees or even form cycles. */
   readonly #known = new Map<Node, YamlValue>();
 
   constructor(path: string, text: string, yaml: Yaml) {
@@ -84,7 +81,7 @@ class YamlReader {
     if (this.#yaml.isAlias(node)) {
       const target = node.resolve(this.#document);
       if (target !== undefined) return this.#valueOf(target);
-      throw this.#error(node.range?.[0] ?? 0, `there is no anchor &${node.source}`);
+      throw this.#error(node.range?.[0] ?? 0, `undefined anchor &${node.source}`);
     }
     if (this.#yaml.isMap<Node, Node | null>(node)) {
       const entries: YamlEntry[] = [];
@@ -125,7 +122,7 @@ class YamlReader {
   }
 }
 
-/** The entries of a map, or of a list of maps, whose first has precedence. */
+/** Returns the entries of a map, or of a list of maps in which earlier maps take precedence. */
 function mapsIn(value: YamlValue): readonly YamlEntry[] {
   if (value.kind === "map") return value.entries;
   return value.kind === "list" ? [...value.items].reverse().flatMap(mapsIn) : [];

@@ -1,4 +1,4 @@
-/** Describes a member beyond etcd's status: its release, its certificates, and how new its data is. */
+/** Member details beyond etcd's status: its release, its certificates, and how recent its data is. */
 import type { AboutMember, RefusedMember } from "@kvorum/proto";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Member } from "../member/member.ts";
@@ -26,15 +26,19 @@ export function aboutMember(
 
 export function aboutMetrics({ version, clusterVersion, certificates }: AboutMember): Family[] {
   return [
-    gauge("kvorum_server_version", "1 with the release of Kvorum that this member is.", [
-      [labels({ server_version: version }), 1],
-    ]),
-    gauge("kvorum_cluster_version", "1 with the lowest release of Kvorum among the members.", [
-      [labels({ cluster_version: clusterVersion }), 1],
-    ]),
+    gauge(
+      "kvorum_server_version",
+      "The Kvorum release that this member runs, as a label with the value 1.",
+      [[labels({ server_version: version }), 1]],
+    ),
+    gauge(
+      "kvorum_cluster_version",
+      "The lowest Kvorum release among the members, as a label with the value 1.",
+      [[labels({ cluster_version: clusterVersion }), 1]],
+    ),
     gauge(
       "kvorum_certificate_days_left",
-      "Whole days until a certificate in use expires, negative once it has.",
+      "Whole days until a certificate in use expires; negative once it has expired.",
       certificates.map(({ side, use, daysLeft }) => [labels({ side, use }), daysLeft]),
     ),
   ];

@@ -1,8 +1,8 @@
 /**
- * The code of a thread that creates snapshot files, started by `BackupThreads`. It opens the database
- * that the main thread has open, and reads it as of its last checkpoint. For each order it reports the
- * length of the file, then sends the file in chunks. The main thread returns each chunk when its memory
- * can be reused.
+ * The entry point of a worker thread that creates snapshot files, started by `BackupThreads`. It opens the
+ * database that the main thread has open and reads it as of the last checkpoint. For each request it reports
+ * the file size and then sends the file in chunks. The main thread returns each chunk once its memory can be
+ * reused.
  */
 import { once } from "node:events";
 import { platform, setPriority } from "node:os";
@@ -22,21 +22,25 @@ import { restingSource } from "./resting-source.ts";
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * The main thread returns a chunk when it has sent the message with the chunk's end, which may need bytes of
- * the next chunk. At least one of two consecutive chunks is long, so these are always enough for a complete
- * message. More of them keep a busy event loop supplied for a whole turn.
+ * The main thread returns a chunk once it has sent the message that contains the chunk's end, which may need
+ * bytes from the next chunk. At least one of any two consecutive chunks is large, so this many always suffice
+ * for a complete message. The surplus keeps a busy event loop supplied for a whole iteration.
  */
 const CHUNKS_OUT_MAX = 12;
-/** Half the CPU share of other threads. With less, a busy member's backup pins garbage for minutes. */
+/**
+ * Gives this thread half the CPU share of other threads. With less, a busy member's backup pins garbage for
+ * minutes.
+ */
 const NICENESS = 3;
 
 const port = parentPort;
-assert(port !== null, "a backup is made in a thread of its own");
+assert(port !== null, "a backup must run in a worker thread");
 try {
-  // Linux has a priority for each thread; elsewhere this would change that of the whole process.
+  // Linux has per-thread priorities; elsewhere this would affect the whole process.
   if (platform() === "linux") setPriority(NICENESS);
 } catch {
-  // A seccomp filter denies the call, or the process has a lower priority already. The backup works without it.
+  // A seccomp filter denied the call, or the process already has a lower priority. The backup works either
+  // way.
 }
 
 const openEngine = checkedLevelOpener({
@@ -45,7 +49,7 @@ const openEngine = checkedLevelOpener({
   sharing: NOT_SHARED_FURTHER,
 });
 
-/** Chunks of the current file that the main thread has not returned. */
+/** The number of chunks of the current file that the main thread has not returned yet. */
 let out = 0;
 let release: SnapshotStream["release"] = () => undefined;
 let work = Promise.resolve();
@@ -61,7 +65,7 @@ port.on("message", (message: BackupOrder | EndOrder | Uint8Array) => {
     ending.abort();
     void work.catch(() => undefined).then(() => port.close());
   } else {
-    // If this rejects, the thread ends, and the reader of the file gets the error.
+    // If this rejects, the thread exits and the reader of the file gets the error.
     work = work.then(() => make(message));
   }
 });
@@ -89,7 +93,7 @@ async function send(engine: Engine, answers: Int32Array, isPartial: boolean): Pr
   release = (chunk) => stream.release(chunk);
   port!.postMessage({ totalBytes: stream.totalBytes, leftOut } satisfies BackupHead);
   for await (const chunk of stream.chunks) {
-    // Wait before sending, not after: the last chunks of a completely read file are not returned.
+    // Wait before sending, not after, because the last chunks of a fully read file are never returned.
     while (out >= CHUNKS_OUT_MAX) {
       await once(port!, "message");
       ending.signal.throwIfAborted();

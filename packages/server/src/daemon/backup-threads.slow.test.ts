@@ -35,7 +35,7 @@ const SOURCE: ThreadScript = {
   flags: ["--conditions=source"],
 };
 const answers = new Int32Array(new SharedArrayBuffer(4));
-/** Each value is longer than a chunk, and the file has more chunks than may be under way at a time. */
+/** Each value is larger than a chunk, and the file has more chunks than can be in flight at once. */
 const RECORDS = 12;
 const VALUE_BYTES = 900_000;
 
@@ -88,7 +88,7 @@ async function made({ directory, threads, checkpoint }: Store): Promise<Buffer> 
   return image;
 }
 
-test("a thread creates the same files as the event loop, one after the other", async (t) => {
+test("a thread creates the same files as the event loop, one after another", async (t) => {
   const store = await filledStore(t);
   for (let main = 2 + RECORDS; main < 5 + RECORDS; main++) {
     fill(store.backend, main);
@@ -100,7 +100,7 @@ test("a thread creates the same files as the event loop, one after the other", a
   }
 });
 
-test("a thread that has finished its file is used for others", async (t) => {
+test("a thread that has finished its file is reused", async (t) => {
   const store = await filledStore(t);
   const unfinished = await store.threads.open(store.directory, store.checkpoint, answers);
   // One thread is busy, so there can be only one more.
@@ -109,7 +109,7 @@ test("a thread that has finished its file is used for others", async (t) => {
   await unfinished?.close();
 });
 
-test("damaged records are reported to the reader, who may ask for the rest without them", async (t) => {
+test("corrupt records are reported to the reader, which can request a partial file without them", async (t) => {
   const { directory, backend, threads, checkpoint } = await filledStore(t);
   const main = 2 + RECORDS;
   const key = encodeRevision(main, 0);
@@ -134,7 +134,7 @@ test("damaged records are reported to the reader, who may ask for the rest witho
   await partial.close();
 });
 
-test("closing a store ends its backups and allows no new ones", async (t) => {
+test("closing a store aborts its backups and allows no new ones", async (t) => {
   const exitCodes: number[] = [];
   process.once("worker", (worker) => worker.once("exit", (code) => exitCodes.push(code)));
   const { directory, backend, threads, checkpoint } = await filledStore(t);
@@ -148,7 +148,7 @@ test("closing a store ends its backups and allows no new ones", async (t) => {
   assert.equal(threads.open(directory, checkpoint, answers), undefined);
 });
 
-test("at most two threads run, and a failed checkpoint ends its thread", async (t) => {
+test("at most two threads run, and a failed checkpoint stops its thread", async (t) => {
   const { directory, threads, checkpoint } = await filledStore(t);
   const failure = new Error("no checkpoint");
   const first = threads.open(directory, checkpoint, answers);
@@ -160,7 +160,7 @@ test("at most two threads run, and a failed checkpoint ends its thread", async (
   for (const file of [await first, await third]) await file?.close();
 });
 
-test("a backup is left to the event loop when no thread can be created", (t) => {
+test("a backup falls back to the event loop when no thread can be created", (t) => {
   const worker = t.mock.method(workerThreads, "Worker", function () {
     throw Object.assign(new Error("EAGAIN"), { code: "ERR_WORKER_INIT_FAILED" });
   });

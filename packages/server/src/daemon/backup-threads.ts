@@ -1,4 +1,4 @@
-/** Creates snapshot files outside the event loop, in threads of their own (see `backup-thread.ts`). */
+/** Creates snapshot files off the event loop, in worker threads (see `backup-thread.ts`). */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { atProcessEnd } from "../env/process-end.ts";
@@ -8,54 +8,57 @@ import type { SnapshotFile } from "../member/member-options.ts";
 import { DamagedRecordError, type VersionName } from "../mvcc/damaged-records.ts";
 import type { EngineSharing } from "../storage/level/classic-level.ts";
 
-/** Each thread takes some tens of megabytes, and a CPU. */
+/** Each thread uses a few tens of megabytes and one CPU. */
 const THREADS_MAX = 2;
-/** How long the end of the process waits for a thread to close the database. */
+/** How long process exit waits for a thread to close the database. */
 const EXIT_WAIT_MS = 2_000;
 
 export interface ThreadScript {
   readonly url: URL;
-  /** Node's flags for the thread, which does not inherit those of the process. */
+  /** Node flags for the thread, which does not inherit the process's flags. */
   readonly flags: readonly string[];
 }
 
 const BUILT: ThreadScript = { url: new URL("backup-thread.js", import.meta.url), flags: [] };
 
-/** Tells a thread to create a file. */
+/** Asks a thread to create a snapshot file. */
 export interface BackupOrder {
   readonly directory: string;
   readonly answers: Int32Array;
-  /** True if damaged records are left out instead of ending the file. */
+  /** True to skip corrupt records instead of failing the backup. */
   readonly isPartial: boolean;
 }
 
-/** The thread's answer to an order: the length of the file, and the records left out. */
+/** The thread's first response to a request: the file size and the records that were skipped. */
 export interface BackupHead {
   readonly totalBytes: number;
   readonly leftOut: readonly VersionName[];
 }
 
-/** Sent instead of a chunk when records are damaged: the file ends there. */
+/** Sent instead of a chunk when records are corrupt. No more chunks follow. */
 export interface BackupDamage {
   readonly damaged: readonly VersionName[];
 }
 
-/** Tells a thread to close the database, if it has it open, and to end. */
+/** Tells a thread to close the database, if it is open, and exit. */
 export type EndOrder = "end";
 
 /** A thread that serves one directory. */
 interface Thread {
   readonly worker: Worker;
-  /** Resolves when it has ended. */
+  /** Resolves when the thread has exited. */
   readonly ended: Promise<void>;
-  /** 1 from an order until the thread has closed the database again, otherwise 0. */
+  /** 1 from when a request is sent until the thread has closed the database; otherwise 0. */
   readonly mayHaveOpen: Int32Array;
-  /** Its last file is complete. The next one takes less time, because V8 has already compiled the code. */
+  /**
+   * True once its last file is complete. Reusing the thread is faster, because V8 has already compiled the
+   * code.
+   */
   isIdle: boolean;
 }
 
 export class BackupThreads implements EngineSharing {
-  /** By directory, for the databases that are open. */
+  /** Keyed by the directories of the open databases. */
   readonly #threads = new Map<string, Set<Thread>>();
   readonly #script: ThreadScript;
 
@@ -64,7 +67,7 @@ export class BackupThreads implements EngineSharing {
   }
 
   opened(directory: string): void {
-    assert(!this.#threads.has(directory), `${directory} is open already`);
+    assert(!this.#threads.has(directory), `${directory} is already open`);
     this.#threads.set(directory, new Set());
   }
 
@@ -75,9 +78,9 @@ export class BackupThreads implements EngineSharing {
   }
 
   /**
-   * Returns the file of the directory's last checkpoint, once `checkpoint` has made it. The thread
-   * pauses now and then while `answers` changes. Undefined if the database is closed, enough threads
-   * are running, or the system allows no further thread.
+   * Runs `checkpoint`, then returns a snapshot file of the directory as of that checkpoint. The thread
+   * throttles itself while `requestCounter` keeps changing. Returns undefined if the database is closed, the
+   * thread limit is reached, or the system cannot create another thread.
    */
   open(
     directory: string,
@@ -110,7 +113,7 @@ export class BackupThreads implements EngineSharing {
     const thread = { worker, ended, mayHaveOpen, isIdle: false };
     const forget = atProcessEnd(() => endNow(thread));
     threads.add(thread);
-    // The reader of the file gets the error. Without a reader it must not end the process.
+    // The reader of the file gets the error. Without a reader, it must not crash the process.
     worker.on("error", () => undefined);
     worker.on("exit", () => {
       forget();
@@ -121,15 +124,15 @@ export class BackupThreads implements EngineSharing {
 }
 
 /**
- * Threads are never ended by `terminate`. That may happen while an iterator is created, which nobody
- * could then close, and LevelDB aborts the process when a database with an open iterator is closed.
+ * Threads are never stopped with `terminate`. It could interrupt the creation of an iterator, which could
+ * then never be closed, and LevelDB aborts the process when a database is closed with an open iterator.
  */
 function end({ worker, ended }: Thread): Promise<void> {
   worker.postMessage("end" satisfies EndOrder);
   return ended;
 }
 
-/** Called when the process exits: Node then terminates the thread, which must close the database before. */
+/** Called on process exit. Node is about to terminate the thread, which must close the database first. */
 function endNow(thread: Thread): void {
   void end(thread);
   Atomics.wait(thread.mayHaveOpen, 0, 1, EXIT_WAIT_MS);
@@ -142,7 +145,7 @@ async function fileOf(
 ): Promise<SnapshotFile> {
   const messages = on(thread.worker, "message", { close: ["exit"] });
   try {
-    // Meanwhile a new thread loads its code.
+    // A new thread loads its code in the meantime.
     await checkpoint();
     Atomics.store(thread.mayHaveOpen, 0, 1);
     thread.worker.postMessage(order);
@@ -171,7 +174,7 @@ class ThreadsFile implements SnapshotFile {
     this.chunks = this.#read();
   }
 
-  /** A chunk returned after the end would count for the thread's next file, so it is dropped. */
+  /** A chunk returned after close would be credited to the thread's next file, so it is dropped. */
   release({ buffer }: Buffer): void {
     if (this.#isClosed) return;
     this.#thread.worker.postMessage(new Uint8Array(buffer), [buffer as ArrayBuffer]);

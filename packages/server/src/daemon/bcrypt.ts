@@ -1,18 +1,18 @@
 import type { PasswordHashing } from "../auth/passwords.ts";
 
 /**
- * Hashes passwords in libuv's threads. The library is loaded with the first password, so that it does
- * not delay the start.
+ * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow
+ * down startup.
  */
 export class Bcrypt implements PasswordHashing {
   readonly #cost: number;
 
-  /** `cost` is the binary logarithm of the rounds, from 4 to 31. */
+  /** `cost` is log2 of the number of rounds, from 4 to 31. */
   constructor(cost: number) {
     this.#cost = cost;
   }
 
-  /** Uses the kind of hash that etcd writes, so that etcd can restore a backup. */
+  /** Uses the same bcrypt variant as etcd, so that etcd can restore a backup. */
   async hash(password: string): Promise<string> {
     const { default: bcrypt } = await import("bcrypt");
     return bcrypt.hash(password, await bcrypt.genSalt(this.#cost, "a"));

@@ -1,4 +1,4 @@
-/** The client ports: opened at the start, served once the member is ready. */
+/** The client ports: opened at startup, and served once the member is ready. */
 import type { Socket } from "node:net";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 
@@ -14,14 +14,14 @@ export class ClientPorts {
     return listener;
   }
 
-  /** Passes every connection to `handler`, beginning with those that have waited. */
+  /** Passes every connection to `handler`, starting with those that are already waiting. */
   serve(handler: (socket: Socket) => void): void {
     this.#serve = handler;
     for (const socket of this.#waiting) if (!socket.destroyed) handler(socket);
     this.#waiting.clear();
   }
 
-  /** Takes no more connections; those that wait are closed. */
+  /** Stops accepting connections and closes the waiting ones. */
   async close(): Promise<void> {
     for (const socket of this.#waiting) socket.destroy();
     this.#waiting.clear();

@@ -12,7 +12,7 @@ import type { ClientService } from "./client-service.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { Overload } from "./overload.ts";
 
-/** Ports that serve the same protocols. */
+/** A group of ports that serve the same protocols. */
 interface Entrance {
   readonly traffic: "grpc+http" | "grpc" | "http";
   readonly urls: readonly MemberUrl[];
@@ -43,7 +43,7 @@ export class ClientServers {
     this.#entrances = entrancesOf(config);
   }
 
-  /** Rejects with `ListenError`. Connections wait for `serve`. */
+  /** Rejects with `ListenError`. Connections are held until `serve` is called. */
   async listen(options: Pick<ListenOptions, "fs" | "secure">): Promise<void> {
     for (const { traffic, urls, ports } of this.#entrances) {
       const protocols = traffic === "grpc" ? ["h2"] : undefined;
@@ -67,13 +67,13 @@ export class ClientServers {
     }
   }
 
-  /** Takes no more connections, and ends the open-ended calls over HTTP. */
+  /** Stops accepting connections and aborts open-ended HTTP calls. */
   async close(): Promise<void> {
     for (const owner of this.#owners) owner.stop();
     await Promise.all(this.#entrances.map(({ ports }) => ports.close()));
   }
 
-  /** Ends the running calls, after `graceMs` at the latest. */
+  /** Waits up to `graceMs` for in-flight calls, then aborts them. */
   async stop(graceMs: number): Promise<void> {
     await Promise.all(this.#servers.map((server) => server.stop(graceMs)));
   }

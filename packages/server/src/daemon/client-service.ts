@@ -1,4 +1,4 @@
-/** Everything that a member offers to clients: the API, and HTTP with health, version and metrics. */
+/** Everything that a member serves to clients: the gRPC API, and HTTP for health, version and metrics. */
 import type { AboutMember } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Newcomers } from "../api/invitations.ts";
@@ -31,14 +31,14 @@ export interface ClientServiceOptions {
   readonly about: () => AboutMember;
   readonly newcomers: Newcomers;
   readonly overload: Overload;
-  /** Interceptors that see every call before the API does. */
+  /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
 }
 
 export interface ClientService {
   readonly api: Api;
   readonly http: ClientHttpOptions;
-  /** Further services over HTTP, each below its own path. */
+  /** Additional HTTP services, each under its own path. */
   readonly owners: readonly PathOwner[];
 }
 
@@ -83,7 +83,7 @@ export async function createClientService(
   const owners: PathOwner[] = [];
   if (config.enableGateway) owners.push(createGateway(member, api, options));
   if (config.enableV2) {
-    // Loaded only when needed, because loading would delay other starts.
+    // Loaded lazily to keep startup fast when it is not needed.
     const { createV2Service } = await import("./v2-service.ts");
     owners.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
   }

@@ -1,6 +1,6 @@
 /**
- * The whole daemon: ports, member and API. Ports are opened first, so that a conflict is found before
- * anything on disk is touched; clients are served once the member is ready.
+ * The daemon: ports, member and API. Ports are opened first, so that a conflict is detected before anything
+ * on disk is modified. Clients are served once the member is ready.
  */
 import { join, resolve } from "node:path";
 import type { Config } from "../config/config.ts";
@@ -36,13 +36,13 @@ export interface DaemonOptions {
   readonly config: Config;
   readonly env: Env;
   /**
-   * Called when the member has ended by itself: with its failure, or with undefined after its removal
+   * Called when the member stops on its own: with the error if it failed, or with undefined if it was removed
    * from the cluster.
    */
   readonly onStopped: (failure: Error | undefined) => void;
 }
 
-/** Time that requests under way have to end when the daemon stops. */
+/** How long in-flight requests have to finish when the daemon stops. */
 const STOP_GRACE_MS = 1_000;
 
 export class Daemon {
@@ -120,7 +120,7 @@ export class Daemon {
     this.#clients.serve(service);
   }
 
-  /** The member's role and revision in one line, for people. */
+  /** Returns the member's role and revision as one human-readable line. */
   describe(): string {
     const member = this.#member;
     if (member === undefined) return "starting";
@@ -130,7 +130,7 @@ export class Daemon {
     return `${role}, revision ${member.maintenance.status().header?.revision ?? 0}`;
   }
 
-  /** Ends everything in order: clients, member, peers. Idempotent. */
+  /** Shuts down in order: clients, member, peers. Idempotent. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -182,8 +182,8 @@ export class Daemon {
       "initial-cluster-state": config.initialClusterState,
       "snapshot-count": settings.snapshotCount,
       "snapshot-catchup-entries": settings.catchupEntries,
-      // Kvorum never had the v2 store that this flag is about. Scripts check here that the flag is
-      // ignored.
+      // Kvorum has no v2 store for this flag to apply to. Scripts check this field to confirm that the flag
+      // is ignored.
       "v2-deprecation": "write-only",
     });
     return Member.start(settings, world);

@@ -1,4 +1,4 @@
-/** `/debug/vars`: the state of the process and of its Raft core as one JSON document, with etcd's names. */
+/** `/debug/vars`: the state of the process and its Raft node as one JSON document, with etcd's field names. */
 import { openFilesMax } from "../env/open-files.ts";
 import type { ProcessUsage } from "../env/process-usage.ts";
 import type { Document } from "../http/client-http.ts";
@@ -21,7 +21,7 @@ export function debugVars(
   return { type: "application/json; charset=utf-8", body: `{\n${lines.join(",\n")}\n}\n` };
 }
 
-/** Hides passwords, because everybody who reaches the port may read this. */
+/** Redacts passwords, because anyone who can reach the port can read this. */
 function withoutPasswords(commandLine: readonly string[]): string[] {
   return commandLine.map((argument, index) => {
     if (SECRET.test(commandLine[index - 1] ?? "")) return HIDDEN;
@@ -34,7 +34,7 @@ function withoutPasswords(commandLine: readonly string[]): string[] {
 const SECRET = /^--?(?:[\w-]*password|discovery-user)$/;
 const HIDDEN = "<hidden>";
 
-/** The part of Go's memory statistics that Node.js knows too. */
+/** The subset of Go's memory statistics that has a Node.js equivalent. */
 function memoryOf(usage: ProcessUsage) {
   return {
     Alloc: usage.heapUsedBytes + usage.externalBytes,

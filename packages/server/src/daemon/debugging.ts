@@ -1,6 +1,6 @@
 /**
- * The pages below `/debug/` at the client ports. `--enable-pprof` and the log level `debug` add more of
- * them.
+ * The `/debug/` endpoints on the client ports. `--enable-pprof` and the `debug` log level enable additional
+ * ones.
  */
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
@@ -14,7 +14,7 @@ import { settingsInForce } from "./settings-in-force.ts";
 
 export interface Debugging {
   readonly documents: ReadonlyMap<string, DocumentSource>;
-  /** Interceptors that see every call before others do. */
+  /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
 }
 
@@ -31,7 +31,7 @@ export async function createDebugging(
     ["/debug/vars", () => debugVars(readProcessUsage(), member.core.node.status(), settings())],
   ]);
   if (config.enablePprof || isDebug) {
-    // Loaded only when needed, because loading would delay other starts.
+    // Loaded lazily to keep startup fast when it is not needed.
     const { pprofDocuments } = await import("../http/pprof.ts");
     for (const [path, source] of pprofDocuments(env.clock)) documents.set(path, source);
   }

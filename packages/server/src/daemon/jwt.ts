@@ -1,6 +1,6 @@
 /**
- * Authentication with JSON Web Tokens (RFC 7519), with etcd's claims: `username`, `revision` (of the
- * auth rules) and `exp`.
+ * Authentication with JSON Web Tokens (RFC 7519), using etcd's claims: `username`, `revision` (the auth store
+ * revision) and `exp`.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { EtcdError } from "@kvorum/proto";
@@ -16,18 +16,18 @@ import { quote, ValueError } from "../lib/value-error.ts";
 const UNKNOWN = 2;
 
 interface Keys {
-  /** Undefined for a member that only verifies tokens which others have signed. */
+  /** Undefined for a verify-only member. */
   readonly signing: KeyObject | undefined;
   readonly verifying: KeyObject;
 }
 
-/** Undefined for simple tokens. Rejects with `ValueError` for keys that cannot be used. */
+/** Returns undefined for simple tokens. Rejects with `ValueError` if the keys are unusable. */
 export async function openTokenSigner(
   settings: AuthTokenSettings,
   env: Env,
 ): Promise<TokenSigner | undefined> {
   if (settings.kind === "simple") return undefined;
-  // Loaded only when needed, because loading would delay other starts.
+  // Loaded lazily to keep startup fast when it is not needed.
   const signer = new JwtSigner(await import("jose"), settings, await readKeys(settings, env), env);
   await signer.check();
   return signer;
@@ -64,7 +64,7 @@ class JwtSigner implements TokenSigner {
     this.#env = env;
   }
 
-  /** Checks at the start that the keys suit the signing method and belong together. */
+  /** Verifies at startup that the keys suit the signing method and match each other. */
   async check(): Promise<void> {
     if (this.#keys.signing === undefined) return;
     const { signMethod } = this.#settings;
@@ -73,7 +73,7 @@ class JwtSigner implements TokenSigner {
       throw new ValueError(`--auth-token: cannot sign with ${signMethod}: ${String(error)}`);
     });
     if ((await this.verify(token)) !== undefined) return;
-    throw new ValueError("--auth-token: pub-key and priv-key do not belong together");
+    throw new ValueError("--auth-token: pub-key and priv-key do not match");
   }
 
   async sign({ user, authRevision }: Caller): Promise<string> {
@@ -95,13 +95,13 @@ class JwtSigner implements TokenSigner {
       const { payload } = await this.#jose.jwtVerify(token, this.#keys.verifying, options);
       return readClaims(payload);
     } catch (error) {
-      this.#env.log.debug("refused a token", { error });
+      this.#env.log.debug("rejected a token", { error });
       return undefined;
     }
   }
 }
 
-/** Checks every claim, because a valid signature does not prove that a token has them. */
+/** Validates every claim, because a valid signature does not guarantee that they are present. */
 function readClaims({ username, revision, exp }: Jose.JWTPayload): VerifiedToken | undefined {
   const isUser = typeof username === "string" && username !== "";
   const isRevision = Number.isSafeInteger(revision) && (revision as number) > 0;

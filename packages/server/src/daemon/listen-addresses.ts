@@ -9,7 +9,7 @@ export interface ListenOptions extends Pick<ListenAddress, "protocols"> {
   readonly fs: FileSystem;
 }
 
-/** Returns the addresses to listen on. A plain and a TLS URL with the same host and port share one. */
+/** Returns the addresses to listen on. A plaintext URL and a TLS URL with the same host and port share one. */
 export function listenAddresses(
   urls: readonly MemberUrl[],
   { secure, fs, protocols }: ListenOptions,
@@ -23,7 +23,7 @@ export function listenAddresses(
     hostname: same[0]!.hostname,
     port: isSocketUrl(same[0]!) ? 0 : Number(same[0]!.port),
     socketPath: same[0]!.socketPath,
-    // Removes the socket file that a killed process has left behind.
+    // Removes a stale socket file left by a killed process.
     removeSocket: (path) => fs.unlink(path),
     secure: same.some(isSecureUrl) ? secure : undefined,
     isPlainToo: !same.every(isSecureUrl),

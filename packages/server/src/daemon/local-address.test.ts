@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseUrlList } from "../lib/member-url.ts";
 import { localAddress } from "./local-address.ts";
 
-test("connections to members come from the first advertised address that others can reach", () => {
+test("peer connections originate from the first advertised address that others can reach", () => {
   const of = (urls: string): string | undefined => localAddress(parseUrlList(urls));
   assert.equal(of("http://m1.example:2380,http://127.0.0.1:2380,http://10.0.0.1:2380"), "10.0.0.1");
   assert.equal(of("https://[::1]:2380,https://[fd00::1]:2380"), "fd00::1");

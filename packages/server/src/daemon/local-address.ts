@@ -4,8 +4,8 @@ import type { MemberUrl } from "../lib/member-url.ts";
 const OF_THIS_MACHINE_ALONE = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
 /**
- * The source address of connections to other members: the first advertised address that others can reach
- * (etcd's feature gate SetMemberLocalAddr). Undefined if only names are advertised.
+ * Returns the source address for peer connections: the first advertised IP address that is neither loopback
+ * nor unspecified (etcd's SetMemberLocalAddr feature gate). Returns undefined if there is none.
  */
 export function localAddress(advertised: readonly MemberUrl[]): string | undefined {
   return advertised

@@ -1,4 +1,4 @@
-/** Converts the checked configuration into the settings of a member. */
+/** Converts the validated configuration into member settings. */
 import { type AutoCompaction, parseCompaction } from "../config/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
@@ -48,11 +48,11 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
 function autoCompaction(config: Config): AutoCompaction {
   const { autoCompactionMode: mode, autoCompactionRetention: retention } = config;
   const compaction = parseCompaction({ mode, retention });
-  assert(compaction !== undefined, `--auto-compaction-retention=${retention} was not checked`);
+  assert(compaction !== undefined, `--auto-compaction-retention=${retention} was not validated`);
   return compaction;
 }
 
-/** Throws ValueError with etcd's text for a malformed `--initial-cluster`. */
+/** Throws ValueError with etcd's message if `--initial-cluster` is malformed. */
 export function foundingOptions(
   config: Config,
   env: Env,

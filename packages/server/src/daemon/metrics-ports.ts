@@ -1,6 +1,6 @@
 /**
- * Ports that serve only metrics and health (`--listen-metrics-urls`), for monitoring that cannot reach
- * the client ports or that begins before clients are served.
+ * Ports that serve only metrics and health (`--listen-metrics-urls`), for monitoring that cannot reach the
+ * client ports or must work before clients are served.
  */
 import type { RequestListener, Server } from "node:http";
 import type { Clock } from "../env/env.ts";
@@ -17,7 +17,7 @@ export class MetricsPorts {
     this.#clock = clock;
   }
 
-  /** Rejects with `ListenError`. Connections wait for `serve`. */
+  /** Rejects with `ListenError`. Connections are held until `serve` is called. */
   listen(address: ListenAddress): Promise<Listener> {
     return this.#ports.listen(address);
   }

@@ -1,4 +1,4 @@
-/** Gives new members what they need of this member's settings and certificates. */
+/** Provides joining members with the settings and certificates they need from this member. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import { dirname, resolve } from "node:path";
 import { EtcdError, GrpcCode, type JoinRequest, Setting, SettingFile } from "@kvorum/proto";
@@ -15,7 +15,7 @@ import type { SigningAuthority } from "../tls/signing-authority.ts";
 
 const SECRET_BYTES = 16;
 
-/** Rejects with `CertificateError` if the authority's key cannot be used. */
+/** Rejects with `CertificateError` if the CA key is unusable. */
 export async function openNewcomers(config: Config, env: Env): Promise<Newcomers> {
   const { clientTls, peerTls, shared } = config;
   const authority = await openAuthority(config, env);
@@ -27,7 +27,7 @@ export async function openNewcomers(config: Config, env: Env): Promise<Newcomers
     neededFlags: authority === undefined ? fileFlags(config).map(([flag]) => flag) : [],
     settings: shared.map((setting) => Setting.create(setting)),
     files: async (request) =>
-      // A member that brings certificates of its own asks for none.
+      // A joining member that has its own certificates sends no public key.
       authority === undefined || request.publicKey.length === 0
         ? []
         : filesFor(request, authority, { config, env }),
@@ -45,14 +45,14 @@ async function openAuthority(
   return SigningAuthority.open(authorityKeyFile, trusted, env, { isOwnCopy });
 }
 
-/** With `--auto-tls`, new members trust the certificate that this member has made; empty otherwise. */
+/** Returns the self-signed certificate that joining members must trust under `--auto-tls`, or an empty string. */
 async function selfMadeCertificate(config: Config, { fs }: Env): Promise<string> {
   const isUsed = config.clientTls.isSelfMade && clientSideUrls(config).some(isSecureUrl);
   if (!isUsed) return "";
   return Buffer.from(await readFile(fs, `${config.dataDir}/fixtures/client/cert.pem`)).toString();
 }
 
-/** Where clients need a certificate, the token has one, and its key is the secret. */
+/** If clients need a certificate, the join token carries one, and its private key is the token's secret. */
 function issuer(
   { allowedHostnames, allowedNames, trustedCaFile }: TlsSettings,
   authority: SigningAuthority | undefined,
@@ -77,7 +77,7 @@ function issuer(
   };
 }
 
-/** The flags of this member that name files, with those files. Keys are each member's own. */
+/** Returns this member's TLS file flags with their paths. Private keys are specific to each member. */
 function fileFlags({ clientTls, peerTls }: Config): [flag: string, file: string][] {
   const all: [string, string][] = [
     ["cert-file", clientTls.certFile],
@@ -118,6 +118,8 @@ function parseKey(der: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: Buffer.from(der), format: "der", type: "spki" });
   } catch (cause) {
-    throw new EtcdError(GrpcCode.InvalidArgument, "the new member sent no valid key", { cause });
+    throw new EtcdError(GrpcCode.InvalidArgument, "the joining member sent an invalid public key", {
+      cause,
+    });
   }
 }

@@ -1,4 +1,4 @@
-/** Divides the process's file descriptors and memory among its clients, and reports their use. */
+/** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
 import type { Env } from "../env/env.ts";
 import { openFilesMax } from "../env/open-files.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
@@ -13,9 +13,9 @@ import { type OnRejection, Rejections } from "../rpc/rejections.ts";
 import { heldFilesMax } from "../storage/level/held-files.ts";
 
 const MIB = 1024 * 1024;
-/** Assumed where the system does not report its limit: macOS grants at least as many, and Windows has none. */
+/** Assumed if the system does not report a limit: macOS allows at least this many, and Windows has no limit. */
 const UNREPORTED_OPEN_FILES = 10_240;
-/** Stands in for an unlimited number. */
+/** Used in place of an unlimited value. */
 const OPEN_FILES_MAX = 2 ** 30;
 
 const PORTS = ["client", "peer", "metrics"] as const;
@@ -25,18 +25,18 @@ function clamp(value: number, min: number, max: number): number {
   return Math.floor(Math.min(Math.max(value, min), max));
 }
 
-/** Connections that each kind of port may have. Clients get the descriptors that nothing else needs. */
+/** Returns the connection limit for each kind of port. Clients get the descriptors that are left over. */
 export function connectionLimits(openFiles: number): Record<Port, number> {
-  // LevelDB keeps tables open with up to a fifth of the process's limit.
+  // LevelDB uses up to a fifth of the process's limit for open tables.
   const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
-  // The runtime, the write-ahead log, backups, and connections to other members.
+  // The runtime, the WAL, backups, and outgoing peer connections.
   const own = clamp(openFiles / 8, 64, 1024);
   const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
   const metrics = clamp(openFiles / 32, 4, 128);
   return { client: Math.max(8, openFiles - storage - own - peer - metrics), peer, metrics };
 }
 
-/** The budgets leave most of the memory to the index, the caches, and buffers that await collection. */
+/** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
 export function memoryBudgets(
   availableBytes: number,
 ): Record<"reads" | "oneRead" | "connections" | "raftLog", number> {
@@ -71,7 +71,7 @@ export class Overload {
     this.#limits = { client: limit("client"), peer: limit("peer"), metrics: limit("metrics") };
   }
 
-  /** The address with the limit that all ports of its kind share. */
+  /** Returns the address with the connection limit that all ports of its kind share. */
   limited(port: Port, address: ListenAddress): ListenAddress {
     return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
   }
@@ -83,14 +83,14 @@ export class Overload {
     return [
       counter(
         "kvorum_overload_rejections_total",
-        "Connections and calls that were closed, refused or canceled because of overload.",
+        "The total number of connections and RPCs closed, rejected or canceled because of overload.",
         [...this.#rejections.totals].map(([reason, total]) => [labels({ reason }), total]),
       ),
       gauge("kvorum_connections", "Open incoming connections.", byPort("size")),
-      gauge("kvorum_connections_limit", "Limit of incoming connections.", byPort("max")),
+      gauge("kvorum_connections_limit", "Maximum number of incoming connections.", byPort("max")),
       gauge("kvorum_read_memory_bytes", "Memory reserved for reads.", reads.reservedBytes),
       gauge("kvorum_read_memory_limit_bytes", "Memory budget for reads.", budgets.reads),
-      gauge("kvorum_reads_queued", "Calls that wait for memory.", reads.queued),
+      gauge("kvorum_reads_queued", "The number of RPCs waiting for memory.", reads.queued),
     ];
   }
 }

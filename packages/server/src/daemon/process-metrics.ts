@@ -1,12 +1,20 @@
-/** Metrics of the process, with the names that Prometheus' libraries use for any process and for Node.js. */
+/** Process metrics, with the standard names of the Prometheus client libraries. */
 import type { ProcessUsage } from "../env/process-usage.ts";
 import { counter, type Family, gauge, labels } from "../metrics/family.ts";
 
 export function processMetrics(usage: ProcessUsage): Family[] {
   return [
-    counter("process_cpu_seconds_total", "Processor time of all threads.", usage.cpuSeconds),
-    gauge("process_start_time_seconds", "Unix time of the start.", usage.startedAtSeconds),
-    gauge("process_resident_memory_bytes", "Memory in use.", usage.residentBytes),
+    counter(
+      "process_cpu_seconds_total",
+      "Total user and system CPU time spent in seconds.",
+      usage.cpuSeconds,
+    ),
+    gauge(
+      "process_start_time_seconds",
+      "Start time of the process since unix epoch in seconds.",
+      usage.startedAtSeconds,
+    ),
+    gauge("process_resident_memory_bytes", "Resident memory size in bytes.", usage.residentBytes),
     ...systemMetrics(usage),
     ...nodeMetrics(usage),
   ];
@@ -18,33 +26,33 @@ function systemMetrics({ system }: ProcessUsage): Family[] {
   return [
     gauge(
       "kvorum_memory_used_ratio",
-      "Share of the memory of its machine or container that this member needs.",
+      "Fraction of the host's or container's memory that this member needs.",
       ownBytes / memoryBytesMax,
     ),
-    gauge("process_virtual_memory_bytes", "Address space in use.", virtualBytes),
-    gauge("process_open_fds", "Open file descriptors.", openFiles),
-    gauge("process_max_fds", "Most file descriptors that may be open.", openFilesMax),
-    gauge("os_fd_used", "Open file descriptors.", openFiles),
-    gauge("os_fd_limit", "Most file descriptors that may be open.", openFilesMax),
+    gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtualBytes),
+    gauge("process_open_fds", "Number of open file descriptors.", openFiles),
+    gauge("process_max_fds", "Maximum number of open file descriptors.", openFilesMax),
+    gauge("os_fd_used", "The number of used file descriptors.", openFiles),
+    gauge("os_fd_limit", "The file descriptor limit.", openFilesMax),
   ];
 }
 
 function nodeMetrics(usage: ProcessUsage): Family[] {
   return [
-    gauge("nodejs_version_info", "1 with the version of Node.js.", [
+    gauge("nodejs_version_info", "The Node.js version, as a label with the value 1.", [
       [labels({ version: usage.nodeVersion }), 1],
     ]),
-    gauge("nodejs_heap_size_used_bytes", "Objects in the heap.", usage.heapUsedBytes),
-    gauge("nodejs_heap_size_total_bytes", "Size of the heap.", usage.heapTotalBytes),
-    gauge("nodejs_external_memory_bytes", "Buffers outside of the heap.", usage.externalBytes),
+    gauge("nodejs_heap_size_used_bytes", "Used heap size in bytes.", usage.heapUsedBytes),
+    gauge("nodejs_heap_size_total_bytes", "Total heap size in bytes.", usage.heapTotalBytes),
+    gauge("nodejs_external_memory_bytes", "Off-heap buffer memory in bytes.", usage.externalBytes),
     counter(
       "nodejs_eventloop_active_seconds_total",
-      "Time in which the event loop was at work; near 1 a second, the member is at its limit.",
+      "Time the event loop spent active. A rate near 1 means that the member is saturated.",
       usage.loopActiveSeconds,
     ),
     counter(
       "nodejs_eventloop_idle_seconds_total",
-      "Time in which the event loop had nothing to do.",
+      "Time the event loop spent idle.",
       usage.loopIdleSeconds,
     ),
   ];

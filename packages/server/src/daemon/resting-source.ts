@@ -1,7 +1,7 @@
 /**
- * Divides the work for a backup into short slices, with a pause after each while requests are served.
- * Without the pauses, a thread that wakes up for a request would wait some milliseconds until the kernel
- * takes the CPU from the backup's thread, however low its priority.
+ * Splits backup work into short time slices and sleeps after each one while requests are being served.
+ * Otherwise a thread that wakes up for a request would wait several milliseconds for the kernel to preempt
+ * the backup thread, however low its priority.
  */
 import type { BucketSource } from "../backup/bolt/bucket-source.ts";
 import { nodeClock } from "../env/node-env.ts";
@@ -9,12 +9,12 @@ import { nodeClock } from "../env/node-env.ts";
 const SLICE_MS = 0.5;
 const REST_MS = 0.05;
 
-/** Never notified, so that waiting here always takes the whole time. */
+/** Never notified, so that a wait on it always sleeps for the full timeout. */
 const bed = new Int32Array(new SharedArrayBuffer(4));
 
 /**
- * Pauses by blocking the current thread, which must be the backup's own. `answers` changes with each
- * request that is served. Reading throws once `ending` is aborted.
+ * Sleeps by blocking the current thread, which must be the backup thread. `requestCounter` changes with each
+ * request served. Reading throws once `signal` is aborted.
  */
 export function restingSource(
   source: BucketSource,

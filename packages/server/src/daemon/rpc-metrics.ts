@@ -1,4 +1,4 @@
-/** Metrics of the clients' calls, with the names that gRPC servers usually have for them. */
+/** Client RPC metrics, with the conventional gRPC server metric names. */
 import { GrpcCode } from "@kvorum/proto";
 import {
   counter,
@@ -13,7 +13,7 @@ import type { MethodCounts } from "../rpc/method-counts.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 
 const TYPES = { unary: "unary", "server-stream": "server_stream", bidi: "bidi_stream" } as const;
-/** In seconds: the default bounds of Prometheus' libraries. */
+/** The default buckets of the Prometheus client libraries, in seconds. */
 const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 /** A method with its labels. They are formatted only once, because there are nearly a thousand samples. */
@@ -28,7 +28,7 @@ export class RpcMetrics {
   readonly #methods: readonly MeteredMethod[];
   readonly #isExtensive: boolean;
 
-  /** With `isExtensive`, the duration of every call is measured too. */
+  /** With `isExtensive`, the latency of every RPC is measured too. */
   constructor(registrations: readonly MethodRegistration[], isExtensive: boolean) {
     this.#isExtensive = isExtensive;
     this.#methods = registrations.map(toMetered);
@@ -45,16 +45,32 @@ export class RpcMetrics {
     const received = this.#sum((counts) => counts.requestBytes);
     const sent = this.#sum((counts) => counts.responseBytes);
     return [
-      counter("grpc_server_started_total", "Calls that have begun.", started),
-      counter("grpc_server_handled_total", "Calls that have ended, by status.", this.#handled()),
-      counter("grpc_server_msg_received_total", "Request messages.", requests),
-      counter("grpc_server_msg_sent_total", "Response messages.", responses),
+      counter("grpc_server_started_total", "Total number of RPCs started on the server.", started),
+      counter(
+        "grpc_server_handled_total",
+        "Total number of RPCs completed on the server, by status code.",
+        this.#handled(),
+      ),
+      counter(
+        "grpc_server_msg_received_total",
+        "Total number of RPC messages received on the server.",
+        requests,
+      ),
+      counter(
+        "grpc_server_msg_sent_total",
+        "Total number of RPC messages sent by the server.",
+        responses,
+      ),
       counter(
         "etcd_network_client_grpc_received_bytes_total",
-        "Bytes of request messages.",
+        "The total number of bytes received from gRPC clients.",
         received,
       ),
-      counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of response messages.", sent),
+      counter(
+        "etcd_network_client_grpc_sent_bytes_total",
+        "The total number of bytes sent to gRPC clients.",
+        sent,
+      ),
       ...(this.#isExtensive ? [this.#handling()] : []),
     ];
   }
@@ -67,7 +83,7 @@ export class RpcMetrics {
     return this.#methods.reduce((total, { counts }) => total + read(counts), 0);
   }
 
-  /** Includes every status from the start, because a rate needs the zero before the first failure. */
+  /** Exports every status code from the start, because `rate()` needs a zero sample before the first failure. */
   #handled(): Samples<number> {
     return this.#methods.flatMap(({ byCode, counts }) =>
       byCode.map(([code, text]) => [text, counts.handled[code]!] as const),
@@ -77,7 +93,7 @@ export class RpcMetrics {
   #handling(): Family {
     return histogram(
       "grpc_server_handling_seconds",
-      "Time from the head of a request to the end of its call.",
+      "RPC latency in seconds, from the request headers to the end of the call.",
       this.#methods.map((method) => [method.labels, method.handlingSeconds]),
     );
   }

@@ -14,7 +14,7 @@ function open(watchdogMs: number | undefined) {
   return { told, clock, member, reports };
 }
 
-test("the service manager is told that the member is ready, and its status when that changes", async () => {
+test("the service manager is notified of readiness and of status changes", async () => {
   const { told, clock, member, reports } = open(undefined);
   reports.ready();
   clock.advance(60_000);
@@ -29,7 +29,7 @@ test("the service manager is told that the member is ready, and its status when 
   ]);
 });
 
-test("the watchdog gets at least two signs of life in its time", () => {
+test("the watchdog gets at least two keep-alives per interval", () => {
   const { told, clock, reports } = open(3_000);
   reports.ready();
   clock.advance(30_000);

@@ -1,7 +1,7 @@
-/** Keeps the service manager informed: readiness, a status line, signs of life, stopping. */
+/** Notifies the service manager of readiness, status changes, watchdog keep-alives and shutdown. */
 import type { Clock, Timer } from "../env/env.ts";
 
-/** The part of the service manager that receives reports. */
+/** The part of the service manager that receives notifications. */
 export interface ReportReceiver {
   readonly watchdogMs: number | undefined;
   notify(state: Readonly<Record<string, string>>): Promise<void>;
@@ -22,11 +22,11 @@ export class ServiceReports {
     this.#manager = manager;
     this.#clock = clock;
     this.#status = status;
-    // Report twice within the watchdog's time, because one report may be late.
+    // Report twice per watchdog interval, in case one report is late.
     this.#intervalMs = Math.min(INTERVAL_MS, (manager.watchdogMs ?? Infinity) / 2);
   }
 
-  /** Reports that clients are served, and begins the regular reports. */
+  /** Reports readiness and starts the periodic reports. */
   ready(): void {
     this.#report({ READY: "1" });
   }
@@ -37,8 +37,8 @@ export class ServiceReports {
   }
 
   /**
-   * This call shows that the event loop runs. A restart would not mend other problems, so nothing else
-   * is checked.
+   * A report proves only that the event loop is running. Nothing else is checked, because a restart would not
+   * fix other problems.
    */
   #report(state: Record<string, string>): void {
     if (this.#manager.watchdogMs !== undefined) state["WATCHDOG"] = "1";

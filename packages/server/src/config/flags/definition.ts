@@ -1,8 +1,8 @@
 import type { FlagKind } from "./flag-kinds.ts";
 
 /**
- * `works`: honoured. `planned`: refused unless at its default. `idle`: accepted with a warning,
- * because what it tunes does not exist here.
+ * `works`: supported. `planned`: rejected unless set to its default. `idle`: accepted with a warning, because
+ * the feature it tunes does not exist in Kvorum.
  */
 export type FlagSupport = "works" | "planned" | "idle";
 
@@ -15,13 +15,13 @@ export interface FlagDefinition {
   readonly help: string;
   /** The values that a `choice` or `choices` flag accepts. */
   readonly valid?: readonly string[];
-  /** Logged when the flag is given. */
+  /** A warning that is logged when the flag is set. */
   readonly deprecation?: string;
-  /** Shown instead of the default by the help text. */
+  /** Displayed in the help text instead of the default. */
   readonly shownDefault?: string;
-  /** True when etcd has no such flag. */
+  /** True for a Kvorum-only flag that etcd does not have. */
   readonly own?: boolean;
-  /** Rewrites a value with a unit in etcd's syntax. Flags of the kind `duration` need none. */
+  /** Converts a value with a unit to etcd's syntax. Not needed for `duration` flags. */
   readonly normalize?: (text: string) => string;
 }
 
@@ -46,7 +46,7 @@ function definer(support: FlagSupport) {
 
 type Define = ReturnType<typeof definer>;
 
-/** Shorthands for the tables of flags. */
+/** Shorthands for the flag tables. */
 export const works: Define = definer("works");
 export const planned: Define = definer("planned");
 export const idle: Define = definer("idle");

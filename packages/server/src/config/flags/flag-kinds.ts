@@ -1,4 +1,4 @@
-/** How each kind of flag reads its text, and when two of its values are the same. */
+/** Parses and compares the values of each kind of flag. */
 import { parseDurationMs } from "@kvorum/proto";
 import { type FeatureGates, parseFeatureGates } from "../feature-gates.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
@@ -116,7 +116,7 @@ function comparable(value: FlagValue): unknown {
   return value;
 }
 
-/** True if two values of one flag mean the same setting. */
+/** Reports whether two values of a flag are equivalent. */
 export function sameFlagValue(a: FlagValue, b: FlagValue): boolean {
   return a === b || JSON.stringify(comparable(a)) === JSON.stringify(comparable(b));
 }

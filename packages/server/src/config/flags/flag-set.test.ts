@@ -31,7 +31,7 @@ const WITH_UNITS = [
 ] as const;
 
 for (const [name, text, plain] of WITH_UNITS) {
-  test(`${name} takes ${text} from flags, variables and files, and keeps it in etcd's syntax`, () => {
+  test(`${name} accepts ${text} from flags, variables and files, and stores it in etcd's syntax`, () => {
     const [fromVariable, fromFile] = [new FlagSet(FLAGS), new FlagSet(FLAGS)];
     const variable = `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
     applyEnvironment(fromVariable, FLAGS, { [variable]: text });
@@ -44,14 +44,14 @@ for (const [name, text, plain] of WITH_UNITS) {
   });
 }
 
-test("plain numbers mean what they mean to etcd", () => {
+test("plain numbers have the same meaning as in etcd", () => {
   const quota = (text: string): number =>
     parsed("--quota-backend-bytes", text).get("quota-backend-bytes", "int");
   assert.deepEqual(["010", "0x1B", "-1"].map(quota), [8, 27, -1]);
   assert.throws(() => quota("1.5"), /: parse error$/);
 });
 
-test("a bad value gets etcd's text for its flags, and an example for our own", () => {
+test("an invalid value gets etcd's error for etcd flags, and an example for Kvorum-only flags", () => {
   assert.throws(() => parsed("--quota-backend-bytes=8G"), {
     message: 'invalid value "8G" for flag -quota-backend-bytes: parse error',
   });
@@ -60,7 +60,7 @@ test("a bad value gets etcd's text for its flags, and an example for our own", (
   assert.throws(() => parsed("--history-retention=7"), /a duration such as 90s/);
 });
 
-test("a flag of our own neither takes a flag as its value nor becomes one", () => {
+test("a Kvorum-only flag neither takes a flag as its value nor is taken as a value", () => {
   for (const args of [
     ["--join", "--data-dir=d"],
     ["--join", "-misspelled"],
@@ -75,7 +75,7 @@ test("a flag of our own neither takes a flag as its value nor becomes one", () =
   assert.equal(parsed("--name", "--pre-vote").get("name", "string"), "--pre-vote");
 });
 
-test("all flags of a subcommand of our own are our own", () => {
+test("all flags of a Kvorum-only subcommand are Kvorum-only", () => {
   const command = { words: "x", flags: [works("data-dir", "string", "", "")] };
   const argv = ["x", "--data-dir", "--verbose"];
   assert.throws(() => parseSubcommand({ ...command, own: true }, argv), /is followed by a flag/);

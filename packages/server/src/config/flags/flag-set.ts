@@ -1,6 +1,6 @@
 /**
- * The parts of Go's `flag` package that a server's command line needs: parsing, error texts, and which
- * flags were set.
+ * The parts of Go's `flag` package that the server needs: parsing, error messages, and tracking which flags
+ * were set.
  */
 import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
 import {
@@ -14,12 +14,12 @@ import type { FlagDefinition } from "./definition.ts";
 import { unitHint } from "./flag-units.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
 
-/** A command line that Go's `flag` would refuse; the message is the line it prints. */
+/** A command line that Go's `flag` would reject. The message is the line that Go prints. */
 export class FlagSyntaxError extends Error {
   override readonly name = "FlagSyntaxError";
 }
 
-/** `-h`, `-help` or `--help` was met. */
+/** Thrown for `-h`, `-help` or `--help`. */
 export class HelpRequested extends Error {
   override readonly name = "HelpRequested";
 }
@@ -30,7 +30,7 @@ type Definitions = ReadonlyMap<string, FlagDefinition>;
 export class FlagSet {
   readonly #definitions: Definitions;
   readonly #values = new Map<string, FlagValue>();
-  /** The text of each flag that was set, with units rewritten in etcd's syntax. */
+  /** The text of each flag that was set, with units converted to etcd's syntax. */
   readonly #set = new Map<string, string>();
 
   constructor(definitions: Definitions) {
@@ -38,7 +38,7 @@ export class FlagSet {
     for (const flag of definitions.values()) this.#values.set(flag.name, defaultOf(flag));
   }
 
-  /** Names that were set, by command line, environment or file. */
+  /** The names of the flags set on the command line, in the environment or in a file. */
   get setNames(): ReadonlySet<string> {
     return new Set(this.#set.keys());
   }
@@ -48,7 +48,7 @@ export class FlagSet {
     return new Map(this.#set);
   }
 
-  /** In the flag's own syntax. Undefined if it was not set. */
+  /** Returns the value in the flag's own syntax, or undefined if it was not set. */
   textOf(name: string): string | undefined {
     return this.#set.get(name);
   }
@@ -68,7 +68,7 @@ export class FlagSet {
     return this.#values.get(name) as FlagValueOf[K];
   }
 
-  /** Throws `ValueError`; an empty URL list leaves the default, as it does in etcd. */
+  /** Throws `ValueError`. As in etcd, an empty URL list keeps the default. */
   set(name: string, text: string): void {
     const flag = this.#definition(name);
     const value = valueOf(flag, text);
@@ -83,7 +83,7 @@ export class FlagSet {
     this.#values.set(name, items);
   }
 
-  /** Parses a command line, and returns what follows the flags. */
+  /** Parses a command line and returns the arguments after the flags. */
   parse(args: readonly string[]): string[] {
     const rest = [...args];
     for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
@@ -113,7 +113,7 @@ export class FlagSet {
     if (inline === undefined && this.#isMistakenForValue(text, flag)) {
       throw new FlagSyntaxError(
         `flag needs an argument: -${flag.name} is followed by a flag; ` +
-          `give it a value, as --${flag.name}=VALUE if the value begins with a dash`,
+          `give it a value, or write --${flag.name}=VALUE if the value starts with a dash`,
       );
     }
     try {
@@ -129,8 +129,9 @@ export class FlagSet {
   }
 
   /**
-   * Go's `flag` takes any argument as a value, and between two flags of etcd that stays so. But with an unset variable,
-   * `--name $NAME --join=TOKEN` would found a new cluster instead of joining one.
+   * Go's `flag` accepts any argument as a value, and that behavior is kept when both flags are etcd's. It is
+   * rejected for Kvorum-only flags: with `NAME` unset, `--name $NAME --join=TOKEN` would bootstrap a new
+   * cluster instead of joining one.
    */
   #isMistakenForValue(next: string, flag: FlagDefinition): boolean {
     if (!looksLikeFlag(next)) return false;
@@ -149,7 +150,7 @@ function normalized(flag: FlagDefinition, text: string): string {
   return flag.kind === "duration" ? toGoDuration(text) : (flag.normalize?.(text) ?? text);
 }
 
-/** Flags of etcd keep its "parse error". Our own say what they take. */
+/** etcd's flags keep etcd's "parse error". Kvorum-only flags describe the expected syntax. */
 function valueOf(flag: FlagDefinition, text: string): FlagValue {
   try {
     return parseFlagValue(flag.kind, normalized(flag, text), flag.valid);

@@ -5,55 +5,66 @@ import { describeGates } from "../feature-gates.ts";
 const STORAGE_AND_NAMES: FlagSection = {
   title: "Member",
   flags: [
-    works("name", "string", "default", "Name of this member, for humans."),
-    works("data-dir", "string", "", "Directory that holds everything this member keeps.", {
+    works("name", "string", "default", "Human-readable name for this member."),
+    works("data-dir", "string", "", "Path to the data directory.", {
       shownDefault: "${name}.etcd",
     }),
-    works("wal-dir", "string", "", "Directory of the write-ahead log, when not in data-dir."),
-    works("snapshot-count", "uint", "10000", "Applied entries between two Raft snapshots."),
+    works("wal-dir", "string", "", "Path to a dedicated WAL directory, if not inside data-dir."),
+    works("snapshot-count", "uint", "10000", "Number of applied entries between Raft snapshots."),
     works(
       "snapshot-catchup-entries",
       "uint",
       "5000",
-      "Entries kept behind a Raft snapshot for followers that are slow.",
+      "Number of entries retained after a Raft snapshot for slow followers to catch up.",
     ),
-    works("heartbeat-interval", "uint", "100", "Milliseconds between the leader's heartbeats.", {
+    works("heartbeat-interval", "uint", "100", "Heartbeat interval in milliseconds.", {
       normalize: toMilliseconds,
     }),
     works(
       "election-timeout",
       "uint",
       "1000",
-      "Milliseconds without a leader before an election; at least 5 heartbeats.",
+      "Election timeout in milliseconds; at least 5 heartbeat intervals.",
       { normalize: toMilliseconds },
     ),
     idle(
       "initial-election-tick-advance",
       "bool",
       "true",
-      "Shorten the first election timeout after the start.",
+      "Shorten the first election timeout after startup.",
     ),
-    works("quota-backend-bytes", "int", "0", "Database size at which writes stop. 0 is 2 GiB.", {
-      normalize: toBytes,
-    }),
-    planned("memory-mlock", "bool", "false", "Keep the database's pages in memory."),
-    idle("max-snapshots", "uint", "5", "Snapshot files to keep. Deprecated.", {
+    works(
+      "quota-backend-bytes",
+      "int",
+      "0",
+      "Database size above which writes are rejected. 0 means 2 GiB.",
+      {
+        normalize: toBytes,
+      },
+    ),
+    planned("memory-mlock", "bool", "false", "Lock the database's pages in memory."),
+    idle("max-snapshots", "uint", "5", "Maximum number of snapshot files to retain. Deprecated.", {
       deprecation: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
     }),
-    idle("max-wals", "uint", "5", "Old write-ahead log files to keep. None is kept."),
+    idle(
+      "max-wals",
+      "uint",
+      "5",
+      "Maximum number of old WAL files to retain. Kvorum retains none.",
+    ),
     idle(
       "backend-bbolt-freelist-type",
       "string",
       "",
-      "Setting of the bbolt engine, which is not used.",
+      "Freelist type of bbolt, which Kvorum does not use.",
     ),
-    planned("backend-batch-interval", "duration", "0s", "Longest wait before a checkpoint."),
-    planned("backend-batch-limit", "int", "0", "Most changes before a checkpoint."),
+    planned("backend-batch-interval", "duration", "0s", "Maximum time before a checkpoint."),
+    planned("backend-batch-limit", "int", "0", "Maximum number of changes before a checkpoint."),
     works(
       "feature-gates",
       "gates",
       "",
-      `Gates to set, as A=true,B=false. Known gates:\n${describeGates().join("\n")}`,
+      `Feature gates to set, as A=true,B=false. Known gates:\n${describeGates().join("\n")}`,
     ),
   ],
 };
@@ -61,57 +72,67 @@ const STORAGE_AND_NAMES: FlagSection = {
 const LISTENERS: FlagSection = {
   title: "Listeners and limits",
   flags: [
-    works("listen-peer-urls", "urls", "http://localhost:2380", "Where to listen for members."),
-    works("listen-client-urls", "urls", "http://localhost:2379", "Where to listen for clients."),
+    works(
+      "listen-peer-urls",
+      "urls",
+      "http://localhost:2380",
+      "URLs to listen on for peer traffic.",
+    ),
+    works(
+      "listen-client-urls",
+      "urls",
+      "http://localhost:2379",
+      "URLs to listen on for client traffic.",
+    ),
     works(
       "listen-client-http-urls",
       "urls",
       "",
-      "Where to serve HTTP; listen-client-urls then serves only gRPC.",
+      "URLs to listen on for HTTP client traffic; listen-client-urls then serves only gRPC.",
     ),
-    works("max-txn-ops", "uint", "128", "Most operations in one transaction."),
-    works("max-request-bytes", "uint", "1572864", "Largest request that is accepted, in bytes.", {
+    works("max-txn-ops", "uint", "128", "Maximum number of operations in a transaction."),
+    works("max-request-bytes", "uint", "1572864", "Maximum client request size in bytes.", {
       normalize: toBytes,
     }),
     works(
       "max-concurrent-streams",
       "uint32",
       "4294967295",
-      "Most streams that one client connection may hold open.",
+      "Maximum number of concurrent streams per client connection.",
     ),
     works(
       "grpc-keepalive-min-time",
       "duration",
       "5s",
-      "Shortest time between two pings that a client may send.",
+      "Minimum interval between pings from a client.",
     ),
     works(
       "grpc-keepalive-interval",
       "duration",
       "2h",
-      "Time between the server's pings on a quiet connection; 0 for none.",
+      "Interval between server pings on an idle connection; 0 disables them.",
     ),
     works(
       "grpc-keepalive-timeout",
       "duration",
       "20s",
-      "Time for a ping's answer before the connection is closed.",
+      "Time to wait for a ping response before closing the connection.",
     ),
     planned("socket-reuse-port", "bool", "false", "Set SO_REUSEPORT on listeners."),
     idle("socket-reuse-address", "bool", "false", "Set SO_REUSEADDR on listeners. Always set."),
     works("enable-grpc-gateway", "bool", "true", "Serve the JSON gateway."),
-    works("enable-v2", "bool", "false", "Serve etcd v2's API over the same keys."),
+    works("enable-v2", "bool", "false", "Serve the etcd v2 API on the same keyspace."),
     works(
       "raft-read-timeout",
       "duration",
       "5s",
-      "How long another member may be silent before its connection is closed; at least 5s.",
+      "Close an incoming peer connection that is idle for this long; at least 5s.",
     ),
     works(
       "raft-write-timeout",
       "duration",
       "5s",
-      "How long another member may leave messages unanswered; at least 5s.",
+      "Close an outgoing peer connection that is unresponsive for this long; at least 5s.",
     ),
   ],
 };

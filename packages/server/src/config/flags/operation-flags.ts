@@ -7,7 +7,7 @@ const ROTATION =
 const LOGGING: FlagSection = {
   title: "Logging",
   flags: [
-    works("logger", "string", "zap", "Only 'zap': structured lines."),
+    works("logger", "string", "zap", "Only 'zap' (structured logging) is supported."),
     works(
       "log-outputs",
       "strings",
@@ -15,30 +15,30 @@ const LOGGING: FlagSection = {
       "'stderr', 'stdout' or file names; 'default' is stderr.",
     ),
     works("log-level", "string", "info", "debug, info, warn, error, panic or fatal."),
-    works("log-format", "string", "json", "json, or console for people."),
+    works("log-format", "string", "json", "json, or console for human-readable output."),
     works(
       "enable-log-rotation",
       "bool",
       "false",
-      "Start a new log file when the current one is full.",
+      "Rotate the log file when it reaches its maximum size.",
     ),
     works(
       "log-rotation-config-json",
       "string",
       ROTATION,
-      "MiB per file, days and number of old files to keep (0: all), names in local time, gzip.",
+      "MiB per file, days and number of old files to retain (0: all), local time in names, gzip.",
     ),
     works(
       "warning-apply-duration",
       "duration",
       "100ms",
-      "Log a warning when applying entries is delayed for longer.",
+      "Log a warning when applying entries is delayed for longer than this.",
     ),
     works(
       "warning-unary-request-duration",
       "duration",
       "300ms",
-      "Log a warning when a unary request takes longer.",
+      "Log a warning when a unary request takes longer than this.",
     ),
   ],
 };
@@ -46,28 +46,28 @@ const LOGGING: FlagSection = {
 const MONITORING: FlagSection = {
   title: "Profiling, monitoring and tracing",
   flags: [
-    works("enable-pprof", "bool", "false", "Serve profiles over HTTP, below /debug/pprof/."),
-    works("metrics", "string", "basic", "'basic' or 'extensive', which adds durations of calls."),
+    works("enable-pprof", "bool", "false", "Serve profiles over HTTP at /debug/pprof/."),
+    works("metrics", "string", "basic", "'basic', or 'extensive' to add gRPC latency histograms."),
+    works("listen-metrics-urls", "urls", "", "URLs to listen on for metrics and health only."),
     works(
-      "listen-metrics-urls",
-      "urls",
-      "",
-      "Where to serve metrics and health, and nothing else.",
+      "enable-distributed-tracing",
+      "bool",
+      "false",
+      "Export RPC spans to an OpenTelemetry collector.",
     ),
-    works("enable-distributed-tracing", "bool", "false", "Send spans of calls to a collector."),
     works(
       "distributed-tracing-address",
       "string",
       "localhost:4317",
-      "The collector's address for OTLP/gRPC.",
+      "OTLP/gRPC address of the collector.",
     ),
     works("distributed-tracing-service-name", "string", "etcd", "Service name in traces."),
-    works("distributed-tracing-instance-id", "string", "", "This member's name in traces."),
+    works("distributed-tracing-instance-id", "string", "", "Instance ID of this member in traces."),
     works(
       "distributed-tracing-sampling-rate",
       "int",
       "0",
-      "Calls to trace in a million, in addition to those that clients trace.",
+      "RPCs to sample per million, in addition to those that clients trace.",
     ),
   ],
 };
@@ -75,22 +75,37 @@ const MONITORING: FlagSection = {
 const TUNING: FlagSection = {
   title: "Tuning",
   flags: [
-    works("corrupt-check-time", "duration", "0s", "Time between corruption checks; 0 is off."),
-    works("compact-hash-check-time", "duration", "1m", "Time between compaction hash checks."),
-    idle("compaction-batch-limit", "int", "0", "Revisions removed in one step; 0 is 1000."),
-    idle("compaction-sleep-interval", "duration", "0s", "Pause between steps; 0 is 10ms."),
+    works(
+      "corrupt-check-time",
+      "duration",
+      "0s",
+      "Interval between corruption checks; 0 disables them.",
+    ),
+    works("compact-hash-check-time", "duration", "1m", "Interval between compaction hash checks."),
+    idle(
+      "compaction-batch-limit",
+      "int",
+      "0",
+      "Revisions deleted per compaction batch; 0 means 1000.",
+    ),
+    idle(
+      "compaction-sleep-interval",
+      "duration",
+      "0s",
+      "Sleep between compaction batches; 0 means 10ms.",
+    ),
     works(
       "watch-progress-notify-interval",
       "duration",
       "0s",
-      "Time between progress notices to quiet watchers; 0 is 10m.",
+      "Interval between progress notifications to idle watchers; 0 means 10m.",
     ),
-    planned("downgrade-check-time", "duration", "5s", "Time between downgrade checks."),
+    planned("downgrade-check-time", "duration", "5s", "Interval between downgrade checks."),
     works(
       "bootstrap-defrag-threshold-megabytes",
       "uint",
       "0",
-      "Defragment at the start if that frees so many MiB; 0 is never.",
+      "Defragment at startup if that would free at least this many MiB; 0 disables it.",
       { normalize: toMebibytes },
     ),
   ],
@@ -99,24 +114,35 @@ const TUNING: FlagSection = {
 const HISTORY: FlagSection = {
   title: "History (not in etcd)",
   flags: [
-    works("history-retention", "duration", "24h", "Keep what compactions drop so long; 0 is not.", {
-      own: true,
-    }),
+    works(
+      "history-retention",
+      "duration",
+      "24h",
+      "How long to retain compacted revisions; 0 disables history.",
+      {
+        own: true,
+      },
+    ),
     works(
       "history-max-bytes",
       "uint",
       "4GiB",
-      "Disk space that it may take; the oldest goes first.",
+      "Maximum disk space for history; the oldest is deleted first.",
       { own: true, normalize: toBytes },
     ),
   ],
 };
 
 const UNSAFE: FlagSection = {
-  title: "Unsafe (these give up guarantees)",
+  title: "Unsafe (these weaken guarantees)",
   flags: [
-    works("force-new-cluster", "bool", "false", "Found a one-member cluster from the data."),
-    idle("unsafe-no-fsync", "bool", "false", "Do not wait for the disk. Kvorum always waits."),
+    works(
+      "force-new-cluster",
+      "bool",
+      "false",
+      "Bootstrap a new one-member cluster from the existing data.",
+    ),
+    idle("unsafe-no-fsync", "bool", "false", "Disable fsync. Kvorum always syncs."),
   ],
 };
 

@@ -2,14 +2,14 @@ import { type FlagSection, idle, works } from "./definition.ts";
 import { toSeconds, withGoTtl } from "./flag-units.ts";
 
 const CLIENT_TLS: FlagSection = {
-  title: "Security of client connections",
+  title: "Client TLS",
   flags: [
     works("cert-file", "string", "", "Server certificate file."),
     works("key-file", "string", "", "Server key file."),
-    works("client-cert-auth", "bool", "false", "Ask clients for a certificate."),
-    idle("client-cert-file", "string", "", "Certificate for this server's own client."),
-    idle("client-key-file", "string", "", "Key for this server's own client."),
-    works("client-crl-file", "string", "", "File of revoked client certificates."),
+    works("client-cert-auth", "bool", "false", "Require clients to present a certificate."),
+    idle("client-cert-file", "string", "", "Certificate for the server's internal client."),
+    idle("client-key-file", "string", "", "Key for the server's internal client."),
+    works("client-crl-file", "string", "", "Certificate revocation list for clients."),
     works("client-cert-allowed-cn", "strings", "", "Common names allowed in client certificates."),
     works(
       "client-cert-allowed-hostname",
@@ -17,31 +17,31 @@ const CLIENT_TLS: FlagSection = {
       "",
       "Host names allowed in client certificates.",
     ),
-    works("trusted-ca-file", "string", "", "File of authorities trusted for clients."),
+    works("trusted-ca-file", "string", "", "Trusted CA file for client certificates."),
     works("auto-tls", "bool", "false", "Serve with a self-signed certificate."),
-    works("cors", "origins", "*", "Origins that browsers may call the gateway from."),
-    works("host-whitelist", "strings", "*", "Host names that HTTP requests may address."),
+    works("cors", "origins", "*", "Origins allowed for CORS."),
+    works("host-whitelist", "strings", "*", "Host names accepted in HTTP requests."),
   ],
 };
 
 const PEER_TLS: FlagSection = {
-  title: "Security of peer connections",
+  title: "Peer TLS",
   flags: [
     works("peer-cert-file", "string", "", "Peer certificate file."),
     works("peer-key-file", "string", "", "Peer key file."),
-    works("peer-client-cert-auth", "bool", "false", "Ask peers for a certificate."),
-    works("peer-client-cert-file", "string", "", "Certificate for dialling peers."),
-    works("peer-client-key-file", "string", "", "Key for dialling peers."),
-    works("peer-crl-file", "string", "", "File of revoked peer certificates."),
-    works("peer-trusted-ca-file", "string", "", "File of authorities trusted for peers."),
+    works("peer-client-cert-auth", "bool", "false", "Require peers to present a certificate."),
+    works("peer-client-cert-file", "string", "", "Certificate for dialing peers."),
+    works("peer-client-key-file", "string", "", "Key for dialing peers."),
+    works("peer-crl-file", "string", "", "Certificate revocation list for peers."),
+    works("peer-trusted-ca-file", "string", "", "Trusted CA file for peer certificates."),
     works("peer-cert-allowed-cn", "strings", "", "Common names allowed in peer certificates."),
     works("peer-cert-allowed-hostname", "strings", "", "Host names allowed in peer certificates."),
-    works("peer-auto-tls", "bool", "false", "Connect members with self-signed certificates."),
+    works("peer-auto-tls", "bool", "false", "Use self-signed certificates for peer TLS."),
     works(
       "peer-skip-client-san-verification",
       "bool",
       "false",
-      "Do not compare a peer's address with its certificate.",
+      "Do not verify a peer's address against its certificate's SANs.",
     ),
   ],
 };
@@ -53,22 +53,22 @@ const TLS_AND_AUTH: FlagSection = {
       "self-signed-cert-validity",
       "uint",
       "1",
-      "Years that self-signed certificates are valid.",
+      "Validity of self-signed certificates, in years.",
     ),
     works(
       "authority-key-file",
       "string",
       "",
-      "Key of the trusted authority, with which the member signs certificates for invited members.",
+      "Private key of the trusted CA, used to sign certificates for invited members.",
       { own: true },
     ),
-    works("cipher-suites", "strings", "", "Cipher suites to allow, by Go's names."),
-    works("tls-min-version", "string", "TLS1.2", "Lowest TLS version: TLS1.2 or TLS1.3."),
-    works("tls-max-version", "string", "", "Highest TLS version: TLS1.2 or TLS1.3."),
-    works("auth-token", "string", "simple", "Kind of auth tokens: 'simple' or 'jwt,…'.", {
+    works("cipher-suites", "strings", "", "Allowed cipher suites, by their Go names."),
+    works("tls-min-version", "string", "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3."),
+    works("tls-max-version", "string", "", "Maximum TLS version: TLS1.2 or TLS1.3."),
+    works("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
       normalize: withGoTtl,
     }),
-    works("bcrypt-cost", "uint", "10", "Cost of a password's bcrypt hash, 4 to 31."),
+    works("bcrypt-cost", "uint", "10", "bcrypt cost for password hashes, 4 to 31."),
     works("auth-token-ttl", "uint", "300", "Seconds after which an unused simple token expires.", {
       normalize: toSeconds,
     }),

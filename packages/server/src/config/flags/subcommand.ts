@@ -3,16 +3,16 @@ import type { FlagDefinition } from "./definition.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flag-set.ts";
 
 export interface Subcommand {
-  /** The words typed after the program's name. */
+  /** The subcommand as typed after the binary name. */
   readonly words: string;
   /** One sentence for the usage text. */
   readonly summary?: string;
   readonly flags: readonly FlagDefinition[];
-  /** True when etcd has no such subcommand. */
+  /** True for a Kvorum-only subcommand that etcd does not have. */
   readonly own?: boolean;
 }
 
-/** The usage text is to be printed instead of running the command; `code` is the exit code. */
+/** Thrown to print the usage text instead of running the command. `code` is the exit code. */
 export class UsageRequested extends Error {
   override readonly name = "UsageRequested";
   readonly code: number;
@@ -32,7 +32,7 @@ function usageText({ words, summary, flags }: Subcommand): string {
   return `${intro}Usage:\n  kvorum ${words} [flags]\n\nFlags:\n${lines.join("")}`;
 }
 
-/** Flags may be placed before, between and after the words. Throws `UsageRequested`. */
+/** Flags may appear before, between and after the subcommand words. Throws `UsageRequested`. */
 export function parseSubcommand(command: Subcommand, argv: readonly string[]): FlagSet {
   const own = command.own === true;
   const flags = new FlagSet(new Map(command.flags.map((flag) => [flag.name, { own, ...flag }])));
