@@ -334,7 +334,7 @@ class SimLog implements Log {
   error(msg: string, fields?: LogFields): void {
     this.#line("error", msg, fields);
     // Simulated disks never corrupt synced data, so the store must have lost the record.
-    if (msg.includes("record is damaged")) this.#onViolation(new Error(`${this.#name}: ${msg}`));
+    if (msg.includes("record is corrupt")) this.#onViolation(new Error(`${this.#name}: ${msg}`));
   }
 
   fatal(msg: string, fields?: LogFields): void {
