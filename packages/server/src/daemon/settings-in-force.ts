@@ -1,6 +1,6 @@
 /**
- * The settings that members compare with each other, by the names of their flags, whether they come from flags,
- * variables, a file or the defaults.
+ * The effective values of the settings that members compare with each other, keyed by flag name, regardless
+ * of whether they come from flags, environment variables, a file or the defaults.
  */
 import type { ComparedSetting } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
@@ -25,7 +25,7 @@ export function settingsInForce(config: Config): Readonly<Record<string, string>
   const listening = config.listenClientUrls.map(({ text }) => text).join(",");
   return {
     ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
-    // Not compared: it tells who can reach the member.
+    // Not compared. Included because it shows who can reach the member.
     "listen-client-urls": listening,
   };
 }

@@ -1,4 +1,4 @@
-/** Opens the TLS configuration for clients and for members, if the configuration asks for TLS. */
+/** Loads the client and peer TLS configurations, where TLS is enabled. */
 import { join, resolve } from "node:path";
 import { clientSideUrls, type Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
@@ -16,7 +16,7 @@ async function open(
   urls: readonly MemberUrl[],
   { config, env }: { readonly config: Config; readonly env: Env },
 ): Promise<TlsSide> {
-  // Loaded only when needed, because loading would delay the start of members without TLS.
+  // Loaded lazily to keep startup fast for members without TLS.
   const { TlsSide } = await import("../tls/tls-side.ts");
   const { isSelfMade, side, selfSignedYears: validityYears } = settings;
   if (!isSelfMade) return TlsSide.open(settings, env);

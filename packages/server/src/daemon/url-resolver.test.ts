@@ -4,7 +4,7 @@ import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { UrlResolver } from "./url-resolver.ts";
 
-test("a URL gets its host's address, which is looked up once", async () => {
+test("a URL's host is resolved, and looked up only once", async () => {
   let asked = 0;
   const resolver = new UrlResolver(nodeClock, async (host) => {
     asked += 1;
@@ -16,7 +16,7 @@ test("a URL gets its host's address, which is looked up once", async () => {
   assert.equal(asked, 1);
 });
 
-test("a name without an address is tried again for a while, then left as it is", async () => {
+test("a name that does not resolve is retried for a while, then left unchanged", async () => {
   const clock = new ManualClock();
   const resolver = new UrlResolver(clock, async (host) => {
     if (host === "late" && clock.monotonicMs() > 10_000) return "10.0.0.1";

@@ -1,9 +1,9 @@
-/** Replaces the host names of peer URLs by addresses. */
+/** Resolves the host names in peer URLs to IP addresses. */
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import { parseUrl } from "../lib/member-url.ts";
 
-/** The name of a machine may be known only a while after its start. */
+/** A host's DNS record may appear only some time after the host starts. */
 const WAIT_MS_MAX = 30_000;
 const RETRY_MS = 1_000;
 
@@ -26,8 +26,8 @@ export class UrlResolver {
   }
 
   /**
-   * Returns the URL with an address for its host. The URL is unchanged for a unix socket, and for a name
-   * that had no address for half a minute.
+   * Returns the URL with its host replaced by an IP address. The URL is returned unchanged for a unix socket,
+   * or if the name does not resolve within 30 seconds.
    */
   resolve(url: string): Promise<string> {
     const resolved = this.#resolved.get(url) ?? this.#resolve(url);

@@ -1,4 +1,4 @@
-/** Connects etcd v2's API with the member: `--enable-v2`. */
+/** Connects the etcd v2 API (`--enable-v2`) to the member. */
 import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
@@ -23,7 +23,7 @@ import { Numbers } from "../v2/keys/numbers.ts";
 import { waitForEvents } from "../v2/waiting/wait-for-events.ts";
 import type { Overload } from "./overload.ts";
 
-/** A byte takes up to three in a form. */
+/** URL encoding expands a byte to at most three. */
 const EXPANSION = 3;
 
 export interface V2ServiceOptions {

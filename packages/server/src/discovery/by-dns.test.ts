@@ -21,7 +21,7 @@ const ADDRESSES: Readonly<Record<string, string>> = {
 
 const at = (...hosts: string[]): ServiceAddress[] => hosts.map((host) => ({ host, port: 2380 }));
 
-/** Knows the addresses above and the given services; `c.example` has no address yet. */
+/** Resolves the addresses above and the given services. `c.example` does not resolve yet. */
 function resolver(services: Readonly<Record<string, readonly ServiceAddress[]>>): Resolver {
   const answer = async <T>(value: T | undefined, name: string): Promise<T> => {
     if (value === undefined) throw new Error(`lookup ${name}: no such host`);
@@ -48,7 +48,7 @@ function discover({ peerUrls = "http://10.0.0.1:2380", ...more }: Asked = {}): P
   return discoverByDns(settings, self, silentLog, resolver(services));
 }
 
-test("members found by DNS begin with the same log, whichever of them looks and however it is addressed", async () => {
+test("members discovered through DNS start with the same log, whichever member queries and however it is addressed", async () => {
   const [a, b] = await Promise.all(
     ["http://10.0.0.1:2380", "http://b.example:2380"].map((url) => {
       const options: FoundingOptions = {
@@ -109,7 +109,7 @@ const refusals: [what: string, asked: Asked, message: RegExp][] = [
   ],
 ];
 for (const [what, asked, message] of refusals) {
-  test(`discovery by DNS refuses ${what}`, () =>
+  test(`DNS discovery rejects ${what}`, () =>
     assert.rejects(discover(asked), (error) => {
       assert.ok(error instanceof StartError);
       assert.match(error.message, message);

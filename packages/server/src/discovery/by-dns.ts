@@ -1,10 +1,9 @@
 /**
- * Finds the founders of a cluster in a domain's SRV records: those in `_etcd-server-ssl._tcp` are
- * reached with TLS, those in `_etcd-server._tcp` without. Each record stands for a member, and its
- * target is the member's peer URL. A member recognises its own record by the address that it advertises.
+ * Discovers the initial members of a cluster from a domain's SRV records: `_etcd-server-ssl._tcp` for TLS and
+ * `_etcd-server._tcp` for plaintext. Each record is one member, and its target is that member's peer URL. A
+ * member identifies its own record by the address that it advertises.
  *
- * The members begin without names, because each knows only its own, and all must begin with the same
- * log.
+ * The initial members have no names, because each knows only its own and all must start with the same log.
  */
 import { lookup } from "node:dns/promises";
 import { lookUpService, type ServiceAddress } from "@kvorum/client";
@@ -16,7 +15,7 @@ import { type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
 import { type Founders, StartError } from "../member/founding/founding.ts";
 
-/** Asks the domain name system. */
+/** Performs DNS lookups. */
 export interface Resolver {
   /** Returns the addresses of `_service._tcp.domain`. */
   readonly service: (service: string, domain: string) => Promise<readonly ServiceAddress[]>;
@@ -49,14 +48,14 @@ export async function discoverByDns(
   const [advertised, ...more] = peerUrls;
   if (advertised === undefined || more.length > 0) {
     throw new StartError(
-      "with --discovery-srv a member has one URL in --initial-advertise-peer-urls, as it has one record",
+      "with --discovery-srv, --initial-advertise-peer-urls must have exactly one URL, because each member has one SRV record",
     );
   }
   const urls = await namedUrls(settings, log, resolver);
   const ownEnd = await endOf(advertised, resolver).catch((cause: unknown) => {
     throw failure(toError(cause).message, cause);
   });
-  // A host that has no address yet cannot be this one, so it belongs to another member.
+  // A host that does not resolve yet cannot be this one, so it belongs to another member.
   const ends = await Promise.all(urls.map((url) => endOf(url, resolver).catch(() => undefined)));
   const [own, ...again] = urls.filter((_, position) => ends[position] === ownEnd);
   if (own === undefined) {
@@ -74,7 +73,7 @@ function failure(reason: string, cause?: unknown): StartError {
   return new StartError(`error setting up initial cluster: ${reason}`, { cause });
 }
 
-/** Returns the URLs from the records of both services; one of the two may have none. */
+/** Returns the URLs from the records of both services. One of the two may have no records. */
 async function namedUrls(
   { domain, serviceName }: DnsDiscovery,
   log: Log,
@@ -97,7 +96,7 @@ async function namedUrls(
   return urls;
 }
 
-/** The address and port that a URL leads to. */
+/** Returns the IP address and port that a URL resolves to. */
 async function endOf({ hostname, port }: MemberUrl, resolver: Resolver): Promise<string> {
   return `${await resolver.address(hostname)} ${port}`;
 }

@@ -35,7 +35,7 @@ function discover(
   return discoverByService(settings, { name: "default", peerURLs: [url] }, env);
 }
 
-test("members with the same name are not confused", () =>
+test("members with the same name are kept distinct", () =>
   serveDiscovery("2", async ({ endpoint }) => {
     const [one, other] = await Promise.all([
       discover(endpoint, "http://a:1"),
@@ -46,7 +46,7 @@ test("members with the same name are not confused", () =>
     assert.deepEqual([one!.own.peerURLs, other!.own.peerURLs], [["http://a:1"], ["http://b:1"]]);
   }));
 
-test("a member that comes too late is told that the token was used", () =>
+test("a member that registers too late is told that the token was already used", () =>
   serveDiscovery("1", async ({ endpoint }) => {
     await discover(endpoint, "http://a:1");
     const warnings: string[] = [];
@@ -58,7 +58,7 @@ test("a member that comes too late is told that the token was used", () =>
     assert.equal(warnings[0], "failed to bootstrap; discovery token was already used");
   }));
 
-test("invalid registrations of others and missing files are reported", () =>
+test("invalid registrations from other members and missing files are reported", () =>
   serveDiscovery("2", async ({ client, endpoint }) => {
     await client.kv.put({ key: `${MEMBERS}x`, value: "x=nonsense" });
     const missing = join(import.meta.dirname, "missing.pem");

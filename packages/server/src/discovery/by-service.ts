@@ -1,4 +1,4 @@
-/** Finds the founders of a cluster through a discovery service, which is another cluster. */
+/** Discovers the initial members of a cluster through a discovery service, which is another cluster. */
 import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
@@ -23,7 +23,7 @@ export async function discoverByService(
       ({ peerURLs }) => computeMemberId(peerURLs, settings.token) === memberId,
     );
     if (self === undefined) {
-      throw new Error("discovery: somebody has changed what this member registered");
+      throw new Error("discovery: this member's registration was modified");
     }
     return { members, own: self };
   } catch (cause) {

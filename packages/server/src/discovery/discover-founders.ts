@@ -1,6 +1,6 @@
 /**
- * Finds the founders of a cluster when the command line does not list them. Loaded only then, because it
- * needs a gRPC client.
+ * Discovers the initial members of a cluster when the command line does not list them. Loaded lazily, because
+ * it needs a gRPC client.
  */
 import type { Config } from "../config/config.ts";
 import type { DiscoverySettings } from "../config/discovery-settings.ts";

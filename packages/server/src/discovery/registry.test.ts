@@ -24,7 +24,7 @@ const join = (service: DiscoveryService, name: string): Promise<readonly string[
 
 const nextTurn = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
 
-test("all members that register in time find the same members, however many try", () =>
+test("all members that register in time see the same membership, however many try", () =>
   serveDiscovery("3", async (service) => {
     const names = ["e", "d", "c", "b", "a"];
     const ends = await Promise.allSettled(names.map((name) => join(service, name)));
@@ -64,7 +64,7 @@ test("invalid registrations are not counted", () =>
     assert.deepEqual(await join(service, "a"), ["a=http://a:1"]);
   }));
 
-test("a failing service is asked again, one that refuses the password is not", () =>
+test("a failing service is retried, but one that rejects the password is not", () =>
   serveDiscovery("1", async (service) => {
     const { member } = service.local;
     const range = member.range.bind(member);

@@ -1,11 +1,11 @@
 /**
- * The founders of one cluster in a discovery service, in the layout of etcd's members:
+ * The initial members of one cluster in a discovery service, using etcd's key layout:
  *
- *   /_etcd/registry/<token>/_config/size          number of founders; written by the operator
+ *   /_etcd/registry/<token>/_config/size          cluster size; written by the operator
  *   /_etcd/registry/<token>/members/<member id>   name=url,name=url; written by each member
  *
- * The members that register first, by the create revision of their keys, found the cluster. Later ones
- * are refused, so that all founders see the same members, however many register at once.
+ * The first members to register, ordered by the create revision of their keys, bootstrap the cluster. Later
+ * ones are rejected, so that all initial members agree on the membership however many register concurrently.
  */
 import { posix } from "node:path";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
@@ -17,7 +17,7 @@ const ROOT = "/_etcd/registry";
 const PAUSE_FIRST_MS = 2_000;
 const PAUSE_MS_MAX = 32_000;
 
-/** An error that trying again does not solve. The message is etcd's. */
+/** A non-retryable error. The message is etcd's. */
 class RegistryError extends Error {
   override readonly name = "RegistryError";
 }
@@ -30,7 +30,7 @@ export class FullClusterError extends RegistryError {
 
 interface Registered {
   readonly size: number;
-  /** In the order of their registration. */
+  /** In registration order. */
   readonly members: readonly Registration[];
   /** The revision at which they were read. */
   readonly revision: number;
@@ -63,9 +63,9 @@ export class Registry {
   }
 
   /**
-   * Registers a member, waits for the others, and returns what all of them have registered. Registering
-   * the same member again changes nothing. Rejects with RegistryError, and with EtcdError for bad
-   * credentials; after any other error it tries again.
+   * Registers a member, waits for the others, and returns all their registrations. Registering the same
+   * member again has no effect. Rejects with RegistryError, or with EtcdError for bad credentials; any other
+   * error is retried.
    */
   async join(memberId: string, urls: string): Promise<readonly string[]> {
     const key = `${this.#membersPrefix}/${memberId}`;
@@ -86,7 +86,7 @@ export class Registry {
     }
   }
 
-  /** Reads the registrations. Rejects if there are enough members without the one with this key. */
+  /** Reads the registrations. Rejects if the cluster is full and `key` is not among its members. */
   async #look(key: string): Promise<Registered> {
     const size = await this.#size();
     const range = prefixRange(this.#membersPrefix);
@@ -133,7 +133,7 @@ export class Registry {
     return { timeoutMs: this.#options.requestTimeoutMs };
   }
 
-  /** Tries again without a limit, because the members have no other way to find each other. */
+  /** Retries indefinitely, because the members have no other way to find each other. */
   async #patiently<T>(step: string, attempt: () => Promise<T>): Promise<T> {
     const { clock, log } = this.#options.env;
     for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {

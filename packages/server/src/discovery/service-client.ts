@@ -18,7 +18,7 @@ async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<T
   return { ...dialled, ca, insecureSkipVerify: skipsVerification };
 }
 
-/** Connects with the first call. Rejects with CertificateError for files that cannot be used. */
+/** The client connects lazily. Rejects with CertificateError if the TLS files are unusable. */
 export async function openServiceClient(
   settings: ServiceDiscovery,
   fs: FileSystem,

@@ -1,11 +1,14 @@
-/** Gives the configuration its input from the process, for the program and for embedded members. */
+/** Collects the configuration input from the process, for both the binary and embedded members. */
 import { existsSync, readFileSync } from "node:fs";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
 
-/** Loads `yaml` only if a configuration file is named, because loading takes a tenth of a start. */
+/**
+ * Loads `yaml` only if a configuration file is specified, because loading it takes a tenth of the startup
+ * time.
+ */
 export async function configInput(argv: readonly string[], env: Environment): Promise<ConfigInput> {
   const namesFile = env["ETCD_CONFIG_FILE"] !== undefined || argv.some(isConfigFileFlag);
   const yaml: Yaml | undefined = namesFile ? (await import("./yaml-library.ts")).yaml : undefined;

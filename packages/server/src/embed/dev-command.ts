@@ -1,4 +1,4 @@
-/** `kvorum dev`: a cluster for a developer's machine. Without `--data-dir` it deletes its data when it ends. */
+/** `kvorum dev`: a local development cluster. Without `--data-dir`, its data is deleted on exit. */
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { works } from "../config/flags/definition.ts";
@@ -10,24 +10,24 @@ import { type MemberOfLog, readableLine } from "./readable-log.ts";
 import { type MemberOptions, type RunningMember, startCluster } from "./start-member.ts";
 
 const MEMBERS_MAX = 7;
-/** Distance between the client ports of two members; the peer port follows the client port. */
+/** The offset between the client ports of consecutive members. The peer port is the client port plus one. */
 const PORT_STEP = 10_000;
 
 const COMMAND = {
   words: "dev",
   own: true,
   summary:
-    "Start a cluster for development. Ctrl-C ends it and deletes its data, unless --data-dir keeps them.",
+    "Start a development cluster. Ctrl-C stops it and deletes its data, unless --data-dir is set.",
   flags: [
-    works("members", "uint", "1", "How many members."),
+    works("members", "uint", "1", "Number of members."),
     works("port", "uint", "2379", "Client port of the first member."),
-    works("data-dir", "string", "", "Keep the data in this directory for the next time."),
+    works("data-dir", "string", "", "Keep the data in this directory across restarts."),
     works("verbose", "bool", "false", "Show the members' logs."),
   ],
 };
 
 /**
- * `argv` begins with "dev". Rejects with `UsageRequested`, or with the error that kept a member from
+ * `argv` starts with "dev". Rejects with `UsageRequested`, or with the error that prevented a member from
  * starting.
  */
 export async function startDev(argv: readonly string[]): Promise<{ stop(): Promise<void> }> {
@@ -65,8 +65,8 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
 }
 
 /**
- * Members with temporary data take free ports if the usual ones are in use. Members that keep their data
- * must find each other at the same addresses the next time, so they accept no other ports.
+ * Members with temporary data fall back to free ports if the default ones are in use. Members with persistent
+ * data must find each other at the same addresses after a restart, so their ports are fixed.
  */
 async function ports(clientPort: number, insist: boolean): Promise<Partial<MemberOptions>> {
   const peerPort = clientPort + 1;
@@ -83,8 +83,8 @@ function greeting(members: readonly RunningMember[], dataDir: string): string {
   const endpoints = members.map((member) => member.endpoint).join(",");
   const keeps =
     dataDir === ""
-      ? "Ctrl-C ends it and forgets everything."
-      : `Ctrl-C ends it; ${resolve(dataDir)} keeps the data.`;
+      ? "Ctrl-C stops the cluster and deletes its data."
+      : `Ctrl-C stops the cluster; its data is kept in ${resolve(dataDir)}.`;
   const lines = members.map((member) => `  ${member.name}  ${member.clientUrl}`);
   return `${["Kvorum is ready.", ...lines, "", `export ETCDCTL_ENDPOINTS=${endpoints}`, "", keeps].join("\n")}\n`;
 }

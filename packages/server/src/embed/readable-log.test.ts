@@ -18,14 +18,14 @@ function lines(hasColors: boolean): string[] {
   return written;
 }
 
-test("a line begins with the member and the time of day, and ends with the caller", () => {
+test("a line starts with the member and the time of day, and ends with the caller", () => {
   assert.deepEqual(lines(false), [
     'm2 00:00:01.500 info  became leader  {"term": 2}  raft/raft.ts\n',
     "m2 00:00:01.500 warn  slow disk  raft/raft.ts\n",
   ]);
 });
 
-test("colours do not change the text", () => {
+test("colors do not change the text", () => {
   const colored = lines(true).join("");
   assert.ok(colored.includes("\u001b[33mwarn  slow disk\u001b[0m"), colored);
   assert.equal(stripVTControlCharacters(colored), lines(false).join(""));

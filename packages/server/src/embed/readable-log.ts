@@ -7,12 +7,12 @@ const LEVEL_COLORS: Readonly<Record<string, string>> = {
   error: "\u001b[31m",
   fatal: "\u001b[31m",
 };
-/** Cyan, magenta, green and blue, used in turn. */
+/** Cyan, magenta, green and blue, in rotation. */
 const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 
 export interface MemberOfLog {
   readonly name: string;
-  /** Number of the member, from 0. Neighbours have different colours. */
+  /** Zero-based index of the member. Adjacent members get different colors. */
   readonly place: number;
 }
 

@@ -1,4 +1,4 @@
-/** Runs members inside this process, for tests and for programs that include their own store. */
+/** Runs members in-process, for tests and for programs that embed the store. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -15,30 +15,33 @@ import { freePorts } from "../env/free-ports.ts";
 export interface MemberOptions {
   /** Default: `default`, or `m1`, `m2`, … in a cluster. */
   readonly name?: string;
-  /** Directory that keeps the data. Default: a temporary one, which `stop` removes. */
+  /** The data directory. Default: a temporary directory, which `stop` removes. */
   readonly dataDir?: string;
-  /** Port of 127.0.0.1 for clients. Default: a free one. */
+  /** The client port on 127.0.0.1. Default: a free port. */
   readonly clientPort?: number;
-  /** Port of 127.0.0.1 for other members. Default: a free one. */
+  /** The peer port on 127.0.0.1. Default: a free port. */
   readonly peerPort?: number;
-  /** More flags of `kvorum`, without their dashes: `{ "quota-backend-bytes": 1e9 }`. */
+  /** Additional `kvorum` flags, without the leading dashes: `{ "quota-backend-bytes": 1e9 }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
-  /** Receives the member's log, one line of JSON at a time. Default: the log is dropped. */
+  /** Receives the member's log, one JSON line at a time. Default: the log is discarded. */
   readonly onLog?: (line: string) => void;
 }
 
-/** A member that serves clients. */
+/** A member that is serving clients. */
 export interface RunningMember {
   readonly name: string;
-  /** The address as clients take it, such as `127.0.0.1:40123`. */
+  /** The client endpoint, such as `127.0.0.1:40123`. */
   readonly endpoint: string;
   /** For example `http://127.0.0.1:40123`. */
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly dataDir: string;
-  /** Resolves when the member has ended by itself: with its failure, or undefined after its removal. */
+  /**
+   * Resolves when the member stops on its own: with the error if it failed, or with undefined if it was
+   * removed.
+   */
   readonly ended: Promise<Error | undefined>;
-  /** Ends the member, and removes its data directory if that was a temporary one. Idempotent. */
+  /** Stops the member, and removes its data directory if it is temporary. Idempotent. */
   stop(): Promise<void>;
 }
 
@@ -53,15 +56,15 @@ interface Plan {
 }
 
 /**
- * Starts a cluster of one; resolves when it serves. Rejects with the error that `kvorum` would have
- * printed.
+ * Starts a single-member cluster and resolves once it is serving. Rejects with the error that `kvorum` would
+ * have printed.
  */
 export async function startMember(options: MemberOptions = {}): Promise<RunningMember> {
   const [member] = await startCluster([{ name: "default", ...options }]);
   return member!;
 }
 
-/** Starts a cluster of these members; resolves when all of them serve. */
+/** Starts a cluster of the given members and resolves once all of them are serving. */
 export async function startCluster(
   members: readonly MemberOptions[],
 ): Promise<readonly RunningMember[]> {

@@ -1,3 +1,3 @@
-// A module of its own: a bundler does not know the export names of a CommonJS module that is loaded
-// dynamically.
+// A separate module, because a bundler cannot determine the export names of a dynamically imported CommonJS
+// module.
 export * as yaml from "yaml";

@@ -1,4 +1,4 @@
-/** The parts of etcd v2's API all take a request that was read whole, and return an answer. */
+/** Every route of the etcd v2 API takes a fully read request and returns a response. */
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { MemberPort } from "../member/ports.ts";
 
@@ -10,7 +10,7 @@ export interface V2Request {
   /** The headers of the request, with lower-case names. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
-  /** The member as this client may use it. */
+  /** The member, with this client's credentials applied. */
   readonly member: MemberPort;
   readonly memory?: ReadMemory;
 }
@@ -18,15 +18,15 @@ export interface V2Request {
 export interface V2Answer {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
-  /** An object is sent as JSON; undefined for an answer without a body. */
+  /** An object is sent as JSON. Undefined for a response without a body. */
   readonly body?: object | string;
-  /** Sent instead of a body: one line of JSON for each, as they come. */
+  /** Streamed instead of a body: one line of JSON per event, as they occur. */
   readonly events?: EventSource;
 }
 
-/** Events that are read one after the other. */
+/** A stream of events. */
 export interface EventSource extends AsyncIterable<object> {
-  /** Ends them, also for a reader that waits for the next one. Idempotent. */
+  /** Ends the stream, including for a reader that is waiting for the next event. Idempotent. */
   close(): void;
 }
 

@@ -1,4 +1,4 @@
-/** The errors of etcd v2's API: a number, a text for it, and a cause that names what the request was about. */
+/** The errors of the etcd v2 API: a code, its message, and a cause that identifies the subject of the request. */
 
 const TEXTS = {
   100: "Key not found",
@@ -38,9 +38,9 @@ export type TreeErrorCode = keyof typeof TEXTS;
 export class TreeError extends Error {
   override readonly name = "TreeError";
   readonly code: TreeErrorCode;
-  /** The path or the field that the error is about. */
+  /** The path or field that the error refers to; `cause` in JSON. */
   readonly about: string;
-  /** The revision of the store when the request failed; 0 if the store was not asked. */
+  /** The store revision when the request failed; 0 if the store was not queried. */
   readonly index: number;
 
   constructor(code: TreeErrorCode, about: string, index = 0) {
@@ -54,7 +54,7 @@ export class TreeError extends Error {
     return STATUSES[this.code] ?? 400;
   }
 
-  /** The error as clients get it. */
+  /** The JSON form that clients receive. */
   toJSON(): object {
     const { code, about, index } = this;
     const cause = about === "" ? {} : { cause: about };

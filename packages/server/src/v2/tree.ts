@@ -1,16 +1,16 @@
 /**
- * The keys as etcd v2 shows them: a tree of directories and texts. `/app` is the directory of all keys that begin
- * with `/app/`. Indexes are revisions.
+ * The keyspace as the etcd v2 API presents it: a tree of directories and string values. `/app` is the
+ * directory of all keys that start with `/app/`. Indexes are revisions.
  */
 import type { ReadMemory } from "../lib/read-memory.ts";
 
-/** A directory or a text, with the names that its JSON has. */
+/** A directory or a value. The field names are those of the v2 JSON format. */
 export interface TreeNode {
-  /** Its path: `/` and the names, without a slash at the end. The root has none. */
+  /** The absolute path, without a trailing slash. Omitted for the root. */
   readonly key?: string;
   readonly value?: string;
   readonly dir?: true;
-  /** When it expires, as RFC 3339 text, and the seconds until then. */
+  /** The expiry time in RFC 3339 format. `ttl` is the number of seconds until then. */
   readonly expiration?: string;
   readonly ttl?: number;
   readonly nodes?: readonly TreeNode[];
@@ -28,7 +28,7 @@ export type Action =
   | "compareAndSwap"
   | "compareAndDelete";
 
-/** A node that a request has found or changed. Watchers get the same. */
+/** The result of reading or changing a node. Watchers receive the same events. */
 export interface TreeEvent {
   readonly action: Action;
   readonly node: TreeNode;
@@ -36,7 +36,7 @@ export interface TreeEvent {
   readonly prevNode?: TreeNode;
 }
 
-/** An event with the revision of the store that it was read or written at. */
+/** An event with the store revision at which it was read or written. */
 export interface TreeAnswer extends TreeEvent {
   readonly index: number;
 }
@@ -44,11 +44,11 @@ export interface TreeAnswer extends TreeEvent {
 export interface GetOptions {
   readonly recursive: boolean;
   readonly sorted: boolean;
-  /** Asks a quorum for the newest state; otherwise this member's own state is good enough. */
+  /** True for a linearizable read. Otherwise the member serves its local state. */
   readonly quorum: boolean;
 }
 
-/** The conditions of a change. Omitted ones always hold. */
+/** The preconditions of a write. Omitted ones are always satisfied. */
 export interface Conditions {
   readonly prevExist?: boolean | undefined;
   readonly prevValue?: string | undefined;
@@ -56,27 +56,27 @@ export interface Conditions {
 }
 
 export interface SetOptions extends Conditions {
-  /** Undefined keeps a directory, or with `refresh` the value. */
+  /** Undefined for a directory, or with `refresh` to keep the current value. */
   readonly value?: string | undefined;
   readonly dir: boolean;
-  /** In seconds; undefined for a node that stays. */
+  /** In seconds; undefined for a node that never expires. */
   readonly ttl?: number | undefined;
-  /** Changes only the time to live. Watchers are not told. */
+  /** Changes only the TTL, without notifying watchers. */
   readonly refresh: boolean;
 }
 
 export interface DeleteOptions extends Omit<Conditions, "prevExist"> {
-  /** Allows the deletion of an empty directory. */
+  /** Allows deleting an empty directory. */
   readonly dir: boolean;
-  /** Allows the deletion of a directory with all that is in it. */
+  /** Allows deleting a directory and its contents. */
   readonly recursive: boolean;
 }
 
-/** Every method rejects with a `TreeError` for anything that a client may see. */
+/** Every method rejects with a `TreeError` for any client-visible error. */
 export interface Tree {
   get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeAnswer>;
   set(path: string, options: SetOptions): Promise<TreeAnswer>;
-  /** Creates a node in the directory. Its name sorts after those that were created before. */
+  /** Creates a node in the directory, with a name that sorts after all previously created ones. */
   createInOrder(
     path: string,
     options: Pick<SetOptions, "value" | "dir" | "ttl">,

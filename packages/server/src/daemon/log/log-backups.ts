@@ -12,14 +12,13 @@ const STAMP = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/;
 
 export interface LogFileWorld {
   readonly clock: Pick<Clock, "wallMs">;
-  /** Logs problems with the file; must not write to that file. */
+  /** Logs problems with the log file. Must not write to that file. */
   readonly trouble: Log;
 }
 
 /**
- * The rotated log files, named as by lumberjack: `kvorum-2006-01-02T15-04-05.000.log` beside
- * `kvorum.log`, with `.gz` at the end if compressed. The order of their time stamps as texts is that of
- * their times.
+ * The rotated log files, named as in lumberjack: `kvorum-2006-01-02T15-04-05.000.log` next to `kvorum.log`,
+ * plus `.gz` if compressed. The timestamps sort chronologically as strings.
  */
 export class LogBackups {
   readonly #folder: string;
@@ -38,10 +37,7 @@ export class LogBackups {
     this.#world = world;
   }
 
-  /**
-   * Returns a new name for the current log file. It is never one in use, because the lines there would
-   * be lost.
-   */
+  /** Returns an unused path to rotate the current log file to, so that no existing file is overwritten. */
   freePath(): string {
     for (let wallMs = this.#world.clock.wallMs(); ; wallMs++) {
       const stamp = formatFileStamp(wallMs, this.#rotation.usesLocalTime);
@@ -51,8 +47,8 @@ export class LogBackups {
   }
 
   /**
-   * Removes rotated files that are too many or too old, and compresses the others if configured. A call
-   * during a running clean-up resolves at once and makes it start again at its end. Never rejects.
+   * Deletes rotated files beyond the count or age limit, and compresses the rest if configured. A call during
+   * a running cleanup resolves immediately and schedules another pass. Never rejects.
    */
   async tidy(): Promise<void> {
     this.#isAsked = true;
@@ -63,7 +59,10 @@ export class LogBackups {
       try {
         await this.#tidyOnce();
       } catch (error) {
-        this.#world.trouble.warn("cannot tidy old log files", { folder: this.#folder, error });
+        this.#world.trouble.warn("failed to clean up old log files", {
+          folder: this.#folder,
+          error,
+        });
       }
     }
     this.#isTidying = false;
@@ -98,8 +97,8 @@ export class LogBackups {
 }
 
 /**
- * Removes the file once its compressed form is on disk, and replaces an incomplete one of an earlier
- * attempt.
+ * Compresses a file, overwriting any partial output of an earlier attempt. The original is deleted only once
+ * the compressed file is on disk.
  */
 async function pack(path: string): Promise<void> {
   const packed = path + PACKED;

@@ -33,7 +33,7 @@ const ROTATION: LogRotation = {
 
 let folders = 0;
 
-/** Creates a folder, and a clock that always shows noon. */
+/** Creates a directory and a clock that is fixed at noon. */
 function fixture(more: Partial<LogRotation> = {}) {
   const folder = join(root, String(folders++));
   mkdirSync(folder);
@@ -50,7 +50,7 @@ function fixture(more: Partial<LogRotation> = {}) {
   return { folder, path, put, read, rotation, troubles, world, names: () => readdirSync(folder) };
 }
 
-test("a full file is renamed between two lines, and no line is lost", () => {
+test("a full file is rotated at a line boundary, and no line is lost", () => {
   const { names, path, put, read, rotation, troubles, world } = fixture();
   put("a.log", "before\n");
   chmodSync(path, 0o640);
@@ -71,7 +71,7 @@ test("a full file is renamed between two lines, and no line is lost", () => {
   assert.deepEqual(troubles, []);
 });
 
-test("a file that cannot be renamed continues to grow, and renaming is tried again later", () => {
+test("a file that cannot be renamed keeps growing, and rotation is retried later", () => {
   const { folder, path, read, rotation, troubles, world } = fixture();
   const file = new LogFile({ path, rotation }, world);
   file.write("one\n");
@@ -84,7 +84,7 @@ test("a file that cannot be renamed continues to grow, and renaming is tried aga
   assert.equal(read("a.log"), "new\n");
 });
 
-test("the newest old files are kept and compressed, and other files are left alone", async () => {
+test("the newest rotated files are retained and compressed, and unrelated files are left alone", async () => {
   const { names, path, put, folder, rotation, troubles, world } = fixture({
     backupsMax: 2,
     compress: true,
@@ -102,7 +102,7 @@ test("the newest old files are kept and compressed, and other files are left alo
   assert.deepEqual(troubles, []);
 });
 
-test("old files are removed by the age in their names", async () => {
+test("rotated files are deleted based on the timestamp in their names", async () => {
   const { names, path, put, rotation, world } = fixture({ ageMsMax: DAY_MS });
   put("a-2026-01-01T11-59-59.999.log");
   put("a-2026-01-01T12-00-00.000.log");
@@ -110,7 +110,7 @@ test("old files are removed by the age in their names", async () => {
   assert.deepEqual(names(), ["a-2026-01-01T12-00-00.000.log"]);
 });
 
-test("a call during a running clean-up makes it start again", async () => {
+test("a call during a running cleanup triggers another pass", async () => {
   const { names, path, put, rotation, world } = fixture({ backupsMax: 1 });
   const backups = new LogBackups(path, rotation, world);
   put("a-2026-01-01T00-00-00.000.log");

@@ -15,9 +15,9 @@ export interface LogFileSettings {
 }
 
 /**
- * A log file. A full file is renamed and a new one begun, between two lines; old files are compressed
- * and removed in the background. No line is lost: lines that cannot be written go to standard error, and
- * a file that cannot be renamed continues to grow.
+ * A log file with rotation. A full file is renamed and a new one started, always at a line boundary; old
+ * files are compressed and deleted in the background. No line is lost: lines that cannot be written go to
+ * stderr, and a file that cannot be renamed keeps growing.
  */
 export class LogFile {
   readonly #path: string;
@@ -29,7 +29,7 @@ export class LogFile {
   #bytes: number;
   #isFailing = false;
 
-  /** Appends to an existing file. Throws the system's error when the file cannot be opened. */
+  /** Appends to an existing file. Throws the system error if the file cannot be opened. */
   constructor({ path, rotation }: LogFileSettings, world: LogFileWorld) {
     this.#path = path;
     this.#trouble = world.trouble;
@@ -49,12 +49,12 @@ export class LogFile {
     if (this.#bytes > 0 && this.#bytes + bytes > this.#bytesMax) this.#rotate();
     this.#bytes += bytes;
     try {
-      // Begin a new line after a failure, because a part of the failed line may have been written.
+      // Start a new line after a failure, because part of the failed line may have been written.
       writeWhole(this.#fd, this.#isFailing ? `\n${line}` : line);
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
-        this.#tell("cannot write the log file; its lines go to standard error", error);
+        this.#tell("failed to write to the log file; logging to stderr instead", error);
       }
       this.#isFailing = true;
       writeLine(STDERR, line);
@@ -71,7 +71,7 @@ export class LogFile {
       this.#fd = next;
       void this.#backups!.tidy();
     } catch (error) {
-      this.#tell("cannot begin a new log file; the old one continues to grow", error);
+      this.#tell("failed to rotate the log file; the current file keeps growing", error);
     }
   }
 

@@ -1,4 +1,4 @@
-/** Where log lines go: `default` and `stderr` are standard error, `stdout`, or files. */
+/** Log destinations: `stderr` (or `default`), `stdout`, and files. */
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { LogFormat } from "../../env/env.ts";
 import { createNodeEnv, writeLine } from "../../env/node-env.ts";
@@ -17,8 +17,8 @@ export interface LogOutputOptions {
 type Write = (line: string) => void;
 
 /**
- * Writes each line to every output, only once if an output is named twice. Throws the system's error
- * when a file cannot be opened.
+ * Returns a function that writes each line to every output. Duplicate outputs are ignored. Throws the system
+ * error if a file cannot be opened.
  */
 export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): Write {
   const { clock, log } = createNodeEnv({ logLevel: "warn", logFormat: format });
@@ -30,7 +30,7 @@ export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): 
     return (line) => file.write(line);
   };
   const names = new Set(outputs.map((name) => (name === "default" ? "stderr" : name)));
-  // As in etcd, /dev/null turns off all outputs, including those named beside it.
+  // As in etcd, /dev/null disables all outputs, including any listed with it.
   const writers = names.has(DISCARD) ? [] : [...names].map(open);
   return (line) => {
     for (const write of writers) write(line);

@@ -33,7 +33,7 @@ async function startTraced(methods: readonly MethodRegistration[], root: Sampler
   return { toy, spans: (): ReadableSpan[] => exporter.getFinishedSpans() };
 }
 
-test("a call has a span below that of its client, and a span for the request below its own", async () => {
+test("a call's span is a child of the client's span and the parent of the request's span", async () => {
   const range = unary(
     { ...Toy.echo, path: KV.range.path, requestType: KV.range.requestType },
     () => "",
@@ -62,7 +62,7 @@ test("a call has a span below that of its client, and a span for the request bel
   });
 });
 
-test("only the server's faults mark a span as failed", async () => {
+test("only server errors mark a span as failed", async () => {
   const fail = unary(Toy.echo, (code) => {
     throw new RpcError(Number(code), "reason");
   });

@@ -13,7 +13,7 @@ import type { Interceptor } from "../../rpc/interceptor.ts";
 import type { Call } from "../../rpc/service.ts";
 import { describeRequest } from "./request-span.ts";
 
-/** Status codes that are the server's fault. Other status codes do not mark a span as failed. */
+/** Status codes that indicate a server error. Other codes do not mark a span as failed. */
 const FAULTS: ReadonlySet<number> = new Set([
   GrpcCode.Unknown,
   GrpcCode.DeadlineExceeded,
@@ -35,9 +35,9 @@ interface Spans {
 }
 
 /**
- * Creates a span for every sampled call, below the client's span if the metadata name one
- * (`traceparent`), and a span for the request below that. For a stream, the spans of requests only mark
- * their arrival and have no duration.
+ * Creates a span for every sampled call, as a child of the client's span if the metadata has a `traceparent`,
+ * and a child span for the request. For a stream, request spans only mark the arrival of each request and
+ * have no duration.
  */
 export class CallSpans implements Interceptor {
   readonly #tracer: Tracer;
@@ -90,7 +90,7 @@ export class CallSpans implements Interceptor {
 }
 
 /**
- * Formats a status like the specification of gRPC, as in `DEADLINE_EXCEEDED`. Go spells one name
+ * Formats a status code as in the gRPC specification, such as `DEADLINE_EXCEEDED`. Go spells `CANCELLED`
  * differently.
  */
 function statusName(code: number): string {

@@ -19,7 +19,7 @@ import { describeRequest } from "./request-span.ts";
 const key = Buffer.from("key");
 const range = { range_begin: "key", range_end: "" };
 
-test("requests are described as etcd does", () => {
+test("request spans have the same names and attributes as in etcd", () => {
   const put = PutRequest.create({ key, lease: 2n ** 62n });
   const operations = [
     RequestOp.create({ requestTxn: TxnRequest.create() }),
@@ -80,7 +80,7 @@ test("requests are described as etcd does", () => {
   }
 });
 
-test("requests that create no watcher, and calls that etcd does not describe, have no span", () => {
+test("requests that create no watcher, and calls that etcd does not trace, have no span", () => {
   assert.equal(describeRequest(Watch.watch.path, WatchRequest.create()), undefined);
   assert.equal(describeRequest("/etcdserverpb.Cluster/MemberList", {}), undefined);
 });

@@ -1,4 +1,4 @@
-/** Describes requests in spans of their own, with etcd's names and attributes. */
+/** Describes requests as child spans, with etcd's span names and attributes. */
 import type { Attributes } from "@opentelemetry/api";
 import { type Compare, KV, Lease, type RequestOp, Watch } from "@kvorum/proto";
 
@@ -74,7 +74,7 @@ const KINDS: ReadonlyMap<string, Describe> = new Map([
   ),
 ]);
 
-/** Returns undefined for a request that etcd does not describe. */
+/** Returns undefined for a request that etcd does not trace. */
 export function describeRequest(path: string, request: unknown): RequestSpan | undefined {
   return KINDS.get(path)?.(request);
 }

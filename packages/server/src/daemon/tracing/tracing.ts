@@ -1,6 +1,6 @@
 /**
- * Sends spans of clients' calls to an OpenTelemetry collector. Loaded only when tracing is on, because
- * loading takes a while.
+ * Exports the spans of client RPCs to an OpenTelemetry collector. Loaded only when tracing is enabled,
+ * because loading is slow.
  */
 import { type ExportResult, ExportResultCode } from "@opentelemetry/core";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-grpc";
@@ -23,10 +23,10 @@ import { CallSpans } from "./call-spans.ts";
 
 const SCOPE = "kvorum";
 const MILLION = 1_000_000;
-/** Time to send the last spans when the daemon stops. */
+/** How long to wait for the last spans to be exported at shutdown. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** Chooses the proxy for the collector, by the same variables and rules as every client. */
+/** Selects the proxy for the collector, using the same environment variables and rules as any client. */
 async function chooseWay(address: string): Promise<void> {
   const { proxyFor } = await import("@kvorum/client");
   const { hostname, port } = new URL(`http://${address}`);
@@ -73,7 +73,7 @@ export class Tracing {
     });
   }
 
-  /** Sends the remaining spans. Never rejects, and waits only for a short time. */
+  /** Flushes the remaining spans, waiting at most `CLOSE_TIMEOUT_MS`. Never rejects. */
   async close(): Promise<void> {
     const expired = sleep(this.#clock, CLOSE_TIMEOUT_MS);
     // A failure to send spans has already been logged.
@@ -82,10 +82,7 @@ export class Tracing {
   }
 }
 
-/**
- * Logs when the collector begins to fail and when it accepts spans again, because the library reports
- * neither.
- */
+/** Logs when exports start failing and when they recover, because the library reports neither. */
 class CandidExporter implements SpanExporter {
   readonly #exporter: SpanExporter;
   readonly #log: Log;
@@ -100,8 +97,8 @@ class CandidExporter implements SpanExporter {
     this.#exporter.export(spans, (result) => {
       const hasFailed = result.code !== ExportResultCode.SUCCESS;
       if (hasFailed && !this.#isFailing) {
-        this.#log.warn("cannot send traces; they are dropped", { error: result.error });
-      } else if (!hasFailed && this.#isFailing) this.#log.info("traces are sent again");
+        this.#log.warn("failed to export traces; dropping them", { error: result.error });
+      } else if (!hasFailed && this.#isFailing) this.#log.info("trace export recovered");
       this.#isFailing = hasFailed;
       onResult(result);
     });

@@ -1,4 +1,4 @@
-/** Asks the members of a cluster, one after the other, to take in this machine. */
+/** Sends the join request to the members of a cluster, trying them in order. */
 import { createClient, type TlsOptions, UnreachableError } from "@kvorum/client";
 import {
   EtcdError,
@@ -16,7 +16,7 @@ import { StartError } from "../../member/founding/founding.ts";
 const TIMEOUT_MS = 15_000;
 const PAUSE_MS = 1_000;
 
-/** Reasons that pass by themselves: another member joins, or the cluster has just changed. */
+/** Transient errors: another member is joining, or the membership has just changed. */
 const PASSING = [
   EtcdErrors.tooManyLearners,
   EtcdErrors.notSupportedForLearner,
@@ -24,10 +24,10 @@ const PASSING = [
 ];
 
 const NO_INVITATIONS = new Error(
-  "its members are etcd's, or older than Kvorum 0.2.0: use kvorumctl member add",
+  "its members run etcd or a Kvorum release older than 0.2.0: use kvorumctl member add",
 );
 
-/** How this machine introduces itself. */
+/** The fields of the join request that describe the joining member. */
 export type Newcomer = Pick<JoinRequest, "name" | "peerUrls"> &
   Partial<Pick<JoinRequest, "publicKey" | "hosts">>;
 
@@ -37,7 +37,10 @@ export interface Line {
   readonly tls: TlsOptions | undefined;
 }
 
-/** Tries again while the cluster cannot take a member. Rejects with StartError when it refuses this one. */
+/**
+ * Retries while the cluster is temporarily unable to add a member. Rejects with StartError if it rejects this
+ * one.
+ */
 export async function askCluster(
   { endpoints, invitation, secret, clusterId }: JoinToken,
   newcomer: Newcomer,
@@ -52,7 +55,7 @@ export async function askCluster(
         return await client.call(Invitations.join, request, { retry: "repeatable" });
       } catch (error) {
         if (!isPassing(error)) throw refusal(error);
-        log.warn("the cluster cannot take a new member yet; trying again", { error });
+        log.warn("the cluster cannot add a member yet; retrying", { error });
         await sleep(clock, PAUSE_MS);
       }
     }
@@ -66,13 +69,13 @@ function isPassing(error: unknown): boolean {
   const failures = error.cause instanceof UnreachableError ? error.cause.failures : undefined;
   if (failures?.every(({ mayPass }) => !mayPass) === true) return false;
   if (error.code === GrpcCode.Unavailable || error.code === GrpcCode.DeadlineExceeded) return true;
-  // The cluster may have added an explanation.
+  // Match by prefix, because the cluster may have appended an explanation.
   return PASSING.some(({ code, message }) => {
     return error.code === code && error.message.startsWith(message);
   });
 }
 
-/** The log adds the cause to the message. */
+/** The logger appends the cause to the message. */
 function refusal(error: unknown): StartError {
   const isUnknown = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
   const isUnreachable = error instanceof EtcdError && error.cause instanceof UnreachableError;

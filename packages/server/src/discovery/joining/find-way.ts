@@ -1,4 +1,4 @@
-/** Finds the address of this machine from which the cluster can be reached. */
+/** Finds the local address that this host uses to reach the cluster. */
 import { createConnection } from "node:net";
 import { toError } from "../../lib/error-code.ts";
 import { parseUrl } from "../../lib/member-url.ts";
@@ -6,7 +6,7 @@ import { StartError } from "../../member/founding/founding.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** Tries one endpoint after the other. Rejects with StartError if none can be reached. */
+/** Tries the endpoints in order. Rejects with StartError if none is reachable. */
 export async function findWay(endpoints: readonly string[]): Promise<string> {
   const failures: string[] = [];
   for (const endpoint of endpoints) {
@@ -23,7 +23,7 @@ function localAddressTo(endpoint: string): Promise<string> {
   const { hostname: host, port } = parseUrl(endpoint);
   return new Promise((resolve, reject) => {
     const socket = createConnection({ host, port: Number(port) });
-    socket.setTimeout(TIMEOUT_MS, () => socket.destroy(new Error("no answer")));
+    socket.setTimeout(TIMEOUT_MS, () => socket.destroy(new Error("connection timed out")));
     socket.once("error", reject);
     socket.once("connect", () => {
       resolve(socket.localAddress ?? host);

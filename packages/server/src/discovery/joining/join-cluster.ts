@@ -1,6 +1,6 @@
 /**
- * `kvorum --join`: asks a running cluster to take this machine as a member, and keeps the answer in the data
- * directory. The member then starts like any other that joins a running cluster.
+ * `kvorum --join`: asks a running cluster to add this host as a member, and stores the response in the data
+ * directory. The member then starts like any other member that joins an existing cluster.
  */
 import type { JoinResponse } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
@@ -19,7 +19,7 @@ import { createOwnKey } from "./own-key.ts";
 import { chooseUrls } from "./own-urls.ts";
 import { trustedTls } from "./trust.ts";
 
-/** Rejects with StartError; the cluster and this machine are then as before. */
+/** Rejects with StartError, leaving the cluster and this host unchanged. */
 export async function joinCluster(config: Config, join: JoinSettings, env: Env): Promise<void> {
   const { dataDir, name } = config;
   await refuseUsedDirectory(dataDir, env);
@@ -41,12 +41,12 @@ export async function joinCluster(config: Config, join: JoinSettings, env: Env):
     throw error;
   }
   await keepSettings({ config, join, token, own, key, response }, env.fs);
-  const msg = "the cluster has added this member, and promotes it once it has caught up";
+  const msg = "the cluster added this member and will promote it once it has caught up";
   const id = formatId(response.memberId);
   env.log.info(msg, { "local-member-id": id, "data-dir": dataDir });
 }
 
-/** A member's URL does instead of a token where no invitation is needed. */
+/** A member's URL can be used instead of a token if the cluster requires no invitation. */
 function tokenOf(from: string): JoinToken {
   if (isJoinToken(from)) return parseJoinToken(from);
   return {
@@ -65,7 +65,7 @@ async function refuseUsedDirectory(dataDir: string, { fs }: Env): Promise<void> 
   if ((await tryStat(fs, `${dataDir}/member`)) === undefined) return;
   const isOfEtcd = (await tryStat(fs, `${dataDir}/member/snap/db`)) !== undefined;
   throw new StartError(
-    `data directory ${dataDir} already has a member${isOfEtcd ? " of etcd" : ""}: ` +
+    `data directory ${dataDir} already contains ${isOfEtcd ? "an etcd member" : "a member"}: ` +
       "choose another directory with --data-dir, or start the member there without --join",
   );
 }

@@ -1,4 +1,7 @@
-/** Writes what a member keeps of its joining; `config/joined-settings.ts` reads it at every start. */
+/**
+ * Persists the settings that a member receives when it joins. `config/joined-settings.ts` reads them at every
+ * start.
+ */
 import { resolve } from "node:path";
 import { type JoinResponse, withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
@@ -45,7 +48,7 @@ export async function keepSettings(joined: Joined, fs: FileSystem): Promise<void
   await replaceFile(fs, directory, JOINED_FILE, Buffer.from(text));
 }
 
-/** Returns the files that the cluster sent, and this machine's key beside each of its certificates. */
+/** Returns the files that the cluster sent, plus this member's private key for each of its certificates. */
 function filesOf({ key, response }: Joined): Map<string, string> {
   const files = new Map(response.files.map(({ flag, content }) => [flag, content]));
   if (key === undefined) return files;
@@ -59,7 +62,10 @@ function settingsOf({ settings }: JoinResponse): Record<string, string> {
   return Object.fromEntries(settings.map(({ flag, value }) => [flag, value]));
 }
 
-/** Certificates that the line named, because the cluster could not sign any. */
+/**
+ * Returns the TLS files given on the command line, which are needed when the cluster cannot sign
+ * certificates.
+ */
 function givenFiles({ join }: Joined): Record<string, string> {
   const files = [...join.given].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
   return Object.fromEntries(files.map(([flag, path]) => [flag, resolve(path)]));
@@ -85,7 +91,7 @@ function urlsOf({ config, token, own, response }: Joined): Record<string, string
   };
 }
 
-/** URLs that were not given get the scheme of the cluster's own. */
+/** URLs without a scheme get the scheme that the cluster uses. */
 function withSchemeOf(urls: readonly string[], like: string): string {
   const scheme = like.startsWith("https:") ? "https" : "http";
   return urls.map((url) => withScheme(url, scheme)).join(",");

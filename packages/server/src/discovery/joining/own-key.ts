@@ -1,4 +1,4 @@
-/** The key of a member that joins. It stays on this machine; the cluster signs a certificate for it. */
+/** The key of a joining member. It never leaves this host; the cluster signs a certificate for it. */
 import { generateKeyPair } from "node:crypto";
 import { promisify } from "node:util";
 import { type JoinRequest, withScheme } from "@kvorum/proto";
@@ -11,7 +11,7 @@ export interface OwnKey {
   readonly request: Pick<JoinRequest, "publicKey" | "hosts">;
 }
 
-/** Clients on the same machine use these. */
+/** Included for clients on the same host. */
 const LOCAL_HOSTS = ["127.0.0.1", "localhost"];
 
 export async function createOwnKey({ clients, peers }: OwnSides): Promise<OwnKey> {

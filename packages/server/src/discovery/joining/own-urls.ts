@@ -1,6 +1,6 @@
 /**
- * Chooses the URLs of a member that joins: those that its operator has given, and otherwise etcd's ports at
- * the address from which this machine reaches the cluster.
+ * Chooses the URLs of a joining member: those that the operator specified, or else etcd's default ports on
+ * the address that this host uses to reach the cluster.
  */
 import { isIP } from "node:net";
 import { withScheme } from "@kvorum/proto";
@@ -14,7 +14,7 @@ const PEER_PORT = 2380;
 const LOOPBACK = "127.0.0.1";
 const EVERYWHERE: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
-/** A URL that was not given has no scheme yet: the cluster decides about TLS. */
+/** A defaulted URL has no scheme yet, because the cluster determines whether TLS is used. */
 export interface OwnUrls {
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
@@ -25,7 +25,7 @@ export interface OwnSides {
   readonly peers: OwnUrls;
 }
 
-/** `address`: this machine's own, on the way to the cluster. Rejects with StartError if a port is in use. */
+/** `address` is the local address used to reach the cluster. Rejects with StartError if a port is in use. */
 export async function chooseUrls(
   config: Config,
   given: ReadonlyMap<string, string>,
@@ -56,7 +56,7 @@ function at(address: string, port: number): string {
   return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** Several members on one machine are there to try things out, and may have any ports. */
+/** Several members on one host are a test setup, so any free ports will do if the defaults are in use. */
 async function portsOfLoopback(address: string): Promise<readonly number[]> {
   const usual = [CLIENT_PORT, PEER_PORT];
   const free = await Promise.all(usual.map((port) => isFree(port, address)));
@@ -82,15 +82,15 @@ function complete(
   return { listen: advertise.map(listenerOf), advertise: texts(advertise) };
 }
 
-/** A listener needs an address: a host name may be that of a router. */
+/** A listener needs an IP address, and an advertised host name may resolve to a router. */
 function listenerOf(url: MemberUrl): string {
   if (isSocketUrl(url) || isIP(url.hostname) !== 0) return url.text;
   return `${url.scheme}://0.0.0.0:${url.port}`;
 }
 
-/** Checked before the cluster is asked, which would wait for the member otherwise. */
+/** Checked before the join request is sent. Otherwise the cluster would wait for a member that cannot start. */
 async function refuseUsed(text: string, flag: string): Promise<void> {
   const url = parseUrl(withScheme(text, "http"));
   if (isSocketUrl(url) || (await isFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
-  throw new StartError(`cannot listen at ${text}: give another address with ${flag}`);
+  throw new StartError(`cannot listen on ${text}: specify another address with ${flag}`);
 }

@@ -1,4 +1,4 @@
-/** Makes sure, before anything secret is sent, that the answering cluster is the one that the token is of. */
+/** Verifies that the responding cluster is the one that issued the token, before any secret is sent. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createClient, type TlsOptions } from "@kvorum/client";
 import { type GreetResponse, Invitations } from "@kvorum/proto";
@@ -13,7 +13,7 @@ import { fingerprintOf } from "../../tls/fingerprint.ts";
 const TIMEOUT_MS = 15_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** Undefined for a cluster without TLS. Rejects with StartError. */
+/** Returns undefined for a cluster without TLS. Rejects with StartError. */
 export async function trustedTls(
   token: JoinToken,
   config: Config,
@@ -23,26 +23,28 @@ export async function trustedTls(
   if (token.authority === "") return givenTls(config, env);
   const pair = pairOf(token);
   const { authority, time } = await findAuthority(token, pair);
-  // A wrong clock would make every certificate look invalid, which is harder to understand.
+  // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to
+  // diagnose.
   const awayMs = Math.abs(env.clock.wallMs() - time);
   if (awayMs > DAY_MS) {
     const days = Math.round(awayMs / DAY_MS);
     throw new StartError(
-      `this machine's clock is ${days} days away from the cluster's: set it, then run the same line again`,
+      `this machine's clock differs from the cluster's by ${days} days: correct it, then run the same command again`,
     );
   }
   if (!isAuthority(authority, token.authority)) {
     throw new StartError(
-      `another authority than the invitation's answers at ${token.endpoints.join(", ")}: ` +
-        "this may be another cluster, or somebody between this machine and the cluster",
+      `the CA at ${token.endpoints.join(", ")} does not match the invitation: ` +
+        "this may be a different cluster or a man-in-the-middle attack",
     );
   }
   return { ...pair, ca: Buffer.from(authority) };
 }
 
 /**
- * Asks one member after the other: with `--auto-tls` each is its own authority. What they tell is known to
- * everybody, so it may come from anybody. Resolves to the last answer if none fits the token.
+ * Queries the members in order, because with `--auto-tls` each one is its own CA. The response is public and
+ * is checked against the token, so the connection need not be verified. Resolves to the last response if none
+ * matches the token.
  */
 async function findAuthority(
   { endpoints, authority }: JoinToken,
@@ -68,7 +70,7 @@ async function findAuthority(
   throw new StartError("cannot join the cluster", { cause: reasonOf(failure) });
 }
 
-/** The client gives the reason why it has no connection as the cause of its error. */
+/** The client reports the reason for a connection failure as the `cause` of its error. */
 function reasonOf(failure: unknown): unknown {
   return failure instanceof Error ? (failure.cause ?? failure) : failure;
 }
@@ -82,7 +84,7 @@ function isAuthority(pem: string, fingerprint: string): boolean {
   }
 }
 
-/** The certificate that lets a new member in, with the token's secret as its key. */
+/** Returns the client certificate in the token, with the token's secret as its private key. */
 function pairOf({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "key"> {
   if (certificate.length === 0) return {};
   const x509 = new X509Certificate(certificate);
@@ -95,7 +97,7 @@ function pairOf({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "
   };
 }
 
-/** The operator gave the new member its certificates; it shows them to the cluster as well. */
+/** Uses the certificates that the operator supplied, and presents them to the cluster as well. */
 async function givenTls({ clientTls, peerTls }: Config, { fs }: Env): Promise<TlsOptions> {
   const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
   const files = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };

@@ -13,7 +13,7 @@ export const TOKEN = "t";
 export const SIZE_KEY: string = `/_etcd/registry/${TOKEN}/_config/size`;
 export const MEMBERS: string = `/_etcd/registry/${TOKEN}/members/`;
 
-/** Runs `body` with a discovery service, for clusters of `size` if that is given. */
+/** Runs `body` with a discovery service. Sets the cluster size key if `size` is given. */
 export async function serveDiscovery(
   size: string | undefined,
   body: (service: DiscoveryService) => Promise<void>,

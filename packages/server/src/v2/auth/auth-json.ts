@@ -1,4 +1,4 @@
-/** Reads the users and roles that clients send. Fields may be missing or null. */
+/** Parses the users and roles that clients send. Fields may be missing or null. */
 import { Refusal } from "./refusal.ts";
 import type { Paths, RoleChange } from "./roles.ts";
 import type { UserRequest } from "./users.ts";

@@ -27,7 +27,7 @@ async function open() {
 
 const messageOf = ({ status, body }: V2Answer) => [status, (body as { message?: string }).message];
 
-test("roles are created, granted paths, shown and deleted", async () => {
+test("roles can be created, granted paths, read and deleted", async () => {
   const { call, state } = await open();
   const kv = { read: ["/app/*"], write: [] };
   const role = { role: "dev", permissions: { kv } };
@@ -60,7 +60,7 @@ test("roles are created, granted paths, shown and deleted", async () => {
   ]);
 });
 
-test("users are created, changed, shown and deleted", async () => {
+test("users can be created, updated, read and deleted", async () => {
   const { call, state } = await open();
   await call("PUT", "roles/dev", { role: "dev" });
   const ann = { user: "ann", password: "secret" };
@@ -80,7 +80,7 @@ test("users are created, changed, shown and deleted", async () => {
   assert.equal(state.auth.hasUser("ann"), false);
 });
 
-test("a refused request changes nothing and says why", async () => {
+test("a rejected request changes nothing and reports the reason", async () => {
   const { call, state } = await open();
   await call("PUT", "roles/dev", { role: "dev", permissions: { kv: { read: ["/a"] } } });
   await call("PUT", "users/ann", { user: "ann", password: "secret", roles: ["dev"] });
@@ -169,7 +169,7 @@ test("a refused request changes nothing and says why", async () => {
   assert.equal(state.auth.revision, before);
 });
 
-test("authentication needs a user root; afterwards only root may look and change", async () => {
+test("enabling authentication requires a root user, and then only root can read or change users and roles", async () => {
   const { call, member, state } = await open();
   const none = [409, "auth: No root user available, please create one"];
   assert.deepEqual(messageOf(await call("PUT", "enable")), none);

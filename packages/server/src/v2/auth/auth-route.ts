@@ -1,4 +1,4 @@
-/** `/v2/auth`: v3's users and roles in v2's words. */
+/** `/v2/auth`: v3 users and roles, exposed through the v2 API. */
 import { AuthDisableRequest, AuthEnableRequest, EtcdErrors } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
@@ -70,7 +70,8 @@ function forUsers({ member, body }: V2Request, name: string): Answers {
         throw new Refusal(400, "User JSON contains both roles and grant/revoke");
       }
       if (isUpdate) return ok(await users.update(wanted));
-      // A user with roles is new. With a password alone, it may be new or get another password.
+      // A request with roles creates a user. A request with only a password creates the user or changes its
+      // password.
       if (wanted.roles.length > 0) return ok(await users.create(wanted));
       if (await users.exists(name)) return ok(await users.update(wanted));
       return { status: 201, body: await users.create(wanted) };

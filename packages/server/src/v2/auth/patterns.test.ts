@@ -9,7 +9,7 @@ const range = (key: string, rangeEnd: string): KeyRange => ({
 });
 const shown = ({ key, rangeEnd }: KeyRange): string[] => [key, rangeEnd].map(String);
 
-test("a pattern stands for keys with the first slash and for those without it", () => {
+test("a pattern covers keys both with and without the leading slash", () => {
   for (const [pattern, ranges, same = pattern] of [
     [
       "/app/x",

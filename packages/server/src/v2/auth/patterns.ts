@@ -1,14 +1,14 @@
 /**
- * v2 grants paths, v3 grants ranges of keys. `/app/x` is one path, and `/app/*` every path that begins with
- * `/app/`. A key with the first slash and one without it are the same node, so a pattern stands for the
- * ranges of both.
+ * v2 grants permissions on paths, v3 on key ranges. `/app/x` is a single path, and `/app/*` is every path
+ * that starts with `/app/`. A key with a leading slash and the same key without it are the same node, so a
+ * pattern maps to the ranges of both.
  */
 import { type KeyRange, prefixRange, toKeyRange } from "@kvorum/proto";
 
 const WILDCARD = "*";
 const FIRST_SLASHES = /^\/+/;
 
-/** The ranges that a pattern stands for. */
+/** Returns the key ranges that a pattern maps to. */
 export function rangesOf(pattern: string): KeyRange[] {
   const path = pattern.replace(FIRST_SLASHES, "");
   if (path === WILDCARD) return [prefixRange("")];
@@ -18,7 +18,7 @@ export function rangesOf(pattern: string): KeyRange[] {
   return [`/${start}`, start].map((key) => (isPrefix ? prefixRange(key) : toKeyRange(key)));
 }
 
-/** The pattern that stands for a range; undefined if none does, as for the keys from `a` to `c`. */
+/** Returns the pattern for a range, or undefined if there is none, as for the keys from `a` to `c`. */
 export function patternOf(range: KeyRange): string | undefined {
   const start = Buffer.from(range.key).toString();
   const path = start.replace(FIRST_SLASHES, "");

@@ -1,6 +1,6 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 
-/** A request about users or roles that is refused. Its answer has no number, only a text. */
+/** A rejected v2 auth request. The response has only a message, without a v2 error code. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
   readonly status: number;
@@ -11,7 +11,7 @@ export class Refusal extends Error {
   }
 }
 
-/** The member answers with one of these if it doesn't know the client, or if the client may not do this. */
+/** The errors that the member returns if the client is not authenticated or lacks permission. */
 const UNAUTHORIZED: readonly EtcdStatus[] = [
   EtcdErrors.userEmpty,
   EtcdErrors.invalidAuthToken,
@@ -21,7 +21,7 @@ const UNAUTHORIZED: readonly EtcdStatus[] = [
 
 export const INSUFFICIENT = "Insufficient credentials";
 
-/** The refusal that a client gets for an error of the member. Anything else is thrown again. */
+/** Converts a member error to the error that the client gets. Any other error is rethrown. */
 export function refusalFor(error: unknown): Refusal {
   if (error instanceof Refusal) return error;
   if (!(error instanceof EtcdError)) throw error;
@@ -29,7 +29,7 @@ export function refusalFor(error: unknown): Refusal {
   return new Refusal(500, error.message);
 }
 
-/** Runs a request to the member. Its error `status` becomes the refusal. */
+/** Awaits a request to the member, and throws `rejection` instead if it fails with `status`. */
 export async function unless<T>(
   status: EtcdStatus,
   refusal: Refusal,

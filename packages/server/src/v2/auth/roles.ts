@@ -1,4 +1,4 @@
-/** v3's roles as v2 shows them: with the paths that they may read and write. */
+/** v3 roles as the v2 API presents them, with the paths that they may read and write. */
 import {
   AuthRoleAddRequest,
   AuthRoleDeleteRequest,
@@ -13,7 +13,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { patternOf, rangesOf } from "./patterns.ts";
 import { Refusal, unless } from "./refusal.ts";
 
-/** The role and the user that may do everything. */
+/** The name of both the root role and the root user. */
 export const ROOT = "root";
 
 export interface Paths {
@@ -21,7 +21,7 @@ export interface Paths {
   readonly write: readonly string[];
 }
 
-/** A role with the names that its JSON has. */
+/** A role. The field names are those of the v2 JSON format. */
 export interface Role {
   readonly role: string;
   readonly permissions: { readonly kv: Paths };
@@ -49,7 +49,7 @@ export class Roles {
     this.#member = member;
   }
 
-  /** All roles by name. `root` always exists. */
+  /** Returns all roles, sorted by name. The root role always exists. */
   async list(): Promise<Role[]> {
     const { roles } = await this.#member.roleList();
     const names = [...new Set([...roles, ROOT])].sort();
@@ -103,7 +103,7 @@ export class Roles {
     return perm;
   }
 
-  /** Changes the permissions of the paths whose rights change, and leaves all others as they are. */
+  /** Updates the permissions of the paths whose access changes, and leaves all others untouched. */
   async #change(
     name: string,
     permissions: readonly Permission[],
@@ -125,7 +125,7 @@ export class Roles {
     }
   }
 
-  /** The permission replaces another one for the same range. */
+  /** Replaces any existing permission for the same range. */
   async #grant(name: string, range: KeyRange, rights: readonly Right[]): Promise<void> {
     const [only, ...more] = rights;
     const permType =
@@ -162,7 +162,7 @@ function checkPaths(paths: Paths): void {
   throw new Refusal(400, "auth: A path is empty. Use /* for all keys.");
 }
 
-/** Ranges that no path stands for are left out. */
+/** Ranges that have no path pattern are omitted. */
 function pathsOf(permissions: readonly Permission[]): Paths {
   const withRight = (right: Right): string[] => {
     const types = [TYPES[right], Permission_Type.READWRITE];
@@ -175,7 +175,7 @@ function pathsOf(permissions: readonly Permission[]): Paths {
   return { read: withRight("read"), write: withRight("write") };
 }
 
-/** The paths with a right after a change. Paths to revoke that are not granted are ignored. */
+/** Returns the paths that have `access` after the change. Revoking a path that is not granted is ignored. */
 function changed(right: Right, before: Paths, grant: Paths, revoke: Paths): string[] {
   const after = new Set(before[right]);
   for (const path of normalised(grant[right])) {
@@ -188,7 +188,7 @@ function changed(right: Right, before: Paths, grant: Paths, revoke: Paths): stri
   return [...after].sort();
 }
 
-/** The paths as they will be shown later. */
+/** Returns the paths in the form in which they are later listed. */
 function normalised(paths: readonly string[]): string[] {
   return paths.map((path) => `/${path.replace(/^\/+/, "")}`);
 }
