@@ -86,7 +86,7 @@ async function tryImage(
     return undefined;
   }
   await takeIndex(state, loader, newest, leases, pause);
-  images?.env.log.info("took the index from its image", { keys: state.index.size });
+  images?.env.log.info("loaded the index from its image", { keys: state.index.size });
   return state;
 }
 

@@ -152,7 +152,7 @@ export class RunningImages {
     }
     this.#named = { id, revision };
     nameImages(backend, [id]);
-    log.info("saved the index for the next start", { keys: index.size });
+    log.info("saved the index image", { keys: index.size });
   }
 
   async #facts(
