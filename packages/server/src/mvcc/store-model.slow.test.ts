@@ -1,7 +1,7 @@
 /**
- * The whole store against a list of changes: random writes, compactions, checkpoints, restarts and
- * reads at any revision, on stores with different options at once, which must agree in everything,
- * hashes included. One of them leaves an image of its index whenever it stops.
+ * Checks the whole store against a model (a plain list of changes). Random writes, compactions, checkpoints,
+ * restarts and historical reads run on several stores with different options, which must agree on everything,
+ * including hashes. One of them writes an index image on every shutdown.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -84,7 +84,7 @@ function describeVersion({ key, value, created, main, version, lease }: ModelVer
   return `${key}=${value}@${created},${main},${version}${leaseText}`;
 }
 
-/** The content of the index, revision by revision. */
+/** Dumps the index, revision by revision. */
 function indexDump(t: TestStore): string[] {
   const dump: string[] = [];
   t.store.state.index.visit("", undefined, (key, keyIndex) => {
@@ -129,7 +129,7 @@ class Rig {
     }
   }
 
-  /** Waits for reads that run beside later steps. */
+  /** Waits for the reads that run concurrently with later steps. */
   async settle(): Promise<void> {
     await Promise.all(this.#checks.splice(0));
     for (const t of this.stores) {
@@ -166,7 +166,7 @@ class Rig {
     await Promise.all(this.stores.map((t) => t.checkpoint()));
   }
 
-  /** With `look` all keys are looked at, so that none is frozen any more. */
+  /** With `look`, all keys are read after the restart so that no leaf stays frozen. */
   async #restart({ keep, look }: Step & { op: "restart" }): Promise<void> {
     await this.settle();
     await Promise.all(this.#compactions.splice(0));
@@ -190,7 +190,7 @@ class Rig {
     }
   }
 
-  /** Hashes and compactions write checkpoints too, so the store must say what was durable. */
+  /** Hashing and compaction also write checkpoints, so only the store knows what was durable. */
   #forgetUndurable(): void {
     const { revision, compactRevision } = this.stores[0]!.durable;
     this.model.changes = this.model.changes.filter(({ main }) => main <= revision);
@@ -205,7 +205,7 @@ class Rig {
       .map(({ key, lease }) => [key, lease]);
   }
 
-  /** A revision that can be read: the newest at 100, the compacted one at 0. */
+  /** Maps a percentage to a readable revision: 0 is the compacted revision and 100 the newest. */
   #readable(share: number): number {
     const lowest = Math.max(this.model.compactRevision, 1);
     return lowest + Math.round(((this.model.revision - lowest) * share) / 100);
@@ -241,7 +241,7 @@ class Rig {
   async #hash(share: number): Promise<void> {
     const revision = this.#readable(share);
     if (revision === this.model.compactRevision) {
-      // The answer changes when the compaction is done, at a time that is not known here.
+      // The result changes when the compaction finishes, and that time is unknown here.
       return;
     }
     const hashes = this.stores.map((t) => t.store.hashByRevision(revision));
@@ -251,7 +251,7 @@ class Rig {
   }
 }
 
-test("the store equals its model, whatever its options, over writes, compactions and restarts", async () => {
+test("the store matches its model across writes, compactions and restarts, for all options", async () => {
   let taken = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(stepArb, { maxLength: 60, size: "max" }), async (steps) => {

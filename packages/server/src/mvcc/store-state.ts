@@ -13,15 +13,15 @@ import { RepeatedReads } from "./repeated-reads.ts";
 import { encodeRevision } from "./revision.ts";
 
 export interface CacheLimits {
-  /** Bytes of records kept in memory. */
+  /** Size limit of the record cache. */
   readonly cacheBytesMax: number;
-  /** The cache may grow to this size for long reads that are repeated. */
+  /** The cache may grow to this size for repeated large reads. */
   readonly grownCacheBytesMax: number;
 }
 
 /**
- * Everything that a snapshot install replaces at once. A read that has begun goes on with the state
- * it began with.
+ * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it
+ * started with.
  */
 export class StoreState {
   readonly backend: Backend;
@@ -33,9 +33,9 @@ export class StoreState {
   readonly damaged: DamagedRecords;
   /** Revision of the last completed write; 1 in an empty store. */
   currentRevision = 1;
-  /** Reads below it are refused; −1 before the first compaction. */
+  /** Reads below this revision are rejected; −1 before the first compaction. */
   compactRevision = -1;
-  /** Keys that exist now. */
+  /** Number of live keys. */
   keysTotal = 0;
 
   readonly #recordWriter = new BinaryWriter();
@@ -47,14 +47,14 @@ export class StoreState {
     this.repeatedReads = new RepeatedReads(this.index, this.cache);
   }
 
-  /** The record in wire form; the bytes are valid until the next call. */
+  /** Encodes a record in wire format. The result is valid until the next call. */
   encodeRecord(version: KeyValue): Uint8Array {
     this.#recordWriter.reset();
     KeyValue.write(version, this.#recordWriter);
     return this.#recordWriter.view();
   }
 
-  /** The stored `mvccpb.KeyValue` of a put that is not compacted. Throws `DamagedRecordError`. */
+  /** Reads the stored `mvccpb.KeyValue` of an uncompacted put. Throws `CorruptRecordError`. */
   readRecord(key: string, main: number, sub: number): Uint8Array {
     const record = this.backend.get(buckets.keyValue, encodeRevision(main, sub));
     if (record === undefined) throw this.damaged.met({ key, main, sub });
@@ -62,8 +62,8 @@ export class StoreState {
   }
 
   /**
-   * Reads many records off the event loop. A damaged one is undefined; the caller reports it with its key. The
-   * records may lie in `memory`.
+   * Reads many records off the event loop. A corrupt record is returned as undefined, and the caller reports
+   * it with its key. The records may be allocated in `memory`.
    */
   readRecords(
     mains: readonly number[],

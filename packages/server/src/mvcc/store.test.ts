@@ -15,14 +15,14 @@ function isStatus(status: EtcdStatus): (error: unknown) => boolean {
   return (error) => error instanceof EtcdError && error.is(status);
 }
 
-test("the first write of an empty store makes revision 2", async () => {
+test("the first write to an empty store creates revision 2", async () => {
   const t = await TestStore.open();
   assert.equal(t.store.currentRevision, 1);
   assert.equal(t.put("a", "1"), 2);
   assert.deepEqual(describe(t.range("a").kvs), ["a=1@2,2,1"]);
 });
 
-test("a put of the same value still makes a revision; a delete starts a new generation", async () => {
+test("a put of the same value still creates a revision; a delete starts a new generation", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.put("a", "1");
@@ -36,7 +36,7 @@ test("a put of the same value still makes a revision; a delete starts a new gene
   assert.equal(t.range("a", "", { revision: 3 }).header?.revision, 5);
 });
 
-test("a delete that finds nothing leaves the revision as it is", async () => {
+test("a delete that matches nothing does not advance the revision", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   assert.equal(t.delete("b", "z"), 0);
@@ -53,7 +53,7 @@ test("all deletes of one request share the main revision", async () => {
   assert.equal(t.store.keysTotal, 1);
 });
 
-test("range ends: none is one key, \\0 is no upper bound, an end below the start is empty", async () => {
+test("range_end: empty selects one key, \\0 has no upper bound, and an end below the start selects nothing", async () => {
   const t = await TestStore.open();
   for (const key of ["a", "b", "c", "\u00ff"]) {
     const txn = t.store.beginWrite();
@@ -68,7 +68,7 @@ test("range ends: none is one key, \\0 is no upper bound, an end below the start
   assert.equal(keys("c", "a"), 0);
 });
 
-test("count knows neither limit nor filters; more says that the limit cut something", async () => {
+test("count ignores limit and filters; more reports that the limit truncated the result", async () => {
   const t = await TestStore.open();
   for (const key of ["a", "b", "c", "d"]) {
     t.put(key, key);
@@ -86,7 +86,7 @@ test("count knows neither limit nor filters; more says that the limit cut someth
   assert.deepEqual([counted.kvs.length, counted.count, counted.more], [0, 4, false]);
 });
 
-test("keys_only leaves out value and lease, unless sorted by value: then only the value", async () => {
+test("keys_only omits value and lease, but only the value when sorting by value", async () => {
   const t = await TestStore.open();
   t.put("a", "1", 7n);
   assert.deepEqual(describe(t.range("a", "z", { keysOnly: true }).kvs), ["a=@2,2,1"]);
@@ -94,7 +94,7 @@ test("keys_only leaves out value and lease, unless sorted by value: then only th
   assert.deepEqual(describe(t.range("a", "z", byValue).kvs), ["a=@2,2,1#7"]);
 });
 
-test("sorting by each target, and order NONE behaves as ascending", async () => {
+test("sorting works for each target, and order NONE sorts ascending", async () => {
   const t = await TestStore.open();
   t.put("a", "3");
   t.put("b", "2");
@@ -117,12 +117,12 @@ test("sorting by each target, and order NONE behaves as ascending", async () => 
   }
   const descending = { sortTarget: KEY, sortOrder: DESCEND, limit: 1 };
   assert.equal(t.range("a", "z", descending).kvs[0]?.key.toString(), "c");
-  // With order NONE the limit comes first: of a and b, a has the lower mod revision.
+  // With order NONE the limit is applied before sorting.
   const quirk = t.range("a", "z", { sortTarget: VALUE, sortOrder: NONE, limit: 1 });
   assert.deepEqual([quirk.kvs[0]?.key.toString(), quirk.more], ["a", true]);
 });
 
-test("future and compacted revisions are refused, the compacted revision itself is readable", async () => {
+test("future and compacted revisions are rejected, but the compact revision itself is readable", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.put("a", "2");
@@ -141,7 +141,7 @@ test("a store that was never compacted accepts a compaction to 0, once", async (
   assert.throws(() => t.store.compact(0), isStatus(EtcdErrors.compacted));
 });
 
-test("a restart finds what a checkpoint holds, leases of keys included", async () => {
+test("a restart recovers the last checkpoint, including the leases of keys", async () => {
   const t = await TestStore.open();
   t.put("a", "1", 5n);
   t.put("b", "2");
@@ -170,8 +170,8 @@ test("a key's lease follows its newest put", async () => {
   assert.deepEqual([...t.leases.keys], []);
 });
 
-test("the revision never goes back, although compaction removed all there was", async () => {
-  // The newest revision is a tombstone; after two compactions nothing is left of it.
+test("the revision never decreases, even if compaction has removed everything", async () => {
+  // The newest revision is a tombstone, which is removed entirely after two compactions.
   const t = await TestStore.open();
   t.put("a", "1");
   t.delete("a");
@@ -184,7 +184,7 @@ test("the revision never goes back, although compaction removed all there was", 
   assert.equal(t.store.compactRevision, 5);
 });
 
-test("a compaction that a crash interrupted is resumed, and its revision is refused at once", async () => {
+test("a compaction interrupted by a crash is resumed, and reads below it are rejected immediately", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 10; i++) {
     t.put("a", String(i));
@@ -201,7 +201,7 @@ test("a compaction that a crash interrupted is resumed, and its revision is refu
   void done;
 });
 
-test("a lone tombstone is in the index after a restart as before it", async () => {
+test("a key with only a tombstone stays in the index across a restart", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   t.delete("a");
@@ -214,7 +214,7 @@ test("a lone tombstone is in the index after a restart as before it", async () =
   assert.deepEqual(describe(t.range("a").kvs), ["a=2@4,4,1"]);
 });
 
-test("a read in slices sees its revision although all of it is deleted and compacted meanwhile", async () => {
+test("a sliced read sees its revision even if everything is deleted and compacted concurrently", async () => {
   const t = await TestStore.open({ cacheBytesMax: 0, clock: hastyClock() });
   for (let i = 0; i < 3000; i++) {
     t.put(`k${String(i).padStart(5, "0")}`, String(i));
@@ -232,7 +232,7 @@ test("a read in slices sees its revision although all of it is deleted and compa
   assert.equal(t.store.state.index.size, 1);
 });
 
-test("a point read of a cached value needs no promise, of another one does", async () => {
+test("a point read is synchronous if the value is cached and asynchronous otherwise", async () => {
   const t = await TestStore.open();
   t.put("a", "1");
   assert.ok(!(t.store.range(rangeRequest("a")) instanceof Promise));
@@ -244,7 +244,7 @@ test("a point read of a cached value needs no promise, of another one does", asy
   assert.ok(!(t.store.range(rangeRequest("a")) instanceof Promise));
 });
 
-test("closing ends a compaction under way without an alarm, and a restart finishes it", async () => {
+test("closing cancels a running compaction without a fatal error, and a restart finishes it", async () => {
   const t = await TestStore.open({ clock: hastyClock() });
   for (let i = 0; i < 2000; i++) {
     t.put(`k${i % 1000}`, String(i));

@@ -1,10 +1,10 @@
 /**
- * The multi-version store: every change of every key, by revision, until it is compacted away.
+ * The multi-version store. It holds every change to every key, by revision, until it is compacted.
  *
- * The index of keys and revisions is in memory; records (`mvccpb.KeyValue` in protobuf) are in the backend, the
- * newest also in a bounded cache. Only apply changes the store, in one write transaction at a time. Reads
- * outside apply may take many turns; they see one revision throughout, whatever is written or compacted
- * meanwhile.
+ * The index of keys and revisions is in memory. Records (encoded `mvccpb.KeyValue`) are in the backend, and
+ * the newest are also cached. Only apply modifies the store, one write transaction at a time. Reads outside
+ * apply may span many event-loop iterations and see a single revision, regardless of concurrent writes and
+ * compactions.
  */
 import { EtcdError, EtcdErrors, type RangeRequest, type RangeResponse } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
@@ -56,23 +56,23 @@ const KEPT_HASHES = 10;
 export interface StoreOptions {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** Requests that long reads and compactions give way to. */
+  /** The foreground requests that large reads and compactions yield to. */
   readonly foreground?: Foreground;
   readonly leases: LeaseHooks;
-  /** A checkpoint and a view of it: `backend.frozenView` with the member's applied state. */
+  /** Takes a checkpoint and returns a view of it: `backend.frozenView` with the member's applied state. */
   readonly freeze: () => Promise<FrozenView>;
   readonly log?: Log | undefined;
-  /** Called when background work fails, because the engine or the program is broken. The process must end. */
+  /** Called when background work fails because of an engine error or a bug. The process must exit. */
   readonly onFatal: (error: Error) => void;
-  /** Keeps what compactions drop. */
+  /** Archives the versions that compactions drop. */
   readonly keeper?: VersionKeeper | undefined;
-  /** Where the index is kept from a clean stop to the next start. */
+  /** Configures index images, which persist the index across restarts. */
   readonly images?: IndexImages;
-  /** The machine decides the default. */
+  /** The default depends on the available memory. */
   readonly cacheLimits?: CacheLimits;
 }
 
-/** Takes the changes of each write transaction at its end, in order. */
+/** Receives the changes of each write transaction when it ends, in order. */
 export type ChangeListener = (revision: number, changes: readonly Change[]) => void;
 
 interface RangeOptions {
@@ -81,7 +81,7 @@ interface RangeOptions {
 }
 
 export interface HashAnswer extends KeyValueHash {
-  /** The store's revision when the answer was made. */
+  /** The store's revision when the hash was computed. */
   readonly currentRevision: number;
 }
 
@@ -98,10 +98,10 @@ export class Store {
   #removedTotal = 0;
   #compactionsQueued = 0;
   #compactedAtMs = 0;
-  /** The last of the queued compactions. */
+  /** The tail of the compaction queue. */
   #compactions: Promise<void> = Promise.resolve();
   #images: RunningImages | undefined = undefined;
-  /** True until the index has lost what the last compaction before the start has removed. */
+  /** True until the last compaction before startup has been reapplied to an index loaded from an older image. */
   #isCompactedLess = false;
 
   private constructor(options: StoreOptions, state: StoreState) {
@@ -117,7 +117,10 @@ export class Store {
     };
   }
 
-  /** Loads the store. The lessor must know its leases already: keys are attached while loading. */
+  /**
+   * Loads the store. The lessor must have loaded its leases already, because keys are attached during
+   * loading.
+   */
   static async open(options: StoreOptions): Promise<Store> {
     const restored = await load(options, options.backend, options.images);
     const store = new Store(options, restored.state);
@@ -130,37 +133,37 @@ export class Store {
     return this.#state.currentRevision;
   }
 
-  /** Revisions below it cannot be read; −1 before the first compaction. */
+  /** Reads below this revision are rejected; −1 before the first compaction. */
   get compactRevision(): number {
     return this.#state.compactRevision;
   }
 
-  /** Keys that exist now. */
+  /** Number of live keys. */
   get keysTotal(): number {
     return this.#state.keysTotal;
   }
 
-  /** Revisions that compactions have removed since the start. */
+  /** Number of revisions removed by compactions since startup. */
   get removedTotal(): number {
     return this.#removedTotal;
   }
 
-  /** Damaged records that were found and that no compaction has removed. */
+  /** The known corrupt records that have not been compacted yet. */
   get damaged(): DamagedRecords {
     return this.#state.damaged;
   }
 
-  /** When the last compaction was done, in ms since the Unix epoch; 0 before the first since the start. */
+  /** When the last compaction finished, in ms since the Unix epoch; 0 if none has since startup. */
   get compactedAtMs(): number {
     return this.#compactedAtMs;
   }
 
-  /** Resolves when the compactions requested so far are done. */
+  /** Resolves when all compactions requested so far have finished. */
   get compacted(): Promise<void> {
     return this.#compactions;
   }
 
-  /** Number of requested compactions that are not done. */
+  /** Number of requested compactions that have not finished. */
   get compactionsQueued(): number {
     return this.#compactionsQueued;
   }
@@ -169,34 +172,34 @@ export class Store {
     return this.#isClosed;
   }
 
-  /** For readers in this folder; a restore replaces the object. */
+  /** For readers within mvcc. A restore replaces the object. */
   get state(): StoreState {
     return this.#state;
   }
 
-  /** Sets the one listener, which must not write. */
+  /** Sets the single change listener, which must not write to the store. */
   setChangeListener(listener: ChangeListener): void {
     this.#onChange = listener;
   }
 
-  /** True while writes keep the record they replace, for watchers that want previous versions. */
+  /** If true, writes capture the record that they replace, for prevKv watchers. */
   set keepsPrevious(keepsPrevious: boolean) {
     this.#txnOwner.keepsPrevious = keepsPrevious;
   }
 
-  /** Called when `restore` has replaced the content. One listener. */
+  /** Sets the single listener that is called after `restore` has replaced the contents. */
   setRestoreListener(listener: () => void): void {
     this.#onRestore = listener;
   }
 
-  /** Begins a write transaction. Only one may be open, and it must end in the same turn. */
+  /** Starts a write transaction. Only one may be open, and it must end synchronously. */
   beginWrite(): WriteTxn {
     return this.#begin(new WriteTxn(this.#state, this.#txnOwner));
   }
 
   /**
-   * Begins a write transaction that may take many turns, and may only delete. No other can begin before its
-   * end.
+   * Starts a delete-only write transaction that may span many event-loop iterations. No other transaction can
+   * start until it ends.
    */
   beginLongWrite(): WriteTxn {
     this.counts.deletes += 1;
@@ -204,17 +207,17 @@ export class Store {
   }
 
   /**
-   * Resolves at the end of a long write; undefined if none is open. Transactions outside apply must wait for
-   * it.
+   * Resolves when the open incremental write ends; undefined if there is none. Transactions outside apply
+   * must wait for it.
    */
   get longWrite(): Promise<void> | undefined {
     return this.#guard.ended;
   }
 
   /**
-   * Reads at one revision. Returns a promise only if the range is long or a value is not in memory. Throws, or
-   * rejects with, compacted or future revision; the caller has checked the rest of the request. Without
-   * `withTotal`, `count` covers only the keys looked at.
+   * Reads a range at one revision. Returns a promise only if the range is large or a value is not in memory.
+   * Throws or rejects with the compacted or future-revision error; the caller validates the rest of the
+   * request. Without `withTotal`, `count` covers only the keys visited.
    */
   range(
     request: RangeRequest,
@@ -225,31 +228,31 @@ export class Store {
     return readRange(this.#state, plan, this.#options, memory);
   }
 
-  /** Like `range`, for apply: answers in this turn. */
+  /** A synchronous `range`, for apply. */
   rangeSync(request: RangeRequest): RangeResponse {
     const plan = planRange(this.#state, request, this.#state.currentRevision, true);
     return readRangeSync(this.#state, plan);
   }
 
-  /** Whether the key exists now. */
+  /** True if the key currently exists. */
   hasKey(key: Uint8Array): boolean {
     return this.#state.index.get(bytesToKey(key))?.isDeleted === false;
   }
 
   /**
-   * `mvccpb.KeyValue` of the key's newest version; undefined if the key does not exist. Throws
-   * `DamagedRecordError`, as every read of a record does.
+   * Returns the encoded `mvccpb.KeyValue` of the key's newest version, or undefined if the key does not
+   * exist. Like all record reads, it throws `CorruptRecordError`.
    */
   newestRecord(key: string): Uint8Array | undefined {
     return this.recordAt(key, this.#state.currentRevision);
   }
 
-  /** Like `newestRecord`, at a revision that is not compacted. */
+  /** Like `newestRecord`, at an uncompacted revision. */
   recordAt(key: string, revision: number): Uint8Array | undefined {
     return recordAt(this.#state, key, revision);
   }
 
-  /** The keys of a range that exist now, in order, until `visit` returns false. Synchronous. */
+  /** Synchronously visits the live keys of a range in order, until `visit` returns false. */
   visitLive(range: KeyRange, visit: (keyIndex: KeyIndex, key: string) => boolean): void {
     const { index } = this.#state;
     if (range.isPoint) {
@@ -263,9 +266,9 @@ export class Store {
   }
 
   /**
-   * Refuses reads below `revision` from here on, and queues the removal of versions that only those reads need.
-   * The returned promise resolves when the removal is done; it never rejects. Throws compacted or future
-   * revision.
+   * Rejects all further reads below `revision` and queues the removal of the versions that only those reads
+   * need. The returned promise resolves when the removal finishes and never rejects. Throws the compacted or
+   * future-revision error.
    */
   compact(revision: number): Promise<void> {
     const state = this.#state;
@@ -281,11 +284,12 @@ export class Store {
   }
 
   /**
-   * HashKV at `revision`; 0 stands for the newest, and a negative one has nothing to hash. If a recent
-   * compaction went to this revision, returns the hash that it made. Rejects with compacted or future revision.
+   * Computes HashKV at `revision`. 0 means the current revision, and a negative one gives the empty hash.
+   * Returns the stored hash if a recent compaction was to this revision. Rejects with the compacted or
+   * future-revision error.
    *
-   * `toCompare` asks for the hash that a compaction to this revision will make, because another member may have
-   * compacted there already. As in etcd, it differs from HashKV if the revision has deleted the last key.
+   * `toCompare` requests the hash that a compaction to this revision would compute, because a peer may have
+   * compacted to it already. As in etcd, that differs from HashKV if the revision deleted the last key.
    */
   async hashByRevision(revision: number, toCompare = false): Promise<HashAnswer> {
     const stored = this.#hashes.find((hash) => hash.revision === revision);
@@ -312,47 +316,47 @@ export class Store {
       await this.mendPages();
       return this.#hashNow(state, scope);
     });
-    // After a restore in between, the view may have been of the new content.
+    // If a restore happened in the meantime, the view may have shown the new contents.
     if (state !== this.#state) return this.hashByRevision(revision, toCompare);
     return { ...hash, currentRevision };
   }
 
-  /** Writes damaged metadata anew. To be called before all metadata is read from the disk. */
+  /** Repairs corrupt metadata pages. Call this before scanning all metadata on disk. */
   async mendPages(): Promise<void> {
     if (await needsMending(this.#toolsFor(this.#state))) {
       await this.#queue((state) => mendPages(state, this.#toolsFor(state)));
     }
   }
 
-  /** Hashes of the newest compactions, by revision. */
+  /** The hashes of the most recent compactions, ordered by revision. */
   get compactionHashes(): readonly KeyValueHash[] {
     return this.#hashes;
   }
 
   /**
-   * Replaces everything by the content of `backend`, as after installing a snapshot. The old state
-   * serves reads until the new one is loaded. The lessor must know the new leases already, and
-   * nothing may be applied meanwhile.
+   * Replaces all state with the contents of `backend`, for example after installing a snapshot. The old state
+   * serves reads until the new one is loaded. The lessor must have loaded the new leases, and nothing may be
+   * applied meanwhile.
    */
   async restore(backend: Backend): Promise<void> {
     const restored = await load(this.#options, backend);
-    // From here on nothing may wait: the caller replaces the backend in the same turn.
+    // No await after this point: the caller swaps the backend in the same event-loop iteration.
     this.#state = restored.state;
     this.#adopt(restored);
     this.#onRestore?.();
   }
 
   /**
-   * Ends background work; to be called before the backend is closed. Running reads reject, and no write can
-   * begin, so that an image written after this matches the store.
+   * Stops background work. Call this before closing the backend. In-flight reads are rejected and no new
+   * write can start, so an image written afterward matches the store.
    */
   close(): void {
     this.#isClosed = true;
   }
 
   /**
-   * Writes the index image for the next start. To be called when the store is closed and a checkpoint holds all
-   * writes. Never rejects, and does nothing if the store is not at rest.
+   * Writes the index image for the next startup. Call this after the store is closed and all writes are
+   * checkpointed. Never rejects, and does nothing unless the store is quiescent.
    */
   async saveImage(): Promise<void> {
     const { images, clock } = this.#options;
@@ -376,7 +380,7 @@ export class Store {
     }
   }
 
-  /** Begins the background work that a restored state needs. */
+  /** Starts the background work that a restored state needs. */
   #adopt({ state, image, isCompactedLess, unfinishedCompaction: revision }: RestoredState): void {
     const { images } = this.#options;
     this.#images = images && new RunningImages(images, state, image);
@@ -410,7 +414,7 @@ export class Store {
     return { clock, foreground, freeze, isAbandoned: () => this.#hasLeft(state), isWriting };
   }
 
-  /** True if the store is closed, or the state is no longer its own. */
+  /** True if the store is closed or `state` has been replaced. */
   #hasLeft(state: StoreState): boolean {
     return state !== this.#state || this.#isClosed;
   }
@@ -424,7 +428,7 @@ export class Store {
     );
   }
 
-  /** Runs background work that changes pages of metadata, one piece after the other. */
+  /** Serializes background work that modifies metadata pages. */
   async #queue(work: (state: StoreState) => Promise<unknown>): Promise<void> {
     const state = this.#state;
     const before = this.#compactions;
@@ -433,7 +437,7 @@ export class Store {
       try {
         await work(state);
       } catch (error) {
-        // Errors of a closed or replaced backend do not matter.
+        // Errors from a closed or replaced backend are ignored.
         if (state === this.#state && !this.#isClosed) this.#options.onFatal(toError(error));
       }
     };

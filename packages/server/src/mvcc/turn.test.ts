@@ -5,7 +5,7 @@ import { Foreground, nextTurn, TurnSlicer } from "./turn.ts";
 
 const SOME_TURNS = 10;
 
-/** A slicer at the end of its slice, and whether it goes on. */
+/** Pauses a slicer whose slice has expired and tracks whether it has resumed. */
 function atPause(clock: ManualClock, foreground?: Foreground) {
   const slicer = new TurnSlicer(clock, foreground);
   clock.advance(1);
@@ -20,7 +20,7 @@ async function someTurns(clock: ManualClock): Promise<void> {
   for (let turn = 0; turn < SOME_TURNS; turn++) await nextTurn(clock);
 }
 
-test("long work goes on in the next turn when nobody waits for anything", async () => {
+test("background work resumes in the next event-loop iteration when no request is in flight", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
@@ -33,7 +33,7 @@ test("long work goes on in the next turn when nobody waits for anything", async 
   assert.equal(goesOn(), true);
 });
 
-test("long work stands back until the last request that is under way has its answer", async () => {
+test("background work waits until the last in-flight request completes", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
@@ -48,7 +48,7 @@ test("long work stands back until the last request that is under way has its ans
   await paused;
 });
 
-test("long work rests between its slices while others are served, and no longer", async () => {
+test("background work sleeps between slices only while requests are being served", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   const slicer = new TurnSlicer(clock, foreground);
@@ -67,7 +67,7 @@ test("long work rests between its slices while others are served, and no longer"
   await slicer.pause();
 });
 
-test("long work does not stand back for ever", async () => {
+test("background work does not wait forever", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
@@ -80,7 +80,7 @@ test("long work does not stand back for ever", async () => {
   await paused;
 });
 
-test("a request that comes while the answers leave is waited for as well", async () => {
+test("background work also waits for a request that arrives while responses are being sent", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
@@ -94,7 +94,7 @@ test("a request that comes while the answers leave is waited for as well", async
   await paused;
 });
 
-test("several pieces of long work wait, each for its own time, and all go on at the end", async () => {
+test("each background task has its own wait timeout, and all resume when the foreground is idle", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
@@ -113,7 +113,7 @@ test("several pieces of long work wait, each for its own time, and all go on at 
   await Promise.all(others.map(({ paused }) => paused));
 });
 
-test("where turns take long, a slice may get a quarter of the time, up to its limit", async () => {
+test("when event-loop iterations are slow, a slice may take a quarter of the time, up to its limit", async () => {
   const clock = new ManualClock();
   const slicer = new TurnSlicer(clock, undefined, 8);
   for (const [turnMs, sliceMs] of [

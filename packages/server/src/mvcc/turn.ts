@@ -1,49 +1,50 @@
 /**
- * Long work in slices, and how it gives way to requests.
+ * Runs background work in time slices that yield to foreground requests.
  *
- *   slice │ turn │ 1 ms │ … until no write is under way, 3 ms at the most … │ turn │ slice
+ *   slice │ yield │ sleep 1 ms │ wait for in-flight writes, 3 ms at most │ yield │ slice
  *
- * A put takes four or five turns from its arrival to its answer, and a slice of long work in each would delay
- * it five times. So long work waits until the puts under way are answered, but only for a few milliseconds:
- * under constant load it still gets a fifth of the time. While requests keep coming it also rests for a
- * millisecond between slices, even if none is under way at that moment, because clients, the disk's driver and
- * LevelDB need the CPUs too. Work that must end soon may take longer slices where turns take long.
+ * A put takes four or five event-loop iterations from arrival to response, and a slice in each would delay it
+ * five times. Background work therefore waits for in-flight puts, but only for a few milliseconds, so that it
+ * still gets a fifth of the time under constant load. While requests keep arriving, it also sleeps for a
+ * millisecond between slices even if none is in flight, because clients, the disk driver and LevelDB need CPU
+ * time too. Urgent work may use longer slices when event-loop iterations are slow.
  *
- * A fifth is too little if clients write faster than compactions remove. Long work then gets half of the time.
+ * A fifth is not enough if clients write faster than compactions remove. Background work then gets half of
+ * the time.
  */
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import { type InLine, Line } from "../lib/line.ts";
 
-/** A slice of background work may hold the event loop this long. */
+/** How long a slice of background work may block the event loop. */
 const SLICE_MS = 1;
-/** A slice may also last this part of the time since the last one, up to the slicer's own limit. */
+/** A slice may extend to this fraction of the time since the previous one, up to the slicer's limit. */
 const SHARE = 1 / 4;
-/** The longest slice while there is compaction debt. */
+/** Maximum slice length while there is compaction debt. */
 const CATCH_UP_SLICE_MS = 10;
-/** The longest that long work waits for requests under way. */
+/** Maximum time that background work waits for in-flight requests. */
 const PATIENCE_MS = 3;
-/** Long work rests this long if a request was answered since its last rest. */
+/** Background work sleeps this long if a request has completed since it last slept. */
 const REST_MS = 1;
 
-/** Resolves in the next turn of the event loop. */
+/** Resolves in the next event-loop iteration. */
 export async function nextTurn(clock: Clock): Promise<void> {
   await new Promise<void>((resolve) => {
     clock.defer(resolve);
   });
 }
 
-/** Long work that waits for the foreground. */
+/** A background task that is waiting for the foreground to become idle. */
 interface Waiting extends InLine {
   wake(): void;
 }
 
-/** Counts the requests under way, and wakes the long work that waits for their end. */
+/** Counts in-flight requests and wakes waiting background tasks when there are none. */
 export class Foreground {
   /** True while writes outpace compactions. Long reads catch up too, because compactions wait for them. */
   hasCompactionDebt = false;
   #underWay = 0;
-  /** Number of answered requests; wraps around at 2^32. Other threads may read it. */
+  /** Number of completed requests; wraps around at 2^32. Other threads may read it. */
   readonly answers: Int32Array = new Int32Array(new SharedArrayBuffer(4));
   readonly #standingBack = new Line<Waiting>();
 
@@ -62,13 +63,14 @@ export class Foreground {
   }
 
   /**
-   * Returns at once if no request is under way; else a turn after the last one ends, or after `PATIENCE_MS`.
+   * Returns immediately if no request is in flight. Otherwise waits until one event-loop iteration after the
+   * last one completes, or for about `MAX_WAIT_MS`.
    */
   async over(clock: Clock): Promise<void> {
     const endMs = clock.monotonicMs() + PATIENCE_MS;
     while (this.isBusy && clock.monotonicMs() < endMs) {
       await this.#end(clock);
-      // One more turn lets the answers leave first.
+      // Yield once more so that the responses are sent first.
       await nextTurn(clock);
     }
   }
@@ -87,16 +89,16 @@ export class Foreground {
   }
 }
 
-/** Cuts long work into slices: call `pause` between small steps. */
+/** Divides background work into time slices. Call `pause` between small steps. */
 export class TurnSlicer {
   readonly #clock: Clock;
   readonly #foreground: Foreground | undefined;
   readonly #sliceMsMax: number;
   #sliceEndMs: number;
-  /** The foreground's number of answers at the last pause. */
+  /** The foreground's completed-request count at the last pause. */
   #answered: number;
 
-  /** Work that requests of the foreground wait for must not give way to them: it passes no `foreground`. */
+  /** Omit `foreground` for work that foreground requests wait for, since it must not yield to them. */
   constructor(clock: Clock, foreground?: Foreground, sliceMsMax: number = SLICE_MS) {
     this.#clock = clock;
     this.#sliceMsMax = sliceMsMax;
@@ -109,7 +111,10 @@ export class TurnSlicer {
     return this.#clock.monotonicMs() >= this.#sliceEndMs;
   }
 
-  /** Returns at once while the slice lasts, else gives the event loop a turn and starts a new one. */
+  /**
+   * Returns immediately while the slice has time left. Otherwise yields to the event loop and starts a new
+   * slice.
+   */
   async pause(): Promise<void> {
     if (this.isOver) {
       const beginMs = this.#clock.monotonicMs();

@@ -42,7 +42,7 @@ function statusOf(check: () => void): EtcdStatus | undefined {
   }
 }
 
-test("which operations write a key twice", () => {
+test("detects operations that write a key twice", () => {
   const duplicate = EtcdErrors.duplicateKey;
   const cases: [string, RequestOp[], EtcdStatus | undefined][] = [
     ["two puts", [put("a"), put("a")], duplicate],
@@ -75,7 +75,7 @@ test("the outer branches may write the same keys", () => {
   checkTxnRequest(TxnRequest.create({ success: [put("a")], failure: [put("a"), del("b")] }), 128);
 });
 
-test("operations are counted by level, the largest list of each", () => {
+test("the operation limit counts the longest list at each nesting level", () => {
   const many = (count: number): RequestOp[] =>
     Array.from({ length: count }, (_, i) => get(`k${i}`));
   const check = (request: Partial<TxnRequest>) => (): void => {
@@ -87,7 +87,7 @@ test("operations are counted by level, the largest list of each", () => {
   assert.equal(statusOf(check({ success: [txn(many(10))] })), EtcdErrors.tooManyOps);
 });
 
-test("what a request must have", () => {
+test("required request fields are validated", () => {
   const checkOp = (op: RequestOp) => (): void => {
     checkTxnRequest(TxnRequest.create({ success: [op] }), 128);
   };
@@ -120,7 +120,7 @@ test("what a request must have", () => {
   }
 });
 
-test("a streamed range has neither sorting nor revision filters", () => {
+test("RangeStream rejects sorting and revision filters", () => {
   assert.throws(() => {
     checkRangeStreamRequest(rangeRequest("k", "", { sortOrder: 2 }));
   }, /RangeStream does not support custom sort orders/);
@@ -130,7 +130,7 @@ test("a streamed range has neither sorting nor revision filters", () => {
   checkRangeStreamRequest(rangeRequest("k", "", { sortTarget: 3 }));
 });
 
-test("read-only means plain ranges in both branches", () => {
+test("a transaction is read-only if both branches contain only ranges", () => {
   const request = (success: RequestOp[], failure: RequestOp[] = []): TxnRequest =>
     TxnRequest.create({ success, failure });
   assert.equal(isReadOnlyTxn(request([get("a")], [get("b")])), true);

@@ -1,6 +1,6 @@
 /**
- * Checks of a request that do not depend on the store's state; they run before the request is proposed.
- * Authorisation is checked elsewhere.
+ * Validates requests before they are proposed, independently of the store's state. Authorization is checked
+ * elsewhere.
  */
 import {
   Compare_CompareTarget,
@@ -22,7 +22,7 @@ const GRPC_UNIMPLEMENTED = 12;
 const sortOrders: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortOrder));
 const sortTargets: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortTarget));
 
-/** Throws `EtcdError`; so do all checks here. */
+/** Like all checks in this file, throws `EtcdError`. */
 export function checkRangeRequest(request: RangeRequest): void {
   check(request.key.length > 0, EtcdErrors.emptyKey);
   const isKnownSort = sortOrders.has(request.sortOrder) && sortTargets.has(request.sortTarget);
@@ -49,24 +49,24 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): void {
   check(request.key.length > 0, EtcdErrors.emptyKey);
 }
 
-/** Checks all operations, and then that no branch writes a key twice. */
+/** Validates all operations and then checks that no branch writes a key twice. */
 export function checkTxnRequest(request: TxnRequest, maxTxnOps: number): void {
   checkOperations(request, maxTxnOps);
   collectWrites(request.success);
   collectWrites(request.failure);
 }
 
-/** Whether no branch writes; a nested transaction counts as a write. */
+/** True if no branch writes. A nested transaction counts as a write. */
 export function isReadOnlyTxn(request: TxnRequest): boolean {
   return everyOp(request, (op) => op.requestRange !== undefined);
 }
 
-/** True if a read-only transaction may be answered without asking other members. */
+/** True if a read-only transaction can be served without contacting other members. */
 export function isSerializableTxn(request: TxnRequest): boolean {
   return everyOp(request, (op) => op.requestRange?.serializable === true);
 }
 
-/** True if the outcome of any branch depends on stored values. Most transactions look at revisions alone. */
+/** True if the outcome of any branch depends on stored values. Most transactions compare only revisions. */
 export function dependsOnValues(request: TxnRequest): boolean {
   const isFree = ({ requestPut, requestTxn }: RequestOp): boolean =>
     requestPut?.ignoreValue !== true && (requestTxn === undefined || !dependsOnValues(requestTxn));
@@ -109,7 +109,7 @@ function checkOperation(op: RequestOp, maxTxnOps: number): void {
   }
 }
 
-/** Keys put and ranges deleted by a list of operations and all that is nested in it. */
+/** The keys put and ranges deleted by a list of operations, including nested transactions. */
 interface Writes {
   readonly puts: Set<string>;
   readonly deletes: DeletedRange[];
@@ -121,11 +121,11 @@ interface DeletedRange {
 }
 
 /**
- * Throws duplicate key, by exactly etcd's rules:
+ * Throws the duplicate-key error under exactly etcd's rules:
  * - A level's deletes are checked against its puts and those of its nested transactions.
- * - A nested transaction's deletes are checked only against puts that are looked at later.
+ * - A nested transaction's deletes are checked only against puts that are visited later.
  * - The two branches of a nested transaction may put the same key.
- * - A delete up to `\0` counts as an empty range.
+ * - A delete with range end `\0` counts as an empty range.
  */
 function collectWrites(ops: readonly RequestOp[]): Writes {
   const writes: Writes = { puts: new Set(), deletes: [] };

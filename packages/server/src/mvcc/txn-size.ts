@@ -1,6 +1,6 @@
 /**
- * Estimates the memory for the response of a transaction or a deletion. These run to their end once they have
- * begun, so they reserve it in advance.
+ * Estimates the response memory of a transaction or a delete. These cannot be aborted once started, so they
+ * reserve the memory in advance.
  */
 import {
   type DeleteRangeRequest,
@@ -13,7 +13,7 @@ import { DamagedRecordError } from "./damaged-records.ts";
 import { estimateRange, measureRange } from "./range-reader.ts";
 import type { Store } from "./store.ts";
 
-/** A transaction that reads no more single keys, such as a compare-and-swap, is not worth an estimate. */
+/** A transaction that reads at most this many single keys, such as a compare-and-swap, needs no estimate. */
 const FEW_KEYS = 2;
 
 export function mayReadMuch(request: TxnRequest): boolean {
@@ -35,14 +35,14 @@ export function estimateTxn(store: Store, request: TxnRequest): number {
   return sumOfReads(request, Infinity, (read) => estimateRange(store.state, read));
 }
 
-/** Reads the records to find their real size, and stops once that exceeds `bytesMax`. */
+/** Reads the records to get their actual size, and stops once it exceeds `bytesMax`. */
 export function measureTxn(store: Store, request: TxnRequest, bytesMax: number): number {
   return sumOfReads(request, bytesMax, (read, left) => measureRange(store.state, read, left));
 }
 
 type SizeOf = (read: RangeRequest, bytesMax: number) => number;
 
-/** Takes the larger branch, because the comparisons may have another outcome when they are applied. */
+/** Uses the larger branch, because the comparisons may have a different outcome at apply time. */
 function sumOfReads({ success, failure }: TxnRequest, bytesMax: number, sizeOf: SizeOf): number {
   const sizes = [success, failure].map((ops) => {
     let bytes = 0;
@@ -61,7 +61,7 @@ function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: SizeOf): number {
   try {
     return read === undefined || read.countOnly ? 0 : sizeOf(read, bytesMax);
   } catch (error) {
-    // The request itself reports these, if its branch runs.
+    // The request itself reports these errors if this branch runs.
     if (error instanceof EtcdError || error instanceof DamagedRecordError) return 0;
     throw error;
   }

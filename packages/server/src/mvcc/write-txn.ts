@@ -1,10 +1,11 @@
 /**
- * One write transaction: all its changes share the next main revision and are numbered by sub. They
- * take effect at once in the index, where only the transaction itself can see them, because no other
- * code runs before `end`. A transaction that changes nothing leaves the revision as it is.
+ * A write transaction. All its changes share the next main revision and are numbered by sub revision. They
+ * update the index immediately, but only the transaction sees them, because no other code runs before `end`.
+ * A transaction that changes nothing does not advance the revision.
  *
- * A long transaction takes many turns before its `end`. Other code reads at the current revision, which is
- * below that of the transaction, and so does not see its changes. Its entries are held back from the backend.
+ * An incremental transaction spans many event-loop iterations. Other code reads at the current revision,
+ * which is below the transaction's, and so does not see its changes. Its entries are buffered and reach the
+ * backend at `end`.
  */
 import { KeyValue, type RangeRequest, RangeResponse } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
@@ -23,17 +24,17 @@ import { encodeRevision } from "./revision.ts";
 import type { StoreCounts } from "./store-counts.ts";
 import type { StoreState } from "./store-state.ts";
 
-/** How the store tells the lessor which keys a lease holds. */
+/** Notifies the lessor when keys are attached to or detached from a lease. */
 export interface LeaseHooks {
   attach(leaseId: bigint, key: string): void;
   detach(leaseId: bigint, key: string): void;
 }
 
-/** The store, as its transactions see it. */
+/** The part of the store that transactions use. */
 export interface TxnOwner {
   readonly leases: LeaseHooks;
   readonly counts: StoreCounts;
-  /** True if changes carry the record they replace, provided that it is cached. */
+  /** True if changes carry the record that they replace, provided that it is cached. */
   keepsPrevious: boolean;
   readonly onEnd: (txn: WriteTxn) => void;
 }
@@ -41,23 +42,23 @@ export interface TxnOwner {
 const NO_CHANGES: readonly Change[] = [];
 
 export class WriteTxn {
-  /** Revision before the transaction. */
+  /** The revision before the transaction. */
   readonly beginRevision: number;
   /**
-   * Created with the first change, because most transactions make only one, and an array that grows reserves
-   * room.
+   * Allocated with the first change, because most transactions make only one and a growing array
+   * over-allocates.
    */
   #changes: Change[] | undefined = undefined;
   readonly #state: StoreState;
   readonly #owner: TxnOwner;
   readonly #held: HeldMeta | undefined;
   /**
-   * Set if a record for the response is damaged. The change is made all the same, because other members make
-   * it.
+   * Set if a record needed for the response is corrupt. The write is still applied, because other members
+   * apply it.
    */
   #damage: DamagedRecordError | undefined = undefined;
 
-  /** A transaction with `held` keeps its entries back, and may only delete. */
+  /** With `buffer`, the transaction buffers its entries and may only delete. */
   constructor(state: StoreState, owner: TxnOwner, held?: HeldMeta) {
     this.beginRevision = state.currentRevision;
     this.#state = state;
@@ -65,17 +66,17 @@ export class WriteTxn {
     this.#held = held;
   }
 
-  /** The changes made so far, in order of sub revision. */
+  /** The changes made so far, ordered by sub revision. */
   get changes(): readonly Change[] {
     return this.#changes ?? NO_CHANGES;
   }
 
-  /** The store's revision after this transaction; its own ranges see it as the newest. */
+  /** The store's revision after this transaction. The transaction's own ranges treat it as current. */
   get revision(): number {
     return this.changes.length > 0 ? this.beginRevision + 1 : this.beginRevision;
   }
 
-  /** Copies what it keeps of `key` and `value`. The lease must exist (0n for none). */
+  /** Does not retain `key` or `value`. The lease must exist (0n for none). */
   put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
     const { counts } = this.#owner;
     counts.puts += 1;
@@ -108,7 +109,7 @@ export class WriteTxn {
     this.#moveLease(keyIndex, keyText, lease);
   }
 
-  /** Number of keys deleted. */
+  /** Returns the number of keys deleted. */
   deleteRange(range: KeyRange): number {
     this.#owner.counts.deletes += 1;
     const before = this.changes.length;
@@ -121,39 +122,40 @@ export class WriteTxn {
     return this.changes.length - before;
   }
 
-  /**
-   * Deletes from [start, end), `limit` keys at most. Returns the key at which to go on; undefined at the end.
-   */
+  /** Deletes up to `limit` keys from [start, end). Returns the key to resume from, or undefined when done. */
   deleteSome(start: string, end: string | undefined, limit: number): string | undefined {
     return this.#state.index.changeSlice(start, end, limit, (key, keyIndex) => {
       this.#delete(key, keyIndex);
     });
   }
 
-  /** A range for the response; sees the transaction's own writes. Throws compacted or future revision. */
+  /**
+   * Reads a range for the response, including the transaction's writes. Throws the compacted or
+   * future-revision error.
+   */
   range(request: RangeRequest): RangeResponse {
     this.#owner.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.revision, true);
     return this.#forAnswer(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
   }
 
-  /** For the response: the newest version of a key, or undefined. */
+  /** Returns the newest version of a key, if any, for the response. */
   previous(key: Uint8Array): KeyValue | undefined {
     return this.#forAnswer(() => this.get(key));
   }
 
-  /** The newest version of a key, or undefined. Throws `DamagedRecordError`. */
+  /** Returns the newest version of a key, if any. Throws `CorruptRecordError`. */
   get(key: Uint8Array): KeyValue | undefined {
     const record = recordAt(this.#state, bytesToKey(key), this.revision);
     return record === undefined ? undefined : KeyValue.decode(record);
   }
 
-  /** The lease of a key, 0n if it has none or does not exist. */
+  /** Returns the key's lease, or 0n if it has none or does not exist. */
   leaseOf(key: Uint8Array): bigint {
     return this.#state.index.get(bytesToKey(key))?.lease ?? 0n;
   }
 
-  /** To be called after `end`: returns the response, or throws if a record for it could not be read. */
+  /** Returns `response`, or throws if a record that it needs was corrupt. Call this after `end`. */
   answer<T>(response: T): T {
     if (this.#damage === undefined) return response;
     throw this.changes.length === 0
@@ -161,7 +163,7 @@ export class WriteTxn {
       : new UnansweredError(this.revision, this.#damage);
   }
 
-  /** Publishes the changes. Must be called exactly once. */
+  /** Commits the changes. Must be called exactly once. */
   end(): void {
     this.#held?.moveTo(this.#state.backend);
     this.#owner.onEnd(this);
@@ -202,7 +204,7 @@ export class WriteTxn {
     else this.#changes.push(change);
   }
 
-  /** The newest record, if watchers want it, it is cached, and this transaction has not written it. */
+  /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */
   #replacedRecord(keyIndex: KeyIndex): Uint8Array | undefined {
     const isOlder = keyIndex.main <= this.beginRevision;
     return this.#owner.keepsPrevious && isOlder ? this.#state.cache.get(keyIndex) : undefined;
@@ -217,12 +219,12 @@ export class WriteTxn {
   }
 }
 
-/** Guards that transactions do not overlap. */
+/** Asserts that transactions do not overlap. */
 export class TxnGuard {
   #open: WriteTxn | undefined = undefined;
   #ended: Deferred<void> | undefined = undefined;
 
-  /** Resolves when no transaction is open; undefined if none is. */
+  /** Resolves when the open transaction ends; undefined if there is none. */
   get ended(): Promise<void> | undefined {
     if (this.#open === undefined) return undefined;
     this.#ended ??= createDeferred<void>();
@@ -230,12 +232,12 @@ export class TxnGuard {
   }
 
   begin(txn: WriteTxn): void {
-    assert(this.#open === undefined, "a write transaction is open already");
+    assert(this.#open === undefined, "a write transaction is already open");
     this.#open = txn;
   }
 
   end(txn: WriteTxn): void {
-    assert(this.#open === txn, "the write transaction has ended already");
+    assert(this.#open === txn, "the write transaction has already ended");
     this.#open = undefined;
     this.#ended?.resolve();
     this.#ended = undefined;

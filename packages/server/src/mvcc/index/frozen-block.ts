@@ -1,6 +1,7 @@
 /**
- * Consecutive keys and their histories as flat bytes, in ascending order (see `packed-entry.ts`). An index image stores
- * them in this form, and they stay so in memory until one of the keys is needed.
+ * A run of consecutive keys and their histories, encoded as flat bytes in ascending order (see
+ * `packed-entry.ts`). Index images store blocks in this form, and they stay frozen (undecoded) in memory
+ * until one of their keys is needed.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -13,25 +14,28 @@ import {
   writeOnlyEntry,
 } from "./packed-entry.ts";
 
-/** Keys of a block: as many as a leaf of the index holds. */
+/** Maximum keys per block, the same as for an index leaf. */
 export const BLOCK_KEYS_MAX = 64;
-/** A block ends with the key that reaches one of these limits, so that reading a block is quick. */
+/** A block ends at the key that reaches either limit, which keeps decoding fast. */
 const BLOCK_BYTES_FULL = 16 * 1024;
 const BLOCK_REVISIONS_FULL = 2048;
-/** The longest history in a block. It is written and read in one go, which takes three milliseconds. */
+/**
+ * Maximum history length in a block. A history is encoded and decoded without yielding, which takes 3 ms at
+ * this length.
+ */
 export const REVISIONS_MAX = 100_000;
 
-/** Facts about a block that are known without reading it. */
+/** Block statistics that are available without decoding it. */
 export interface BlockFacts {
   /** Number of keys. */
   readonly size: number;
-  /** Keys that are not deleted. */
+  /** Number of keys that are not deleted. */
   readonly live: number;
-  /** Whether any of the keys has a lease. */
+  /** True if any key has a lease. */
   readonly hasLeases: boolean;
 }
 
-/** Keys in ascending order, at least one, and the history of each. */
+/** One or more keys in ascending order, and their histories. */
 export interface BlockContent {
   readonly keys: readonly string[];
   readonly values: readonly KeyIndex[];
@@ -43,7 +47,7 @@ export class FrozenBlock implements BlockFacts {
   readonly live: number;
   readonly hasLeases: boolean;
 
-  /** `bytes` must not change afterwards. */
+  /** `bytes` must not be modified afterward. */
   constructor(bytes: Uint8Array, { size, live, hasLeases }: BlockFacts) {
     this.bytes = asBuffer(bytes);
     this.size = size;
@@ -57,7 +61,7 @@ export class FrozenBlock implements BlockFacts {
     return reader.key();
   }
 
-  /** All entries, to be copied. */
+  /** All entries in encoded form, for copying. */
   get packed(): PackedEntries {
     const { bytes, size, live, hasLeases } = this;
     return { bytes, start: 0, end: bytes.length, size, live, hasLeases };
@@ -76,25 +80,25 @@ export class FrozenBlock implements BlockFacts {
   }
 }
 
-/** Where a block lies in the bytes of a writer. */
+/** The location of a block in a writer's buffer. */
 export interface BlockExtent extends BlockFacts {
   readonly start: number;
   readonly end: number;
 }
 
-/** Entries as they lie in memory. */
+/** A run of encoded entries. */
 export interface PackedEntries extends BlockFacts {
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;
 }
 
-/** Writes blocks one after the other. Keys must come in ascending order. */
+/** Writes consecutive blocks. Keys must be added in ascending order. */
 export class BlockWriter {
   #bytes: Buffer;
   #at = 0;
   #blocks: BlockExtent[] = [];
-  /** Where the current block begins, and its counts. */
+  /** Start offset and counters of the current block. */
   #start = 0;
   #keys = 0;
   #live = 0;
@@ -117,14 +121,14 @@ export class BlockWriter {
     this.#endKey(revisions, keyIndex.isDeleted, lease !== 0n);
   }
 
-  /** A key with one version. */
+  /** Adds a key that has a single version. */
   addOnly(key: KeySpan, version: StoredVersion): void {
     this.#reserve(entryBytesMax(key.end - key.start, 1));
     this.#at = writeOnlyEntry(this.#bytes, this.#at, key, version);
     this.#endKey(1, version.version === 0, version.lease !== 0n);
   }
 
-  /** Copies entries, at most as many as a block holds. They become part of the current block if it has room. */
+  /** Copies at most one block's worth of entries. They are appended to the current block if they fit. */
   addPacked({ bytes, start, end, size, live, hasLeases }: PackedEntries): void {
     if (this.#keys + size > BLOCK_KEYS_MAX) this.endBlock();
     this.#reserve(end - start);
@@ -136,7 +140,6 @@ export class BlockWriter {
     if (this.#isBlockFull()) this.endBlock();
   }
 
-  /** Ends the current block. */
   endBlock(): void {
     if (this.#keys > 0) {
       const facts = { size: this.#keys, live: this.#live, hasLeases: this.#hasLeases };
@@ -149,7 +152,7 @@ export class BlockWriter {
     this.#hasLeases = false;
   }
 
-  /** Returns everything written since the last call. The bytes are valid until something is added. */
+  /** Returns everything written since the last call. The bytes are valid until the next write. */
   take(): { readonly bytes: Uint8Array; readonly blocks: readonly BlockExtent[] } {
     this.endBlock();
     const taken = { bytes: this.#bytes.subarray(0, this.#at), blocks: this.#blocks };

@@ -5,12 +5,12 @@ import { GatheredVersions } from "./gathered-versions.ts";
 
 const VERSIONS = 500;
 
-/** Valid until the next call. */
+/** The result is valid until the next call. */
 function pageOf(version: number): Uint8Array {
   return encodeTombstoneMeta(2 + version, 0, Buffer.from(`${version}`.padStart(100_000, "0")));
 }
 
-test("memory for more versions is made with pauses, and keeps those that are there", async () => {
+test("growing the buffers yields periodically and preserves existing versions", async () => {
   const versions = new GatheredVersions(0);
   let pauses = 0;
   const pause = (): Promise<void> => {

@@ -1,30 +1,31 @@
 /**
- * Gathers the stored metadata of many versions, and sorts them by key. Neighbours in the index are close in memory, and
- * any other order would wait for memory with each key. Pages stay encoded, so that no version needs an object.
+ * Collects the stored metadata of many versions and sorts it by key. Adjacent index keys are close in memory,
+ * so any other order would cause a cache miss per key. Pages stay encoded, so that no version needs an
+ * object.
  */
 import { keyOrder, type Pause } from "../../lib/key-order.ts";
 import { KeyMetaReader } from "../key-meta.ts";
 
 const FIRST_BYTES = 2 ** 18;
 const FIRST_VERSIONS = 2 ** 13;
-/** The shortest entry: a deletion of a key of one byte. */
+/** The smallest entry: a tombstone with a one-byte key. */
 const ENTRY_BYTES_MIN = 4;
-/** Bytes copied between pauses when more memory is needed. */
+/** Bytes copied between yields when a buffer grows. */
 const COPY_BYTES = 2 ** 22;
 
 export interface SortedVersions {
   readonly bytes: Buffer;
-  /** Where the entry of each version begins. */
+  /** Start offset of each version's entry. */
   readonly entries: Uint32Array;
-  /** Positions in order of the keys; versions of one key are in order of revision. */
+  /** Entry indexes sorted by key, then by revision. */
   readonly order: Uint32Array;
 }
 
 export class GatheredVersions {
-  /** Pages, one after the other. */
+  /** The concatenated pages. */
   #bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #length = 0;
-  /** For each entry, where it begins in `#bytes` and where its key does; an entry ends with its key. */
+  /** For each entry, its start offset and its key's offset in `#bytes`. The key is the entry's last field. */
   #entries: Uint32Array = new Uint32Array(FIRST_VERSIONS);
   #keys: Uint32Array = new Uint32Array(FIRST_VERSIONS);
   #count = 0;
@@ -32,7 +33,7 @@ export class GatheredVersions {
   readonly #above: number;
   #lastMain = 0;
 
-  /** Leaves out versions up to revision `above`. */
+  /** Skips versions at or below revision `above`. */
   constructor(above: number) {
     this.#above = above;
   }
@@ -41,7 +42,7 @@ export class GatheredVersions {
     return this.#count;
   }
 
-  /** Bytes of the pages. */
+  /** Total size of the pages. */
   get length(): number {
     return this.#length;
   }
@@ -51,7 +52,7 @@ export class GatheredVersions {
     return this.#lastMain;
   }
 
-  /** Takes the next page of bucket key-meta. One call at a time. */
+  /** Adds the next page of the key-meta bucket. Calls must not overlap. */
   async add(page: Uint8Array, pause: Pause): Promise<void> {
     await this.#reserve(page.length, pause);
     this.#bytes.set(page, this.#length);
@@ -67,7 +68,7 @@ export class GatheredVersions {
     this.#length += page.length;
   }
 
-  /** Valid until the next call of `add`. */
+  /** The result is valid until the next `add`. */
   async sorted(pause: Pause): Promise<SortedVersions> {
     // A key ends where the next entry begins.
     this.#entries[this.#count] = this.#length;
@@ -83,7 +84,7 @@ export class GatheredVersions {
     this.#length = 0;
   }
 
-  /** Makes room for a page. */
+  /** Grows the buffers to fit another page. */
   async #reserve(pageBytes: number, pause: Pause): Promise<void> {
     const length = this.#length + pageBytes;
     if (length > this.#bytes.length) {
@@ -91,7 +92,7 @@ export class GatheredVersions {
       await copy(this.#bytes, grown, pause);
       this.#bytes = grown;
     }
-    // `sorted` takes one place more.
+    // `sorted` needs one extra slot.
     const count = this.#count + Math.ceil(pageBytes / ENTRY_BYTES_MIN) + 1;
     if (count > this.#entries.length) {
       this.#entries = await longer(this.#entries, count, pause);

@@ -1,4 +1,4 @@
-/** An index image cannot be written or is not valid. The only cost is a slower start. */
+/** An index image is invalid or cannot be written. The only consequence is a slower startup. */
 export class ImageError extends Error {
   override readonly name = "ImageError";
 }

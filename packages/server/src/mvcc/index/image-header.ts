@@ -1,31 +1,29 @@
-/**
- * The header of an index image: the state of the store it was made from, and a checksum over the whole image.
- */
+/** The header of an index image: the store state that it was taken from, and a checksum of the whole image. */
 import { getUint32, putUint32, putUint64, tryGetUint64 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { ImageError } from "./image-error.ts";
 
-/** The state of the store that an image was made from. Different states differ in at least one number. */
+/** Identifies the store state that an image was taken from. Different states differ in at least one field. */
 export interface ImageOrigin {
   /** Number of the last checkpoint. */
   readonly checkpoint: number;
   readonly appliedIndex: number;
   readonly appliedTerm: number;
-  /** Revision of the last compaction, scheduled and finished; −1 if there was none. */
+  /** Revision of the last compaction, both scheduled and finished; −1 if there was none. */
   readonly compactRevision: number;
 }
 
 export interface ImageHeader extends ImageOrigin {
-  /** Every change up to this revision is in the image. */
+  /** The image contains every change up to this revision. */
   readonly currentRevision: number;
   /**
-   * Set in an image that was made while the member ran: it also has some changes above the current revision, up to
-   * this one.
+   * Set if the image was written while the member was running. It then also has some changes above
+   * `currentRevision`, up to this revision.
    */
   readonly newest?: number | undefined;
-  /** Keys that exist. Unknown, and 0, if `newest` is set. */
+  /** Number of live keys. Unknown, and stored as 0, if `newest` is set. */
   readonly keysTotal: number;
-  /** Keys in the index, deleted ones included. */
+  /** Number of keys in the index, including deleted ones. */
   readonly size: number;
   readonly slabs: number;
   /** CRC-32C over the checksums of the slabs. */
@@ -34,9 +32,9 @@ export interface ImageHeader extends ImageOrigin {
 
 export const IMAGE_HEADER_BYTES = 96;
 const MAGIC = Buffer.from("KVRMIDX\n");
-/** Made by a clean stop. The first release reads it, too. */
+/** The format written by a clean shutdown. The first release can read it too. */
 const FORMAT_STOP = 2;
-/** Made while the member ran: it has `newest` in the place of `keysTotal`. */
+/** The format written while the member is running. It stores `newest` instead of `keysTotal`. */
 const FORMAT_RUNNING = 3;
 const FIRST_NUMBER = 16;
 const CRC_OFFSET = IMAGE_HEADER_BYTES - 4;
@@ -70,7 +68,7 @@ export function decodeImageHeader(bytes: Uint8Array): ImageHeader {
     throw new ImageError(`format ${format} is not supported`);
   }
   if (crc32c(bytes, 0, 0, CRC_OFFSET) !== getUint32(bytes, CRC_OFFSET)) {
-    throw new ImageError("the header is damaged");
+    throw new ImageError("the header is corrupt");
   }
   const number = (at: number): number => tryGetUint64(bytes, FIRST_NUMBER + 8 * at) ?? 0;
   return {

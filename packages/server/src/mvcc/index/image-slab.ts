@@ -1,11 +1,11 @@
 /**
- * A slab is the part of an index image that is written, read and checked in one go.
+ * A slab is the unit in which an index image is written, read and checksummed.
  *
- *     offset  0  CRC-32C of all that follows (u32)
- *             4  place of the slab in the file, from 0 (u32)
+ *     offset  0  CRC-32C of everything that follows (u32)
+ *             4  zero-based index of the slab in the file (u32)
  *             8  number of blocks (u32)
- *            12  bytes of the blocks together (u32)
- *            16  of each block: bytes (u32), keys (u8), those not deleted (u8), hasLeases (u8), 0 (u8)
+ *            12  total size of the blocks (u32)
+ *            16  per block: size (u32), keys (u8), live keys (u8), hasLeases (u8), 0 (u8)
  *                then the blocks
  */
 import { getUint32, putUint32 } from "../../lib/bytes.ts";
@@ -16,7 +16,7 @@ import { ImageError } from "./image-error.ts";
 export const SLAB_HEAD_BYTES = 16;
 const BLOCK_ENTRY_BYTES = 8;
 
-/** An encoded slab; its parts follow each other in the file. */
+/** An encoded slab. Its parts are written consecutively. */
 export interface EncodedSlab {
   readonly parts: readonly [Uint8Array, Uint8Array];
   readonly crc: number;
@@ -45,21 +45,21 @@ export function encodeSlab(writer: BlockWriter, place: number): EncodedSlab {
   return { parts: [table, bytes], crc, keys };
 }
 
-/** Bytes of the slab that begins with `head`, the head included. */
+/** Returns the total size of a slab, including the header, given its header. */
 export function slabBytes(head: Uint8Array): number {
   return SLAB_HEAD_BYTES + getUint32(head, 8) * BLOCK_ENTRY_BYTES + getUint32(head, 12);
 }
 
-/** Checks a whole slab; returns its checksum, which stands for its content. */
+/** Verifies a slab and returns its checksum, which identifies its content. */
 export function checkSlab(slab: Uint8Array, place: number): number {
   const crc = getUint32(slab, 0);
   if (crc32c(slab, 0, 4) !== crc || getUint32(slab, 4) !== place) {
-    throw new ImageError(`slab ${place} is damaged`);
+    throw new ImageError(`slab ${place} is corrupt`);
   }
   return crc;
 }
 
-/** The blocks of a slab that was checked; they share its memory. */
+/** Returns the blocks of a verified slab. They share its memory. */
 export function slabBlocks(slab: Uint8Array): FrozenBlock[] {
   const blocks: FrozenBlock[] = [];
   let entry = SLAB_HEAD_BYTES;

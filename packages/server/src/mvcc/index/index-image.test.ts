@@ -44,7 +44,7 @@ async function reload(fs: MemoryFileSystem): Promise<TreeIndex> {
   return index;
 }
 
-/** Some changes to a key of an index: in turn puts, deletions, and the compaction of one key. */
+/** Applies puts, deletes and single-key compactions to an index. */
 class Writer {
   readonly index: TreeIndex;
   #main: number;
@@ -93,7 +93,7 @@ function dump(index: TreeIndex, start = "", end?: string): unknown[] {
   return found;
 }
 
-/** Any bytes; many of the keys are new, some come again. */
+/** Arbitrary bytes. Many keys are new and some repeat. */
 const keyArb = fc.oneof(
   fc.integer({ min: 0, max: 400 }).map((number) => `k${number}`),
   fc
@@ -107,7 +107,7 @@ const changeArb: fc.Arbitrary<Change> = fc.record({
 });
 const changesArb = fc.array(changeArb, { maxLength: 1200, size: "max" });
 
-test("an index from its image equals the one that was written, and goes on as it would", async () => {
+test("an index loaded from its image equals the original and behaves the same afterward", async () => {
   await fc.assert(
     fc.asyncProperty(changesArb, changesArb, keyArb, keyArb, async (before, after, start, end) => {
       const written = new Writer(new TreeIndex(), 1);
@@ -120,7 +120,7 @@ test("an index from its image equals the one that was written, and goes on as it
         loaded.apply(change);
         assert.equal(loaded.index.size, written.index.size);
       }
-      // Some leaves were never thawed; the second image takes them as they are.
+      // Some leaves were never decoded, so the second image copies them unchanged.
       await writeIndexImage({ fs, directory }, loaded.index, facts, pause);
       const again = await reload(fs);
       assert.deepEqual(dump(again, start, end), dump(written.index, start, end));
@@ -131,7 +131,7 @@ test("an index from its image equals the one that was written, and goes on as it
   );
 });
 
-test("the leases of an image are those of its keys", async () => {
+test("an image preserves the leases of its keys", async () => {
   const writer = new Writer(new TreeIndex(), 1);
   for (let i = 0; i < 500; i++) {
     writer.apply({ op: "put", key: `k${i}`, lease: i === 5 || i > 400 ? BigInt(i) : 0n });
@@ -147,7 +147,7 @@ test("the leases of an image are those of its keys", async () => {
   assert.deepEqual(leases.sort(), expected.map((i) => `k${i}=${i}`).sort());
 });
 
-/** Some slabs, and a key with a history that fills more than one block. */
+/** Builds an index with several slabs and a key whose history exceeds the block size. */
 function largeIndex(): TreeIndex {
   const writer = new Writer(new TreeIndex(), 1);
   for (let i = 0; i < 9000; i++) {
@@ -159,7 +159,7 @@ function largeIndex(): TreeIndex {
   return writer.index;
 }
 
-test("an image of many slabs is read whole", async () => {
+test("an image with many slabs is read completely", async () => {
   const index = largeIndex();
   const fs = await createDisk();
   await writeIndexImage({ fs, directory }, index, facts, pause);
@@ -179,7 +179,7 @@ async function change(
   await file.close();
 }
 
-test("an image that is damaged, cut off, too long or something else is refused", async () => {
+test("a corrupt, truncated, oversized or unrelated file is rejected", async () => {
   const fs = await createDisk();
   const read = () => readIndexImage({ fs, directory }, isOf(origin), pause);
   await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
@@ -203,7 +203,7 @@ test("an image that is damaged, cut off, too long or something else is refused",
   await read();
 });
 
-test("an image of another state of the store is refused", async () => {
+test("an image of a different store state is rejected", async () => {
   const fs = await createDisk();
   await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
   for (const name of ["checkpoint", "appliedIndex", "appliedTerm", "compactRevision"] as const) {
@@ -213,7 +213,7 @@ test("an image of another state of the store is refused", async () => {
   }
 });
 
-test("a write that fails anywhere leaves no image; one cut off by a crash none or a whole one", async () => {
+test("a failed write leaves no image, and a crashed write leaves none or a complete one", async () => {
   const index = largeIndex();
   const prng = new Prng(3);
   let ends = 0;
@@ -255,7 +255,7 @@ test("a write that fails anywhere leaves no image; one cut off by a crash none o
   }
 });
 
-test("a removed image does not come back after a crash", async () => {
+test("a removed image does not reappear after a crash", async () => {
   const fs = await createDisk();
   await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
   await removeIndexImage({ fs, directory });
@@ -263,7 +263,7 @@ test("a removed image does not come back after a crash", async () => {
   assert.equal(await tryStat(fs, path), undefined);
 });
 
-test("no image is made of a key whose history cannot be written in one go", async () => {
+test("no image is written if a key's history is too long for a block", async () => {
   const index = new TreeIndex();
   const keyIndex = index.getOrCreate("k");
   keyIndex.put(2, 0);
@@ -275,7 +275,7 @@ test("no image is made of a key whose history cannot be written in one go", asyn
   assert.deepEqual(await fs.readdir(directory), []);
 });
 
-test("a slice of a walk thaws no more long histories than it has time for", async () => {
+test("a scan slice limits how many long histories it decodes", async () => {
   const writer = new Writer(new TreeIndex(), 1);
   for (let i = 0; i < 100; i++) {
     const key = `k${100 + i}`;

@@ -1,12 +1,12 @@
 /**
- * The index image is a file that saves a start from reading every version. It holds the whole index, in blocks that the
- * tree uses as they are (see `frozen-block.ts`).
+ * The index image is a file that persists the whole key index, so that startup does not have to read every
+ * version. It consists of blocks that the tree uses without decoding them (see `frozen-block.ts`).
  *
  *     header                the state of the store (see `image-header.ts`)
- *     slab …                in order of the keys (see `image-slab.ts`)
+ *     slab …                in key order (see `image-slab.ts`)
  *
- * It is written under a temporary name, synced and renamed. It only repeats what the store holds: a start
- * without it takes longer.
+ * It is written to a temporary file, synced and renamed. It is redundant with the store, so startup without
+ * it is only slower.
  */
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { readFully, tryStat, writeFully } from "../../env/file-io.ts";
@@ -28,31 +28,31 @@ import type { TreeIndex } from "./tree-index.ts";
 const NAME = "index-image";
 const TEMPORARY = `${NAME}.tmp`;
 const NAMES: ReadonlySet<string> = new Set([NAME, TEMPORARY]);
-/** Size of a slab; checking one takes half a millisecond. */
+/** Target slab size. Verifying one takes half a millisecond. */
 const SLAB_BYTES_FULL = 256 * 1024;
-/** Slabs are written together up to this size: on a busy member, each write waits for a turn of many milliseconds. */
+/** Slabs are batched up to this size, because on a busy member each write waits many ms for the event loop. */
 const WRITE_BYTES = 2 * 1024 * 1024;
 
 export interface ImagePlace {
   readonly fs: FileSystem;
-  /** The directory of the store that the image is of. */
+  /** The directory of the store that the image belongs to. */
   readonly directory: string;
 }
 
-/** The header fields that do not follow from the index itself. */
+/** The header fields that cannot be derived from the index. */
 export type ImageFacts = ImageOrigin &
   Pick<ImageHeader, "currentRevision" | "newest" | "keysTotal">;
 
 export interface LoadedImage {
   readonly header: ImageHeader;
-  /** The header as it is in the file; it identifies the image. */
+  /** The encoded header, which identifies the image. */
   readonly id: Uint8Array;
   readonly blocks: readonly FrozenBlock[];
 }
 
 /**
- * Writes the image; durable when resolved. The index must not change meanwhile. If writing fails, removes the files it
- * can, and rejects.
+ * Writes the image durably. The index must not change concurrently. On failure, removes any files it can and
+ * rejects.
  */
 export async function writeIndexImage(
   place: ImagePlace,
@@ -70,8 +70,8 @@ export async function writeIndexImage(
 }
 
 /**
- * Writes an image under its temporary name, durably, and returns its header. The index may change meanwhile: `factsAtEnd`
- * is called when all keys are written.
+ * Writes an image durably under its temporary name and returns its encoded header. The index may change
+ * concurrently, so `finalMetadata` is called after all keys have been written.
  */
 export async function prepareIndexImage(
   { fs, directory }: ImagePlace,
@@ -92,19 +92,19 @@ export async function prepareIndexImage(
   }
 }
 
-/** Puts the image that was prepared in the place of the one before. */
+/** Replaces the previous image with the prepared one. */
 export async function publishIndexImage({ fs, directory }: ImagePlace): Promise<void> {
   await fs.rename(`${directory}/${TEMPORARY}`, `${directory}/${NAME}`);
   await fs.syncDirectory(directory);
 }
 
-/** Removes an image that was prepared, if it can. */
+/** Removes a prepared image, ignoring errors. */
 export async function discardPreparedImage({ fs, directory }: ImagePlace): Promise<void> {
   await fs.unlink(`${directory}/${TEMPORARY}`).catch(() => undefined);
 }
 
 /**
- * Reads the image, if there is one. Rejects with `ImageError` if it is incomplete, or `judge` throws one for its
+ * Reads the image if there is one. Rejects with `ImageError` if it is incomplete or `validate` rejects its
  * header.
  */
 export async function readIndexImage(
@@ -122,7 +122,7 @@ export async function readIndexImage(
   }
 }
 
-/** Removes the image and the remains of an interrupted write; durable when resolved. */
+/** Durably removes the image and any temporary file left by an interrupted write. */
 export async function removeIndexImage({ fs, directory }: ImagePlace): Promise<void> {
   const names = (await fs.readdir(directory)).filter((name) => NAMES.has(name));
   for (const name of names) {
@@ -135,7 +135,7 @@ class ImageWriter {
   readonly #file: File;
   readonly #pause: Pause;
   readonly #blocks = new BlockWriter(SLAB_BYTES_FULL * 2);
-  /** Slabs that are to be written at `#position`. */
+  /** Buffered slabs, to be written at `#position`. */
   readonly #unwritten = Buffer.allocUnsafeSlow(WRITE_BYTES);
   #unwrittenBytes = 0;
   #position = IMAGE_HEADER_BYTES;
@@ -188,7 +188,7 @@ class ImageWriter {
 class ImageReader {
   readonly #file: File;
   readonly #pause: Pause;
-  /** Bytes of the file. */
+  /** The file size. */
   #end = 0;
   #position = IMAGE_HEADER_BYTES;
   #content = 0;
@@ -233,18 +233,18 @@ class ImageReader {
   }
 
   async #bytes(position: number, length: number): Promise<Uint8Array> {
-    if (position + length > this.#end) throw new ImageError("it is cut off");
+    if (position + length > this.#end) throw new ImageError("it is truncated");
     const bytes = Buffer.allocUnsafeSlow(length);
     if ((await readFully(this.#file, bytes, position)) < length) {
-      throw new ImageError("it is cut off");
+      throw new ImageError("it is truncated");
     }
     return bytes;
   }
 }
 
-/** Throws `ImageError` unless a clean stop has made the image in exactly this state of the store. */
+/** Throws `ImageError` unless the image was written by a clean shutdown in exactly this store state. */
 export function requireOrigin(header: ImageHeader, origin: ImageOrigin): void {
-  if (header.newest !== undefined) throw new ImageError("the store does not know it");
+  if (header.newest !== undefined) throw new ImageError("the store does not reference it");
   const isSame =
     header.checkpoint === origin.checkpoint &&
     header.appliedIndex === origin.appliedIndex &&

@@ -12,7 +12,7 @@ import { TreeIndex } from "./tree-index.ts";
 const pause = (): Promise<void> => Promise.resolve();
 const PAGE_ENTRIES = 50;
 
-/** Puts entries into pages and these into a loader, as a start does. */
+/** Packs entries into pages and feeds them to a loader, as startup does. */
 class Feed {
   readonly loader: IndexLoader;
   #entries: Uint8Array[] = [];
@@ -22,7 +22,7 @@ class Feed {
     this.loader = new IndexLoader(earlier);
   }
 
-  /** The key's newest version. */
+  /** Adds the key's newest version. */
   add(key: string, { main, sub, created, version, lease }: KeyIndex): void {
     const bytes = keyToBytes(key);
     const put = { createRevision: created, version, lease };
@@ -54,7 +54,7 @@ function historyOf(keyIndex: KeyIndex): number[][] {
   ]);
 }
 
-/** A random change of one of `keys` keys; returns the key. */
+/** Applies a random change to one of `keys` keys and returns that key. */
 function change(index: TreeIndex, main: number, keys: number, prng: Prng): string {
   const key = `k${prng.nextInt(keys)}`.repeat(1 + prng.nextInt(2));
   const keyIndex = index.getOrCreate(key);
@@ -90,7 +90,7 @@ async function assertSame({ leaves, live, size }: LoadedIndex, written: TreeInde
   assert.equal(inOrder.length, written.size);
 }
 
-test("an index that is loaded equals the one that was written, however often it is put together", async () => {
+test("a loaded index equals the original, regardless of how often it is merged", async () => {
   const prng = new Prng(5);
   const written = new TreeIndex();
   const feed = new Feed();
@@ -104,17 +104,17 @@ test("an index that is loaded equals the one that was written, however often it 
 });
 
 for (const keys of [50, 3000, 100_000]) {
-  test(`later versions of ${keys} keys are added to an index that has some of them`, async () => {
+  test(`later versions of ${keys} keys are added to an index that already has some of them`, async () => {
     const prng = new Prng(keys);
     const written = new TreeIndex();
     const earlier = new Feed();
     const later = [];
     const revision = 20_000;
-    // As if the keys had been walked in order meanwhile.
+    // Simulates a scan in key order that ran concurrently with the changes.
     const isEarlier = (key: string, main: number): boolean =>
       main <= revision + (key < "k2" ? 500 : 1500);
     for (let main = 2; main < revision + 2000; main++) {
-      // The last changes are close together, so that most leaves have none.
+      // The last changes are clustered, so that most leaves have none.
       const key = change(written, main, main > revision ? Math.ceil(keys / 8) : keys, prng);
       const { sub, created, version, lease } = written.get(key)!;
       const stored = Object.assign(new KeyIndex(), { main, sub, created, version, lease });
@@ -128,7 +128,7 @@ for (const keys of [50, 3000, 100_000]) {
   });
 }
 
-test("a loaded index forgets and creates keys that nobody has asked for", async () => {
+test("a loaded index can delete and create keys in leaves that were never read", async () => {
   const feed = new Feed();
   const written = new TreeIndex();
   for (let main = 2; main < 5000; main++) {
@@ -146,7 +146,7 @@ test("a loaded index forgets and creates keys that nobody has asked for", async 
   assert.equal(index.size, 4998);
 });
 
-test("a history that is too long for a block is loaded too, and put together with what follows", async () => {
+test("a history too long for a block is loaded and merged with later versions", async () => {
   const feed = new Feed();
   const written = new TreeIndex();
   const put = (key: string, main: number): void => {

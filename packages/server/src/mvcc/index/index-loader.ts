@@ -1,29 +1,29 @@
 /**
- * Builds the index at a start from the stored metadata of all versions, or of those that are later than an image. It
- * looks up no key: a stable sort by key puts the versions of each key together, in order of revision. It merges versions
- * into the index whenever there are twice as many as keys, so that their memory depends on the number of keys and not
- * on the length of the history.
+ * Builds the index at startup from the stored metadata of all versions, or of those newer than an image. It
+ * performs no key lookups: a stable sort by key groups each key's versions in revision order. Versions are
+ * merged into the index whenever there are twice as many as keys, so memory use depends on the key count
+ * rather than the history length.
  */
 import type { Pause } from "../../lib/key-order.ts";
 import { GatheredVersions } from "./gathered-versions.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 
-/** Versions are merged when there are this many, or twice as many as keys if that is more. */
+/** Versions are merged at this count, or at twice the key count if that is larger. */
 const VERSIONS_MAX = 2 ** 20;
 /** Versions are also merged when their metadata reaches this size. */
 const BYTES_MAX = 2 ** 29;
-/** Steps between looks at the clock; each merges up to a leaf. */
+/** Merge steps between clock checks. Each step merges at most one leaf. */
 const SLICE = 128;
 
-/** An index that is there already, to which later versions are added. */
+/** An existing index to which later versions are added. */
 export interface EarlierIndex extends Pick<LoadedIndex, "leaves" | "size"> {
-  /** All versions up to this revision are in it; some later ones may be. */
+  /** The index has all versions up to this revision and possibly some later ones. */
   readonly revision: number;
 }
 
 export class IndexLoader {
   #merged: Pick<LoadedIndex, "leaves" | "size">;
-  /** Versions that are not merged yet. */
+  /** Versions that have not been merged yet. */
   readonly #versions: GatheredVersions;
   readonly #addVersion: AddVersion;
 
@@ -43,7 +43,7 @@ export class IndexLoader {
     return this.#versions.lastMain;
   }
 
-  /** Takes the next page of bucket key-meta. If the loader `isFull`, call `putTogether` first. */
+  /** Adds the next page of the key-meta bucket. If the loader `isFull`, call `mergePending` first. */
   add(page: Uint8Array, pause: Pause): Promise<void> {
     return this.#versions.add(page, pause);
   }

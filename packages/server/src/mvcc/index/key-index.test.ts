@@ -10,7 +10,7 @@ interface Entry {
   version: number;
 }
 
-/** The plain version: a list of all revisions, searched from the end. */
+/** The reference model: a list of all revisions, searched from the end. */
 class NaiveKeyIndex {
   entries: Entry[] = [];
 
@@ -54,7 +54,7 @@ function entriesOf(keyIndex: KeyIndex): Entry[] {
   }));
 }
 
-test("a key's history equals a plain list under puts, deletes and compactions", () => {
+test("a key's history matches a plain list under puts, deletes and compactions", () => {
   const stepArb = fc.record({
     op: fc.constantFrom("put", "put", "put", "delete", "compact"),
     gap: fc.integer({ min: 0, max: 3 }),
@@ -118,7 +118,7 @@ test("a compaction exactly at a tombstone keeps it until the next one", () => {
   );
 });
 
-test("revisions must rise", () => {
+test("revisions must increase", () => {
   const keyIndex = new KeyIndex();
   keyIndex.put(4, 1);
   assert.throws(() => {

@@ -1,15 +1,14 @@
 /**
- * The history of one key: its revisions, oldest first, tombstones included.
+ * The history of one key: its revisions, oldest first, including tombstones.
  *
  *     put(1) put(2) delete(3) put(5)            generations: [1 2 3t] [5]
- *     compact(2)  →  2  3t  5                   the newest revision ≤ 2 stays
- *     compact(3)  →  3t 5                       a tombstone exactly at the compacted revision stays
- *     compact(4)  →  5                          an older tombstone goes, and all before it
+ *     compact(2)  →  2  3t  5                   the newest revision ≤ 2 is kept
+ *     compact(3)  →  3t 5                       a tombstone exactly at the compacted revision is kept
+ *     compact(4)  →  5                          an older tombstone is dropped, with everything before it
  *
- * The newest revision lives in fields, because most keys have just that one; the others are in
- * `history`, four numbers each, so that no revision costs an object. A generation is what lies
- * between two tombstones; it needs no structure of its own, since every entry knows its creation
- * and version.
+ * The newest revision is stored in fields, because most keys have only one. Older revisions are stored in
+ * `history` as four numbers each, so that no revision needs an object. A generation, the span between two
+ * tombstones, needs no structure of its own, because every entry stores its create revision and version.
  */
 import { assert } from "../../lib/assert.ts";
 
@@ -19,10 +18,10 @@ const CREATED = 2;
 const VERSION = 3;
 const STRIDE = 4;
 
-/** Up to this length `history` is copied to its exact size on growth instead of over-allocated. */
+/** Up to this length, `history` grows by copying to its exact size instead of over-allocating. */
 const EXACT_LENGTH_MAX = 8 * STRIDE;
 
-/** Thawing this many revisions takes as long as thawing a key with one. */
+/** Decoding this many revisions takes as long as decoding a key with a single revision. */
 const WEIGHTED_REVISIONS = 128;
 
 /** Called for each revision that a compaction drops. */
@@ -42,20 +41,20 @@ export class KeyIndex {
   sub = 0;
   /** Main revision of the put that created the newest generation; 0 while the key is deleted. */
   created = 0;
-  /** Puts since creation; 0 while the key is deleted. */
+  /** Number of puts since creation; 0 while the key is deleted. */
   version = 0;
   /** Lease of the newest version, 0n for none. */
   lease = 0n;
-  /** Where the newest version's record may be cached; for `RecordCache` alone. */
+  /** An opaque handle to the newest version's cached record. Used only by `RecordCache`. */
   recordPlace = 0;
   #history: number[] | undefined = undefined;
 
-  /** Number of revisions, the newest included; 0 before the first put. */
+  /** Number of revisions, including the newest; 0 before the first put. */
   get length(): number {
     return this.main === 0 ? 0 : this.#olderCount() + 1;
   }
 
-  /** The cost of visiting the key, including the thawing of a long history; 1 for most keys. */
+  /** The relative cost of visiting the key, including decoding a long history; 1 for most keys. */
   get weight(): number {
     return 1 + Math.floor(this.length / WEIGHTED_REVISIONS);
   }
@@ -69,14 +68,14 @@ export class KeyIndex {
     this.#add(main, sub, created, this.version + 1);
   }
 
-  /** The key may be deleted already: a snapshot has a deletion in the place of a damaged version. */
+  /** The key may already be deleted, because snapshots replace a corrupt version with a tombstone. */
   tombstone(main: number, sub: number): void {
     this.#add(main, sub, 0, 0);
   }
 
   /**
-   * Adds a version that is stored. If it does not continue the history, a compaction has removed what was between, and
-   * hence all before it.
+   * Appends a stored version. If it does not continue the history, a compaction has removed the versions in
+   * between, and therefore all earlier ones too.
    */
   follow({ main, sub, created, version }: KeyVersion): void {
     const isNext = version === 1 ? this.isDeleted : version === this.version + 1;
@@ -84,15 +83,15 @@ export class KeyIndex {
     this.#add(main, sub, created, version);
   }
 
-  /** The first revision known of the key after a restart: a put, or a lone tombstone (version 0). */
+  /** Sets the key's first known revision after a restart: a put, or a lone tombstone (version 0). */
   restore(main: number, sub: number, created: number, version: number): void {
     assert(this.main === 0, `restore of a key that has revision ${this.main}.${this.sub}`);
     this.#add(main, sub, created, version);
   }
 
   /**
-   * The older revisions of a key whose newest was restored: main, sub, created and version of each,
-   * oldest first. The array is the key's own from then on.
+   * Sets the older revisions of a key whose newest revision has been restored: main, sub, created and version
+   * of each, oldest first. Takes ownership of the array.
    */
   restoreHistory(history: number[]): void {
     assert(this.#history === undefined && this.main !== 0, "a history is restored twice");
@@ -119,7 +118,7 @@ export class KeyIndex {
     return low - 1;
   }
 
-  /** Like `positionAt`, but −1 also when that revision is a tombstone: the key did not exist then. */
+  /** Like `positionAt`, but also returns −1 if that revision is a tombstone, since the key did not exist then. */
   livePositionAt(atRevision: number): number {
     const position = this.positionAt(atRevision);
     return position >= 0 && this.versionAt(position) > 0 ? position : -1;
@@ -142,7 +141,7 @@ export class KeyIndex {
     return this.#isNewest(position) ? this.version : this.#history![position * STRIDE + VERSION]!;
   }
 
-  /** Whether {main, sub} is a revision of the key. */
+  /** True if {main, sub} is a revision of the key. */
   has(main: number, sub: number): boolean {
     let position = this.positionAt(main);
     while (position >= 0 && this.mainAt(position) === main) {
@@ -152,7 +151,7 @@ export class KeyIndex {
     return false;
   }
 
-  /** Whether {main, sub} is the newest revision ≤ `atRevision`, and a put or at `tombstoneAt`. */
+  /** True if {main, sub} is the newest revision ≤ `atRevision` and is either a put or at `tombstoneAt`. */
   isKeptAt(atRevision: number, main: number, sub: number, tombstoneAt?: number): boolean {
     const position = this.positionAt(atRevision);
     return (
@@ -163,15 +162,15 @@ export class KeyIndex {
     );
   }
 
-  /** Whether `compact` would drop any revision. */
+  /** True if `compact` would drop any revision. */
   isCompactedBy(atRevision: number): boolean {
     const position = this.positionAt(atRevision);
     return position > 0 || (position === 0 && this.#isOldTombstone(position, atRevision));
   }
 
   /**
-   * Drops the revisions that no reader at ≥ `atRevision` can see. Returns false when no revision is left: the
-   * caller then removes the key from the index.
+   * Drops the revisions that are invisible to readers at ≥ `atRevision`. Returns false if none is left, in
+   * which case the caller removes the key from the index.
    */
   compact(atRevision: number, drop: DropRevision): boolean {
     const firstKept = this.#tellDropped(atRevision, drop);
@@ -183,7 +182,7 @@ export class KeyIndex {
     return true;
   }
 
-  /** Tells what `compact` would drop. Returns the oldest revision that would stay; undefined if there is none. */
+  /** Reports the revisions that `compact` would drop. Returns the oldest surviving revision, if any. */
   previewCompaction(atRevision: number, drop: DropRevision): number | undefined {
     const firstKept = this.#tellDropped(atRevision, drop);
     return firstKept < this.length ? this.mainAt(firstKept) : undefined;

@@ -13,7 +13,7 @@ const patterns: Record<string, (n: number) => string> = {
 };
 
 for (const [place, keyOf] of Object.entries(patterns)) {
-  test(`twenty thousand keys that differ ${place} stay loaded`, () => {
+  test(`20,000 keys that differ ${place} stay loaded`, () => {
     const shards = new KeyShards();
     let surplus = 0;
     for (let n = 0; n < KEYS; n++) {

@@ -1,11 +1,11 @@
 /**
- * The histories that are loaded, by key. It uses many small maps, because a large one blocks the event loop when it
- * grows.
+ * The loaded (decoded) key histories, by key. It is sharded into many small maps, because growing one large
+ * map blocks the event loop.
  */
 import type { KeyIndex } from "./key-index.ts";
 
 const SHARDS = 1024;
-/** More than a hundred thousand keys in all. */
+/** About 130,000 keys across all shards. */
 const SHARD_KEYS_MAX = 128;
 
 export class KeyShards {
@@ -15,7 +15,7 @@ export class KeyShards {
     return this.#shards[shardOf(key)]!.get(key);
   }
 
-  /** Adds a key that is not in it. */
+  /** The key must not be present yet. */
   add(key: string, keyIndex: KeyIndex): void {
     this.#shards[shardOf(key)]!.set(key, keyIndex);
   }
@@ -24,7 +24,7 @@ export class KeyShards {
     this.#shards[shardOf(key)]!.delete(key);
   }
 
-  /** If the map that has `key` is full, removes and returns what it has had for longest. */
+  /** If the shard of `key` is over capacity, evicts and returns its oldest entry. */
   takeSurplus(key: string): readonly [string, KeyIndex] | undefined {
     const shard = this.#shards[shardOf(key)]!;
     if (shard.size <= SHARD_KEYS_MAX) return undefined;
@@ -36,12 +36,12 @@ export class KeyShards {
   }
 }
 
-/** Hashes the whole key, because keys may differ at either end or between two that all have in common. */
+/** Hashes the whole key, because keys may differ at the start, at the end or only in the middle. */
 function shardOf(key: string): number {
   let hash = key.length;
   for (let at = 0; at < key.length; at++) {
     hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0;
   }
-  // The low bits hardly know the first characters of a long key.
+  // Mix in the high bits, because the first characters of a long key barely affect the low ones.
   return (hash ^ (hash >>> 15)) & (SHARDS - 1);
 }

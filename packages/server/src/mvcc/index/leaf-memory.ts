@@ -1,30 +1,30 @@
 /**
- * Memory for the leaves of the index. A leaf outgrows its memory every few keys. A buffer of its own each time would
- * make V8 collect garbage all the time, so areas are cut from large chunks here, and used again.
+ * An allocator for index leaves. A leaf outgrows its allocation every few keys, and a new buffer each time
+ * would make V8 collect garbage constantly, so regions are carved from large chunks and reused.
  */
 
-/** Areas are multiples of this, so that few sizes exist. */
+/** Region sizes are multiples of this, so that there are few size classes. */
 const UNIT_BYTES = 512;
 const CHUNK_BYTES = 1024 * 1024;
-/** A larger area is a chunk of its own, and the garbage collector's to free. */
+/** A larger region gets its own chunk, which the garbage collector frees. */
 const SHARED_UNITS_MAX = 64;
 
-/** Part of a chunk: `length` bytes from `start` on. */
+/** A part of a chunk: `length` bytes starting at `start`. */
 export interface Area {
   readonly bytes: Buffer;
-  /** The same chunk; the area begins at `start / 4`. */
+  /** A 32-bit view of the same chunk. The region starts at `start / 4`. */
   readonly words: Int32Array;
   readonly start: number;
   readonly length: number;
 }
 
 export class LeafMemory {
-  /** Areas that were given back, by their units. */
+  /** Free lists, indexed by size in units. */
   readonly #free: Area[][] = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => []);
-  /** The rest of the newest chunk. */
+  /** The unallocated part of the newest chunk. */
   #rest: Area | undefined = undefined;
 
-  /** An area of at least `length` bytes, with any content. */
+  /** Returns an uninitialized region of at least `length` bytes. */
   take(length: number): Area {
     const units = Math.ceil(length / UNIT_BYTES);
     if (units > SHARED_UNITS_MAX) return newChunk(units * UNIT_BYTES);
@@ -42,7 +42,7 @@ export class LeafMemory {
     return { bytes, words, start, length: wanted };
   }
 
-  /** Takes back an area that nobody uses any more. */
+  /** Returns a region to its free list. It must not be used afterward. */
   give(area: Area): void {
     const units = area.length / UNIT_BYTES;
     if (units <= SHARED_UNITS_MAX) this.#free[units]!.push(area);

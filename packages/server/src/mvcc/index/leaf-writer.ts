@@ -1,4 +1,4 @@
-/** Makes the frozen leaves of an index from keys in ascending order. */
+/** Builds the frozen leaves of an index from keys in ascending order. */
 import { copyBytes } from "../../lib/bytes.ts";
 import {
   type BlockContent,
@@ -13,7 +13,7 @@ import type { KeySpan, StoredVersion } from "./packed-entry.ts";
 /** A frozen block, or a single key whose history is too long for a block. */
 export type IndexLeaf = FrozenBlock | BlockContent;
 
-/** Blocks are copied to memory of their own when this many bytes are written. */
+/** Blocks are copied to their own buffer once this many bytes have been written. */
 const PIECE_BYTES = 256 * 1024;
 
 export function firstKeyOf(leaf: IndexLeaf): string {
@@ -28,7 +28,7 @@ export function mayHaveLeases(leaf: IndexLeaf): boolean {
   return !(leaf instanceof FrozenBlock) || leaf.hasLeases;
 }
 
-/** The leaf itself stays frozen. */
+/** Visits the keys that have a lease. The leaf itself stays frozen. */
 export function visitLeases(leaf: IndexLeaf, visit: (lease: bigint, key: string) => void): void {
   const { keys, values } = contentOf(leaf);
   for (const [at, { lease }] of values.entries()) {
@@ -39,9 +39,9 @@ export function visitLeases(leaf: IndexLeaf, visit: (lease: bigint, key: string)
 export class LeafWriter {
   readonly #blocks = new BlockWriter(2 * PIECE_BYTES);
   readonly #leaves: IndexLeaf[] = [];
-  /** Keys added that exist. */
+  /** Number of live keys added. */
   live = 0;
-  /** Keys added. */
+  /** Number of keys added. */
   size = 0;
 
   add(key: string, keyIndex: KeyIndex): void {
@@ -56,7 +56,7 @@ export class LeafWriter {
     if (this.#blocks.length >= PIECE_BYTES) this.#move();
   }
 
-  /** A key with one version. */
+  /** Adds a key that has a single version. */
   addOnly(key: KeySpan, version: StoredVersion): void {
     this.size++;
     this.live += version.version === 0 ? 0 : 1;
@@ -64,7 +64,7 @@ export class LeafWriter {
     if (this.#blocks.length >= PIECE_BYTES) this.#move();
   }
 
-  /** Copies entries, at most as many as a block holds. */
+  /** Copies at most one block's worth of entries. */
   addPacked(entries: PackedEntries): void {
     this.size += entries.size;
     this.live += entries.live;
@@ -72,7 +72,7 @@ export class LeafWriter {
     if (this.#blocks.length >= PIECE_BYTES) this.#move();
   }
 
-  /** Adds a leaf as it is, unless it follows entries that are not many enough for memory of their own. */
+  /** Adds a leaf without copying it, unless buffered entries precede it. */
   addLeaf(leaf: IndexLeaf): void {
     if (!(leaf instanceof FrozenBlock)) {
       this.add(leaf.keys[0]!, leaf.values[0]!);

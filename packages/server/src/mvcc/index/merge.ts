@@ -1,4 +1,4 @@
-/** Merges versions that are sorted by key with the leaves of an index. */
+/** Merges versions, sorted by key, with the leaves of an index. */
 import { KeyMetaReader } from "../key-meta.ts";
 import type { SortedVersions } from "./gathered-versions.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -6,13 +6,13 @@ import { type IndexLeaf, LeafWriter } from "./leaf-writer.ts";
 import { OldKeys } from "./old-keys.ts";
 import type { KeySpan } from "./packed-entry.ts";
 
-/** More versions of a key are added in several steps, so that a long history does not hold the event loop. */
+/** Maximum versions of one key per step, so that a long history does not block the event loop. */
 const STEP_VERSIONS = 64;
 
 export interface LoadedIndex {
-  /** In ascending order of the keys, which all differ. */
+  /** Sorted by key, without duplicates. */
   readonly leaves: readonly IndexLeaf[];
-  /** Keys that exist. */
+  /** Number of live keys. */
   readonly live: number;
   /** Number of keys. */
   readonly size: number;
@@ -23,7 +23,7 @@ export class Merge {
   readonly #versions: VersionReader;
   readonly #addVersion: AddVersion;
   readonly #merged = new LeafWriter();
-  /** A key of which versions are left. */
+  /** The key whose versions have been only partly merged. */
   #unfinished: UnfinishedKey | undefined = undefined;
 
   constructor(old: readonly IndexLeaf[], versions: SortedVersions, addVersion: AddVersion) {
@@ -32,7 +32,7 @@ export class Merge {
     this.#addVersion = addVersion;
   }
 
-  /** Merges versions of a key, or the old keys of a leaf; false when there are no more. */
+  /** Merges some versions of one key, or the existing keys of one leaf. Returns false when done. */
   step(): boolean {
     const versions = this.#versions;
     if (this.#unfinished !== undefined) {
@@ -77,12 +77,12 @@ interface UnfinishedKey {
 }
 
 /**
- * Reads sorted versions one ahead. They are far apart in memory, and waiting for it takes longer than all the rest, so
- * each is looked at once.
+ * Reads sorted versions with one entry of lookahead. Entries are scattered in memory and cache misses
+ * dominate the cost, so each entry is read only once.
  */
 class VersionReader {
   readonly #versions: SortedVersions;
-  /** Place of the next version in the order. */
+  /** Index of the next version in the sort order. */
   #at = 0;
   #next = new KeyMetaReader();
   #taken = new KeyMetaReader();
@@ -105,7 +105,7 @@ class VersionReader {
     return { bytes: this.#versions.bytes, start: end - keyLength, end };
   }
 
-  /** True if the next version has the key of the one taken last. */
+  /** True if the next version has the same key as the last one taken. */
   get isSameKey(): boolean {
     return this.#isSameKey;
   }
@@ -132,8 +132,8 @@ class VersionReader {
 export type AddVersion = (keyIndex: KeyIndex, meta: KeyMetaReader) => void;
 
 /**
- * Adds the next stored version of a key. A damaged one may be missing before it, which must not cost the key its earlier
- * history.
+ * Adds the next stored version of a key. A corrupt version may be missing before it, which must not discard
+ * the key's earlier history.
  */
 export function addVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   const { main, sub, created, version } = meta;
@@ -148,9 +148,9 @@ export function addVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
 }
 
 /**
- * Adds a version to a key of an earlier index, which may have it already. A compaction may have removed some since. It
- * removes the older versions of a key first, so that a version which does not continue the earlier history shows that
- * the store has none of that history any more.
+ * Adds a version to a key of a base index, which may contain it already. A compaction may have removed
+ * versions since the base was written. Compactions remove a key's oldest versions first, so a version that
+ * does not continue the base history implies that all of that history has been removed from the store.
  */
 export function addLaterVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   const { main, sub } = meta;
