@@ -22,7 +22,7 @@ async function open() {
   return { as, state, compared };
 }
 
-test("the password is compared once, and again when the token is gone", async () => {
+test("the password is checked once, and again after the token is invalidated", async () => {
   const { as, state, compared } = await open();
   const members = await Promise.all([as(basic("root:a:b")), as(basic("root:a:b"))]);
   for (const member of [...members, await as(basic("root:a:b"))]) member.checkRoot();
@@ -32,7 +32,7 @@ test("the password is compared once, and again when the token is gone", async ()
   assert.equal(compared(), 2);
 });
 
-test("an old password ends with its change", async () => {
+test("an old password stops working when it is changed", async () => {
   const { as, state } = await open();
   await as(basic("root:a:b"));
   state.auth.changePassword(ROOT, Buffer.from("hash of new"));
@@ -41,7 +41,7 @@ test("an old password ends with its change", async () => {
   (await as(basic("root:new"))).checkRoot();
 });
 
-test("wrong names, passwords and headers are refused, each time", async () => {
+test("wrong names, passwords and headers are rejected every time", async () => {
   const { as, compared } = await open();
   for (const header of [basic("root:wrong"), basic("root:wrong"), basic("nobody:a:b")]) {
     await assert.rejects(as(header), REFUSED);
@@ -52,7 +52,7 @@ test("wrong names, passwords and headers are refused, each time", async () => {
   }
 });
 
-test("without a password, a certificate may name the user", async () => {
+test("without a password, a client certificate can identify the user", async () => {
   const { as, state } = await open();
   const nobody = await as();
   assert.throws(() => nobody.checkRoot(), /user name is empty/);

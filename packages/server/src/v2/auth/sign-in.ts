@@ -1,7 +1,7 @@
 /**
- * Basic authentication for v2's clients, which send a name and a password with every request. The first
- * request signs the user in. Later ones use its token, because comparing a password takes a tenth of a
- * second. Passwords are not kept, only their digests under a key that nobody else knows.
+ * HTTP Basic authentication for v2 clients, which send a name and password with every request. The first
+ * request authenticates the user, and later ones reuse its token, because checking a password takes about 100
+ * ms. Passwords are not stored; only their HMAC digests are, under a random secret key.
  */
 import { createHmac } from "node:crypto";
 import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
@@ -12,7 +12,7 @@ import { INSUFFICIENT } from "./refusal.ts";
 
 const SCHEME = /^Basic +([\w+/=-]+) *$/i;
 const DIGEST_KEY_BYTES = 32;
-/** Users whose tokens are kept. The one that was not seen for longest signs in again. */
+/** Maximum number of cached tokens. The least recently used one is evicted. */
 const TOKENS_MAX = 1_000;
 
 const WRONG: readonly EtcdStatus[] = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
@@ -25,7 +25,7 @@ interface Account {
 
 export class SignIn {
   readonly #key: Uint8Array;
-  /** Tokens by the digests of names and passwords; the latest used is the last. */
+  /** Tokens by the digest of name and password, in LRU order with the most recent last. */
   readonly #tokens = new Map<string, Promise<string>>();
 
   constructor(random: Random) {
@@ -33,8 +33,8 @@ export class SignIn {
   }
 
   /**
-   * The member as a client may use it that sends this `authorization` header. Throws a `TreeError` for a
-   * wrong name or password. Without a header, the client's certificate may name the user.
+   * Returns the member with the credentials in the `authorization` header applied. Throws a `TreeError` for a
+   * wrong name or password. Without a header, the client certificate may identify the user.
    */
   async memberFor(
     member: MemberPort,
@@ -54,7 +54,7 @@ export class SignIn {
     return this.#signedIn(member, digest, account, client);
   }
 
-  /** Uses the kept token if there is one. Requests that arrive together share one sign-in. */
+  /** Uses the cached token if there is one. Concurrent requests share one authentication. */
   async #signedIn(
     member: MemberPort,
     digest: string,
@@ -101,7 +101,7 @@ async function known(
   return own;
 }
 
-/** False if the token has expired, or if the user has got another password. */
+/** Returns false if the token has expired or the user's password has changed. */
 function isStillIn(own: MemberPort): boolean {
   try {
     own.checkRoot();

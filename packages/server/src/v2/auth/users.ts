@@ -1,4 +1,4 @@
-/** v3's users as v2 shows them. */
+/** v3 users as the v2 API presents them. */
 import {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
@@ -11,7 +11,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { Refusal, unless } from "./refusal.ts";
 import { type Role, ROOT, type Roles } from "./roles.ts";
 
-/** A user as a client wants it. Everything but the name may be empty. */
+/** The body of a request to create or update a user. Everything but the name may be empty. */
 export interface UserRequest {
   readonly user: string;
   readonly password: string;
@@ -20,13 +20,13 @@ export interface UserRequest {
   readonly revoke: readonly string[];
 }
 
-/** A user with the names that its JSON has. */
+/** A user. The field names are those of the v2 JSON format. */
 export interface User {
   readonly user: string;
   readonly roles: readonly string[];
 }
 
-/** A user with all that the roles allow. */
+/** A user with the permissions of each role. */
 export interface UserInDetail {
   readonly user: string;
   readonly roles?: readonly Role[];
@@ -57,7 +57,7 @@ export class Users {
     return users.includes(name);
   }
 
-  /** The user `root` also gets the role of that name. */
+  /** The root user is also granted the root role. */
   async create({ user: name, password, roles }: UserRequest): Promise<User> {
     if (password === "") {
       throw new Refusal(400, `auth: Cannot create user ${name} with an empty password`);
@@ -75,7 +75,7 @@ export class Users {
     return { user: name, roles: all };
   }
 
-  /** Nothing changes if a part of the request is refused. */
+  /** Nothing changes if any part of the request is rejected. */
   async update({ user: name, password, grant, revoke }: UserRequest): Promise<User> {
     const roles = new Set(await this.#rolesOf(name));
     for (const role of grant) {
@@ -127,7 +127,7 @@ export class Users {
     }
   }
 
-  /** Asks before the first change, so that a missing role leaves everything as it was. */
+  /** Called before the first write, so that a missing role leaves everything unchanged. */
   async #expectRoles(names: readonly string[]): Promise<void> {
     for (const name of names) await this.#roles.get(name);
   }

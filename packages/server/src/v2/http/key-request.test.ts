@@ -14,7 +14,7 @@ function read(method: string, target: string, body = "", type = FORM): KeyReques
 
 const FORM = "application/x-www-form-urlencoded";
 
-test("the path of a key is clean, however it was written", () => {
+test("the key path is normalized", () => {
   const cases = [
     ["/v2/keys", "/"],
     ["/v2/keys/", "/"],
@@ -36,12 +36,12 @@ test("parameters come from the body and from the query, and the body wins", () =
   assert.equal(read("GET", "/v2/keys/a", "recursive=true").recursive, false);
 });
 
-test("empty parameters count as omitted where etcd does not tell them apart", () => {
+test("empty parameters are treated as omitted wherever etcd does the same", () => {
   const { value, ttl, prevIndex } = read("PUT", "/v2/keys/a", "value=&ttl=&prevIndex=0");
   assert.deepEqual([value, ttl, prevIndex], [undefined, undefined, undefined]);
 });
 
-test("a wrong parameter is refused with its number, and named", () => {
+test("an invalid parameter is rejected with its error code and name", () => {
   const cases: [method: string, parameters: string, code: number, cause: string][] = [
     ["PUT", "prevIndex=-1", 203, 'invalid value for "prevIndex"'],
     ["GET", "waitIndex=18446744073709551616", 203, 'invalid value for "waitIndex"'],
@@ -64,7 +64,7 @@ test("a wrong parameter is refused with its number, and named", () => {
   }
 });
 
-test("a body that is no form is refused rather than ignored", () => {
+test("a body that is not a form is rejected rather than ignored", () => {
   const send = () => read("PUT", "/v2/keys/a", '{"value":"b"}', "application/json; charset=utf-8");
   assert.throws(send, { code: 210, about: `the body must be ${FORM}` });
 });

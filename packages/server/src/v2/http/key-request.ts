@@ -1,4 +1,4 @@
-/** The parameters of a request for `/v2/keys`, with v2's checks. */
+/** Parses and validates the parameters of a `/v2/keys` request. */
 import { posix } from "node:path";
 import { parseGoBool } from "../../config/go-values.ts";
 import type { V2Request } from "../route.ts";
@@ -12,7 +12,7 @@ const UINT64_MAX = 2n ** 64n - 1n;
 export interface KeyRequest {
   readonly method: string;
   readonly path: string;
-  /** Undefined if it is omitted or empty: v2 does not tell these apart. */
+  /** Undefined if omitted or empty; v2 does not distinguish the two. */
   readonly value: string | undefined;
   readonly dir: boolean;
   /** In seconds. */
@@ -25,13 +25,13 @@ export interface KeyRequest {
   readonly sorted: boolean;
   readonly quorum: boolean;
   readonly wait: boolean;
-  /** 0 for the next change. */
+  /** 0 waits for the next change. */
   readonly waitIndex: number;
   readonly stream: boolean;
   readonly noValueOnSuccess: boolean;
 }
 
-/** Throws a `TreeError`: the same one as etcd if there are several reasons. */
+/** Throws a `TreeError`. If several parameters are invalid, it is the same error that etcd reports. */
 export function readKeyRequest(request: V2Request): KeyRequest {
   const form = new Form(parametersOf(request));
   const prevIndex = form.number("prevIndex", 203) || undefined;
@@ -73,12 +73,12 @@ function readContent(form: Form): Content {
   return { value, ttl, prevExist, refresh };
 }
 
-/** The path in the tree, without a slash at the end. */
+/** Returns the path in the tree, without a trailing slash. */
 function pathOf({ path }: V2Request): string {
   return posix.join("/", path.slice(PREFIX.length)).replace(/(?<=.)\/$/, "");
 }
 
-/** The parameters of the body come first, because the first one of a name counts. */
+/** Body parameters come first, because the first occurrence of a name wins. */
 function parametersOf({ method, query, headers, body }: V2Request): URLSearchParams {
   if (body === "" || (method !== "PUT" && method !== "POST")) return query;
   const type = String(headers["content-type"] ?? "")
@@ -107,7 +107,7 @@ class Form {
     return value;
   }
 
-  /** An integer of 64 bits without a sign. Those above 2^53 count as 2^53: nothing gets that far. */
+  /** Parses an unsigned 64-bit integer. Values above 2^53 are clamped, since no index or TTL gets that large. */
   number(name: string, code: TreeErrorCode): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
@@ -116,7 +116,7 @@ class Form {
   }
 }
 
-/** etcd quotes the names of all parameters but two. */
+/** etcd quotes every parameter name except these two. */
 function invalid(code: TreeErrorCode, name: string): TreeError {
   const isBare = name === "prevExist" || name === "refresh";
   return new TreeError(code, `invalid value for ${isBare ? name : JSON.stringify(name)}`);

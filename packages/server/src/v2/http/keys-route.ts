@@ -1,4 +1,4 @@
-/** `/v2/keys`: reads and changes the tree, and waits for changes of it. */
+/** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
@@ -17,9 +17,12 @@ const CHANGES_WITH_VALUE: ReadonlySet<string> = new Set([
 
 export interface KeysOptions {
   readonly treeOf: (member: MemberPort) => Tree;
-  /** Resolves once it is certain that no event is missing. Rejects with a `TreeError` otherwise. */
+  /**
+   * Starts a watch. Resolves once it is certain that no events were missed, and rejects with a `TreeError`
+   * otherwise.
+   */
   readonly wait: (member: MemberPort, request: KeyRequest) => Promise<EventSource>;
-  /** The newest entry of the log that is committed. */
+  /** Returns the Raft commit index. */
   readonly raftIndex: () => number;
   readonly counts: StoreCounts;
 }

@@ -33,7 +33,7 @@ async function ask(
   return [answer.status, answer.body];
 }
 
-test("members are listed with their URLs, and the leader alone", async () => {
+test("members are listed with their URLs, and the leader can be fetched separately", async () => {
   const other = { id: "cd", name: "", peerURLs: ["http://10.0.0.2:2380"], clientURLs: [] };
   assert.deepEqual(await ask({}, "GET"), [200, { members: [M1, other] }]);
   assert.deepEqual(await ask({ leaderId: 0xabn }, "GET", "/v2/members/leader"), [200, M1]);
@@ -42,7 +42,7 @@ test("members are listed with their URLs, and the leader alone", async () => {
   assert.deepEqual(await ask({}, "GET", "/v2/machines"), [200, "http://10.0.0.1:2379"]);
 });
 
-test("members are added, moved and removed by their id", async () => {
+test("members are added, updated and removed by id", async () => {
   const done: unknown[] = [];
   const script: Partial<ScriptedMember> = {
     memberAdd: async (...added) => {
@@ -66,7 +66,7 @@ test("members are added, moved and removed by their id", async () => {
   assert.deepEqual(done, [[urls, false], [0xabn, urls], 0xabn]);
 });
 
-test("a change that cannot be made is refused with a reason", async () => {
+test("an invalid change is rejected with a reason", async () => {
   const refuse = (status: keyof typeof EtcdErrors) => () =>
     Promise.reject(EtcdError.from(EtcdErrors[status]));
   const script = { memberAdd: refuse("peerUrlExists"), memberRemove: refuse("memberNotFound") };

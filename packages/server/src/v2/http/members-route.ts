@@ -1,4 +1,4 @@
-/** `/v2/members` and `/v2/machines`: who belongs to the cluster. */
+/** `/v2/members` and `/v2/machines`: cluster membership. */
 import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/proto";
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
@@ -30,7 +30,7 @@ export const membersRoute: V2Route = async (request) => {
   }
 };
 
-/** The URLs of all members for clients, as one line of text. */
+/** Returns the client URLs of all members as one line of text. */
 export const machinesRoute: V2Route = async ({ method, member }) => {
   if (method !== "GET" && method !== "HEAD") return notAllowed(["GET", "HEAD"]);
   const members = await member.memberList(false);
@@ -64,7 +64,7 @@ function peerUrlsOf({ body }: V2Request): string[] {
   const wanted = parseJson(body) as { readonly peerURLs?: unknown } | null;
   const urls = wanted?.peerURLs;
   if (!Array.isArray(urls) || urls.length === 0 || !urls.every((url) => typeof url === "string")) {
-    throw new ValueError('the body must be like {"peerURLs":["http://10.0.0.10:2380"]}');
+    throw new ValueError('the body must have the form {"peerURLs":["http://10.0.0.10:2380"]}');
   }
   return urls.map((url) => parseUrl(url).text).sort();
 }

@@ -10,13 +10,13 @@ import {
 } from "../../rpc/read-admission.ts";
 import { TreeError } from "../tree-error.ts";
 
-/** The memory that one response has reserved. It is released when the response is complete or its client has left. */
+/** The memory reserved for one response. It is released when the response completes or the client disconnects. */
 export class ResponseMemory implements ReadMemory {
   readonly #reads: ReadAdmission;
   readonly #socket: Socket;
   readonly #delivery: Delivery;
   #reservation: Reservation | undefined;
-  /** The memory that the result keeps. */
+  /** The memory that the result retains. */
   bytes = 0;
 
   constructor(reads: ReadAdmission, response: ServerResponse, delivery: Delivery) {
@@ -38,7 +38,7 @@ export class ResponseMemory implements ReadMemory {
     this.#reservation.reserve(bytes, certainBytes);
   }
 
-  /** Call it before the response is written. */
+  /** Call before writing the response. */
   sending(): void {
     if (!this.#socket.destroyed) this.#reservation?.sending(this.bytes);
   }

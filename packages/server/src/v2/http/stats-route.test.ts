@@ -37,7 +37,7 @@ async function ask(statistics: MemberStatistics, name: string): Promise<unknown[
   return [status, body];
 }
 
-test("a member says whom it follows, and since when", async () => {
+test("a member reports its leader and since when it has known it", async () => {
   const self = {
     name: "m1",
     id: "ab",
@@ -53,7 +53,7 @@ test("a member says whom it follows, and since when", async () => {
   ]);
 });
 
-test("only the leader knows its followers, and shows no latency that it has not measured", async () => {
+test("only the leader reports followers, and unmeasured latency is omitted", async () => {
   const latency = { current: 3, average: 3, standardDeviation: 0, minimum: 3, maximum: 3 };
   const followers = {
     cd: { latency, counts: { fail: 1, success: 7 } },

@@ -1,4 +1,7 @@
-/** `/v2/stats`: how the member and its connections are doing. What is not measured is left out. */
+/**
+ * `/v2/stats`: statistics about the member and its peer connections. Fields that Kvorum does not measure are
+ * omitted.
+ */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { formatGoDuration } from "../../lib/go-duration.ts";
 import type { V2Answer, V2Route } from "../route.ts";
@@ -12,7 +15,7 @@ export interface MemberStatistics {
   readonly startedMs: number;
   readonly nowMs: number;
   readonly isLeader: boolean;
-  /** The leader that the member knows, and since when. */
+  /** The current leader, and since when this member has known it. */
   readonly leader: { readonly id: bigint; readonly sinceMs: number } | undefined;
   readonly peers: readonly PeerStatistics[];
 }
@@ -20,7 +23,7 @@ export interface MemberStatistics {
 export interface PeerStatistics {
   readonly id: bigint;
   readonly traffic: {
-    /** Messages. */
+    /** Message counts. */
     readonly sent: number;
     readonly unsent: number;
     readonly roundTripMs: {
@@ -37,7 +40,7 @@ export interface PeerStatistics {
 export interface StatsOptions {
   readonly statistics: () => MemberStatistics;
   readonly counts: StoreCounts;
-  /** Clients that wait for events. */
+  /** Returns the number of active watchers. */
   readonly watchers: () => number;
 }
 
@@ -79,7 +82,7 @@ function ofLeader(id: bigint, peers: readonly PeerStatistics[]): object {
   return { leader: id.toString(16), followers: Object.fromEntries(followers) };
 }
 
-/** There is no latency before the first answer. */
+/** Latency is omitted until the first round trip has been measured. */
 function ofFollower({ traffic: { sent, unsent, roundTripMs } }: PeerStatistics): object {
   const { count, last: current, average, standardDeviation, minimum, maximum } = roundTripMs;
   const latency = { current, average, standardDeviation, minimum, maximum };

@@ -1,4 +1,4 @@
-/** Counts the requests to the keys through this member, under the names of `/v2/stats/store`. */
+/** Counts the key requests served by this member, under the field names of `/v2/stats/store`. */
 import type { TreeAnswer } from "../tree.ts";
 import type { KeyRequest } from "./key-request.ts";
 
@@ -22,7 +22,7 @@ export class StoreCounts {
     ]),
   );
 
-  /** Counts the request once its answer has come. */
+  /** Counts the request as a success or failure once its result settles. */
   async count(request: KeyRequest, answer: Promise<TreeAnswer>): Promise<TreeAnswer> {
     const kind = kindOf(request);
     try {

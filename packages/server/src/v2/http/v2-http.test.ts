@@ -64,7 +64,7 @@ const form = (method: string, body: string): RequestInit => ({
   body: new URLSearchParams(body),
 });
 
-test("a change is answered as etcd does, with its index and the log's", async () => {
+test("a write responds like etcd, with the etcd index and the Raft index", async () => {
   const asked: unknown[] = [];
   const { url } = await serve({
     set: async (path, { value, ttl }) => {
@@ -92,7 +92,7 @@ test("a change is answered as etcd does, with its index and the log's", async ()
   assert.equal(await brief.text(), '{"action":"set"}\n');
 });
 
-test("a client that signs in is not refused because authentication was switched on meanwhile", async () => {
+test("a client with credentials is not rejected when authentication is enabled concurrently", async () => {
   let attempts = 0;
   const { url, member } = await serve({
     set: async () => {
@@ -106,7 +106,7 @@ test("a client that signs in is not refused because authentication was switched 
   assert.equal((await fetch(url, { ...form("PUT", "value=1"), headers })).status, 200);
 });
 
-test("a new node gets status 201, also by set", async () => {
+test("a new node gets status 201, even when created by set", async () => {
   const { url } = await serve({
     set: async () => ({ action: "set", node: NODE, index: 8 }),
     createInOrder: async () => ({ action: "create", node: NODE, index: 8 }),
@@ -115,7 +115,7 @@ test("a new node gets status 201, also by set", async () => {
   assert.equal((await fetch(url, { method: "POST" })).status, 201);
 });
 
-test("errors have a number, a text and a cause", async () => {
+test("errors have a code, a message and a cause", async () => {
   const { url, counts } = await serve({
     get: async (path) => {
       if (path === "/none") throw new TreeError(100, path, 12);
@@ -140,7 +140,7 @@ test("errors have a number, a text and a cause", async () => {
   assert.deepEqual({ ...counts.toJSON() }, { ...new StoreCounts().toJSON(), getsFail: 3 });
 });
 
-test("other methods, other paths and long bodies are refused, and the connection goes on", async () => {
+test("unknown methods, unknown paths and oversized bodies are rejected without closing the connection", async () => {
   const { url } = await serve({ get: async () => SET });
   const patched = await fetch(url, { method: "PATCH" });
   const allowed = patched.headers.get("allow");
@@ -172,7 +172,7 @@ class ScriptedEvents implements EventSource {
   }
 }
 
-test("a wait sends its headers at once, each event as it comes, and ends when the member stops", async () => {
+test("a watch sends its headers immediately, streams events, and ends when the member stops", async () => {
   const events = new ScriptedEvents();
   const { url, http } = await serve({}, events);
   const answer = await fetch(`${url}?wait=true&stream=true`);
@@ -184,13 +184,13 @@ test("a wait sends its headers at once, each event as it comes, and ends when th
   assert.equal((await reader.read()).done, true);
 });
 
-test("a wait that begins while the member stops ends at once", async () => {
+test("a watch that starts while the member is stopping ends immediately", async () => {
   const { url, http } = await serve({}, new ScriptedEvents());
   http.stop();
   assert.equal(await (await fetch(`${url}?wait=true`)).text(), "");
 });
 
-test("a client that leaves ends its wait", async () => {
+test("a watch ends when its client disconnects", async () => {
   const events = new ScriptedEvents();
   const { url } = await serve({}, events);
   const client = new AbortController();

@@ -1,4 +1,4 @@
-/** etcd v2's API at the client ports: reads requests, passes them to the part that answers them, and sends the answer. */
+/** Serves the etcd v2 API on the client ports: reads each request, routes it, and sends the response. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
@@ -20,17 +20,20 @@ const KEYS = "/v2/keys";
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NOT_FOUND: V2Answer = { status: 404, body: "404 page not found\n" };
-/** A listing that keeps more memory is converted while it is sent: its text at once would block the event loop. */
+/**
+ * A listing that retains more memory than this is serialized incrementally, because doing it at once would
+ * block the event loop.
+ */
 const WHOLE_BYTES_MAX = 3 * 1024 * 1024;
 
 export interface V2HttpOptions {
   readonly member: MemberPort;
-  /** Returns the member as the client may use it that sends this `authorization` header. */
+  /** Returns the member with the credentials in the `authorization` header applied. */
   readonly signIn: (
     authorization: string | undefined,
     client: ClientConnection,
   ) => Promise<MemberPort>;
-  /** By path. Each one also gets the requests for all that is below its path. */
+  /** Routes by path. Each route also handles everything under its path. */
   readonly routes: ReadonlyMap<string, V2Route>;
   readonly errorToStatus: (error: unknown) => RpcError;
   readonly bodyBytesMax: number;
@@ -53,7 +56,7 @@ export class V2Http {
     this.#options = options;
   }
 
-  /** Clients that wait for events. */
+  /** The number of active watchers. */
   get watchers(): number {
     return this.#streams.size;
   }
@@ -68,14 +71,15 @@ export class V2Http {
     this.#answer(request, memory)
       .then((answer) => this.#send(answer, { response, delivery, memory }))
       .catch((error: unknown) => {
-        // The client may have left in the middle of its request, or be too slow for the history of the keys.
+        // Expected errors: the client disconnected mid-request, or its watch fell behind the retained
+        // history.
         const isExpected = error === request.errored || error instanceof TreeError;
         if (!isExpected) this.#options.errorToStatus(error);
         response.destroy();
       });
   }
 
-  /** Ends the answers that wait for events. Their clients ask the next member. */
+  /** Closes all watches. Their clients retry on another member. */
   stop(): void {
     this.#isStopped = true;
     for (const events of this.#streams) events.close();
@@ -86,7 +90,8 @@ export class V2Http {
     const wasOpen = !member.isAuthEnabled;
     const body = readBody(request, bodyBytesMax);
     const answer = await this.#attempt(request, body, memory);
-    // Another member has switched authentication on, and this one heard of it too late to ask who the client is.
+    // Authentication was enabled through another member, and this member applied that only after it had
+    // skipped authenticating the client. Retry with the client's credentials.
     const isLate = answer.status === 401 && wasOpen && member.isAuthEnabled;
     const isNamed = request.headers.authorization !== undefined;
     return isLate && isNamed ? this.#attempt(request, body, memory) : answer;
@@ -103,7 +108,7 @@ export class V2Http {
       if (error === request.errored) throw error;
       const failure = this.#toTreeError(error);
       const headers = { "X-Etcd-Index": String(failure.index) };
-      // The other parts of the API answer with a text alone.
+      // Routes other than `/v2/keys` respond with only a message.
       const isOfKeys = request.url?.startsWith(KEYS) === true;
       return {
         status: failure.status,
@@ -158,7 +163,7 @@ export class V2Http {
     } else answerWhole(response, status, { ...JSON_TYPE, ...own }, `${JSON.stringify(body)}\n`);
   }
 
-  /** Sends the headers at once, and each event as it comes. */
+  /** Sends the headers immediately, and then each event as it occurs. */
   async #stream(events: EventSource, { response, delivery }: Output): Promise<void> {
     this.#streams.add(events);
     response.on("close", () => events.close());
@@ -175,7 +180,7 @@ export class V2Http {
   }
 }
 
-/** The text of `JSON.stringify` for a listing, in pieces with at most one value each, and then `end`. */
+/** Yields the `JSON.stringify` output for a listing in chunks of at most one node each, followed by `end`. */
 function* jsonPieces(object: object, end = ""): Generator<string> {
   const fields = Object.entries(object).filter(([, value]) => value !== undefined);
   if (fields.every(([, value]) => typeof value !== "object")) {
@@ -201,7 +206,7 @@ function decodePath(path: string): string {
   }
 }
 
-/** Resolves once the client has read enough, or has left. */
+/** Resolves once the response is writable again or the client has disconnected. */
 function untilWritable(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

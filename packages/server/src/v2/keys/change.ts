@@ -1,4 +1,4 @@
-/** A change that has been decided but not made: one transaction, and the answer if it succeeds. */
+/** A planned write: one transaction, and the response to return if it succeeds. */
 import {
   type Compare,
   type KeyRange,
@@ -12,41 +12,50 @@ import { toText } from "./paths.ts";
 import type { RequestLease } from "./request-lease.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** The state on which a change is decided. */
+/** The state against which a change is planned. */
 export interface Request {
   readonly snapshot: Snapshot;
   readonly lifetimes: Lifetimes;
 }
 
 export interface SetRequest extends Request {
-  /** The lease that the node is to have. */
+  /** The lease to attach to the node. */
   readonly lease: RequestLease;
 }
 
 export interface Change {
   readonly action: Action;
-  /** The transaction does nothing unless all of them hold. */
+  /** The transaction has no effect unless all of these hold. */
   readonly guards: readonly Compare[];
   readonly writes: readonly RequestOp[];
-  /** Written as well if the caller may: the parent's marker. */
+  /** The put of the parent's directory marker. Included only if the caller has permission to write it. */
   readonly keep?: readonly RequestOp[];
-  /** The lease that the node has had so far. It ends if no other key has it. */
+  /** The node's previous lease. It is revoked if no other key is attached to it. */
   readonly leaves?: bigint | undefined;
-  /** Keys of large directories, which are deleted after the transaction: the member would stand still meanwhile. */
+  /**
+   * Key ranges of a large directory. They are deleted after the transaction, which would otherwise block the
+   * member.
+   */
   readonly sweeps?: readonly KeyRange[];
-  /** The node after the change, and before it. `replaced` is what a put has replaced that asks for it. */
+  /**
+   * Build the node as it is after and before the change. `replaced` is the previous key-value, if a put
+   * requested it.
+   */
   readonly node: (revision: number, replaced?: KeyValue) => TreeNode;
   readonly prevNode?: (replaced?: KeyValue) => TreeNode;
 }
 
 type Revisions = Pick<KeyValue, "createRevision" | "modRevision">;
 
-/** Returns the revisions of a node that was changed at this one, and created unless it was there before. */
+/**
+ * Returns the revisions of a node written at `modRevision`. It counts as newly created unless `before` is
+ * given.
+ */
 export function changedAt(modRevision: number, before?: KeyValue): Revisions {
   return { modRevision, createRevision: before?.createRevision ?? modRevision };
 }
 
-/** The text that a change replaces or deletes, if there is one, as its answer shows it. */
+/** Returns the `prevNode` of the response for the file that a change replaces or deletes, if there is one. */
 export async function textBefore(
   path: string,
   before: KeyValue | undefined,

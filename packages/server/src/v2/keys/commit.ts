@@ -1,4 +1,4 @@
-/** Makes a change, and answers with what it has done. */
+/** Commits a planned change and builds its response. */
 import {
   type DeleteRangeResponse,
   type RequestOp,
@@ -14,7 +14,7 @@ import { unlessDenied } from "./member-errors.ts";
 
 export type WritePort = Pick<MemberPort, "txn" | "deleteRange">;
 
-/** Undefined if others have changed what the change was based on. */
+/** Returns undefined if a concurrent write invalidated the change. */
 export async function commit(member: WritePort, change: Change): Promise<TreeAnswer | undefined> {
   const { action, node, prevNode, sweeps = [] } = change;
   const { succeeded, header, responses } = await transact(member, change);

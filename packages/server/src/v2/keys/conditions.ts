@@ -1,11 +1,11 @@
-/** A request may set conditions for the text that it replaces or deletes. */
+/** The preconditions that a request can set on the file it replaces or deletes. */
 import { type KeyValue, toText } from "@kvorum/proto";
 import { TreeError } from "../tree-error.ts";
 import type { Conditions } from "../tree.ts";
 
 type Compared = Omit<Conditions, "prevExist">;
 
-/** No text has index 0, and no client can ask for an empty value: both mean that anything will do. */
+/** No file has index 0, and a client cannot compare against an empty value, so both mean "no condition". */
 export function hasConditions({ prevValue = "", prevIndex = 0 }: Compared): boolean {
   return prevValue !== "" || prevIndex !== 0;
 }

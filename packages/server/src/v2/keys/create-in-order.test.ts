@@ -4,19 +4,19 @@ import { TreeClient } from "../testing/tree-client.ts";
 
 const VALUES = ["a", "b", "c", "d", "e"];
 
-describe("nodes in order", () => {
+describe("in-order nodes", () => {
   let client: TreeClient;
 
   beforeEach(async () => {
     client = await TreeClient.start();
   });
 
-  test("a name is the index that creates the node", async () => {
+  test("a node is named after the index that creates it", async () => {
     const { action, node, index } = await client.createInOrder("/q", "a");
     assert.deepEqual([action, node.key], ["create", `/q/${String(index).padStart(20, "0")}`]);
   });
 
-  test("names are unique and rise, whoever else creates some", async () => {
+  test("names are unique and increasing, even with other writers", async () => {
     const create = (value: string) => client.tree.createInOrder("/q", { value, dir: false });
     const answers = await client.member.until(Promise.all(VALUES.map(create)));
     const inOrder = answers.toSorted((a, b) => a.index - b.index).map(({ node }) => node.key);
@@ -28,7 +28,7 @@ describe("nodes in order", () => {
     );
   });
 
-  test("nodes that are created at the same time don't get in each other's way", async () => {
+  test("concurrent creates do not conflict", async () => {
     let transactions = 0;
     const { port } = client.member;
     const counted = client.with({
@@ -42,7 +42,7 @@ describe("nodes in order", () => {
     assert.equal(transactions, VALUES.length);
   });
 
-  test("names go on after the numbers of another cluster", async () => {
+  test("names continue after numbers imported from another cluster", async () => {
     for (const name of ["000", "00000000000000005000", "00000000000000007000", "1", "last"]) {
       await client.member.put(`/q/${name}`, "old");
     }

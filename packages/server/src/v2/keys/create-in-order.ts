@@ -1,7 +1,7 @@
 /**
- * Creates nodes whose names are numbers of 20 digits, in order of creation. The number is the revision that the
- * change is expected to have, or one more than the last number in the directory if that is higher, as it may be
- * in data that comes from another cluster.
+ * Creates nodes whose names are 20-digit sequence numbers in creation order. The number is the revision that
+ * the change is expected to get, or one more than the highest number in the directory if that is greater, as
+ * it can be in data from another cluster.
  */
 import { type Compare, compare, type KeyRange, keyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
@@ -14,9 +14,9 @@ import type { Snapshot } from "./snapshot.ts";
 
 const DIGITS = 20;
 const NUMBER = new RegExp(`^\\d{${DIGITS}}(?=/|$)`);
-/** Comes after all numbers that JavaScript can count to. */
+/** Sorts after every safe JavaScript integer. */
 const BEYOND = "00001";
-/** Keys that are looked through for a number: others may lie among them. */
+/** How many keys are scanned for a number, since keys with other names may sort among them. */
 const NEIGHBOURS = 16;
 
 export async function createInOrder(
@@ -50,7 +50,7 @@ async function nextNumber(path: string, snapshot: Snapshot): Promise<number> {
   return last + 1;
 }
 
-/** The lowest number in the directory that is not below `from`. */
+/** Returns the lowest number in the directory that is at least `from`. */
 async function firstNumber(
   path: string,
   from: number,
@@ -70,7 +70,7 @@ function numbersFrom(prefix: string, from: number): KeyRange {
   return keyRange(keyToBytes(prefix + nameOf(from)), keyToBytes(prefix + BEYOND));
 }
 
-/** Holds while nobody else has created this number or a higher one. */
+/** Returns guards that hold as long as no other writer has created this number or a higher one. */
 async function isStillLast(path: string, number: number, snapshot: Snapshot): Promise<Compare[]> {
   const guards: Compare[] = [];
   for (const prefix of prefixesOf(path)) {

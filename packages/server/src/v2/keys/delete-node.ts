@@ -1,4 +1,4 @@
-/** Decides what a request to delete a node does: `delete` or `compareAndDelete`. */
+/** Plans the deletion of a node: `delete` or `compareAndDelete`. */
 import { type Compare, keyMissing, type KeyRange, keyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
@@ -29,7 +29,7 @@ interface Deletion extends Omit<Change, "writes"> {
   readonly deleted: readonly Span[];
 }
 
-/** More keys are deleted by a request of their own, which takes many turns of the event loop. */
+/** A directory with more keys is deleted by a separate DeleteRange, which spans many event-loop iterations. */
 const KEYS_MAX = 2000;
 
 export async function deleteNode(
@@ -103,7 +103,7 @@ async function deleteDirectory(
   };
 }
 
-/** The keys of a large directory, which are too many for a transaction. */
+/** Returns the ranges to delete separately if the directory has too many keys for a transaction. */
 async function sweepsOf(
   prefixes: readonly string[],
   snapshot: Snapshot,

@@ -1,6 +1,7 @@
 /**
- * Changes how long a directory lives. All that is in it lives as long, unless its own time is shorter. So its keys
- * move to the new lease together with the marker, and the directory ends as a whole.
+ * Changes the TTL of a directory. Everything in it expires with the directory, unless it has a shorter TTL of
+ * its own. Its keys therefore move to the new lease together with the marker, so that the directory expires
+ * atomically.
  */
 import {
   type Compare,
@@ -22,9 +23,9 @@ import type { NodeLease } from "./request-lease.ts";
 import { leaseId } from "./lease-id.ts";
 import { type FoundNode, isMarkerOf, isUnchanged, readablePrefixes } from "./stored-node.ts";
 
-/** Operations of one transaction. More become transactions within it. */
+/** Maximum operations per transaction. More are split into nested transactions. */
 const GROUP = 16;
-/** The member stands still while keys move, so there must not be more. */
+/** Moving keys blocks the member, so their number is limited. */
 const KEYS_MAX = 10_000;
 
 export async function setDirectoryTime(
@@ -81,7 +82,7 @@ async function moveKeys(
   return { guards, writes: moved.map(({ key }) => putOp(key, "", options)) };
 }
 
-/** The keys with the directory's former lease, and those with one that lasts longer than the new one. */
+/** Returns the keys attached to the directory's previous lease, or to a lease that outlives the new one. */
 async function keysToMove(
   keys: readonly KeyValue[],
   former: bigint,
@@ -93,7 +94,7 @@ async function keysToMove(
   return keys.filter((kv) => kv.lease !== lease.id && (kv.lease === former || lastsLonger(kv)));
 }
 
-/** The same operations, as transactions within transactions, so that none has too many. */
+/** Nests the operations in sub-transactions, so that no transaction has too many. */
 function grouped(ops: readonly RequestOp[]): readonly RequestOp[] {
   if (ops.length <= GROUP) return ops;
   const groups: RequestOp[] = [];

@@ -1,4 +1,4 @@
-/** Reads a text, or a directory with its nodes. */
+/** Reads a file, or a directory with its children. */
 import type { GetOptions, TreeNode } from "../tree.ts";
 import { directoryNode, type Request, textNode } from "./change.ts";
 import { listDirectory } from "./listing.ts";
@@ -19,7 +19,7 @@ export async function getNode(
   if (node.kind === "missing") throw await absence(snapshot, path);
   const { kv } = node;
   const isMarked = node.kind === "text" || isMarkerOf(path, kv);
-  // Nodes below a directory with a time to live have a lease themselves.
+  // Every node under a directory with a TTL has a lease, so a node without one needs no parent lookup.
   const parent = isMarked && kv.lease === 0n ? 0n : (await parentsOf(snapshot, path)).lease;
   const lease = isMarked ? kv.lease : parent;
   const lifetime = await lifetimes.shown(lease, parent);

@@ -3,14 +3,14 @@ import { beforeEach, describe, test } from "node:test";
 import { putOp, toPutRequest, TxnRequest } from "@kvorum/proto";
 import { refuses, TreeClient } from "../testing/tree-client.ts";
 
-describe("the tree over the keys", () => {
+describe("the v2 tree over v3 keys", () => {
   let client: TreeClient;
 
   beforeEach(async () => {
     client = await TreeClient.start();
   });
 
-  describe("texts", () => {
+  describe("files", () => {
     test("are set, read and deleted", async () => {
       const created = await client.set("/greeting", { value: "hello" });
       const { index } = created;
@@ -33,7 +33,7 @@ describe("the tree over the keys", () => {
       await assert.rejects(client.get("/greeting"), refuses(100, "/greeting"));
     });
 
-    test("are the keys of v3, with and without the slash at the beginning", async () => {
+    test("are v3 keys, with or without the leading slash", async () => {
       await client.member.put("greeting", "hello");
       await client.member.put("app/x", "1");
       assert.equal(await client.list("/greeting"), "/greeting=hello");
@@ -49,7 +49,7 @@ describe("the tree over the keys", () => {
   describe("conditions", () => {
     const text = { value: "new" };
 
-    test("prevExist creates or updates, and nothing else", async () => {
+    test("prevExist restricts a set to a create or an update", async () => {
       await assert.rejects(client.set("/x", { ...text, prevExist: true }), refuses(100, "/x"));
       assert.equal((await client.set("/x", { value: "old", prevExist: false })).action, "create");
       await assert.rejects(client.set("/x", { ...text, prevExist: false }), refuses(105, "/x"));
@@ -57,7 +57,7 @@ describe("the tree over the keys", () => {
       assert.deepEqual([updated.action, updated.prevNode?.value], ["update", "old"]);
     });
 
-    test("prevValue and prevIndex must be those of the text", async () => {
+    test("prevValue and prevIndex must match the file", async () => {
       const { index } = await client.set("/x", { value: "old" });
       const wrong = { prevValue: "older", prevIndex: index + 1 };
       const cause = `[older != old] [${index + 1} != ${index}]`;
@@ -75,7 +75,7 @@ describe("the tree over the keys", () => {
   });
 
   describe("directories", () => {
-    test("are there as long as keys are in them, and stay when the last one is deleted", async () => {
+    test("exist while they contain keys, and remain when the last one is deleted", async () => {
       await client.set("/app/db/host", { value: "a" });
       await client.set("/app/name", { value: "b" });
       assert.deepEqual(await client.member.keys(), ["/app/db/host=a", "/app/name=b"]);
@@ -85,7 +85,7 @@ describe("the tree over the keys", () => {
       assert.equal(await client.list("/", true), "/[/app/[/app/db/[] /app/name=b]]");
     });
 
-    test("are deleted when they are empty, or with all that is in them", async () => {
+    test("are deleted when empty, or recursively", async () => {
       const made = await client.set("/app", { dir: true });
       assert.deepEqual(made.node, {
         key: "/app",
@@ -105,7 +105,7 @@ describe("the tree over the keys", () => {
       await assert.rejects(client.get("/app/x"), refuses(100, "/app"));
     });
 
-    test("are no texts, and texts are no directories", async () => {
+    test("cannot be used as files, nor files as directories", async () => {
       await client.set("/text", { value: "1" });
       await client.set("/dir/x", { value: "1" });
       await assert.rejects(client.set("/dir", { value: "1" }), refuses(102, "/dir"));
@@ -123,7 +123,7 @@ describe("the tree over the keys", () => {
       assert.deepEqual(await client.member.keys(), ["/dir/x=1", "/text/="]);
     });
 
-    test("hide a text of the same name, hidden names and keys that no path can name", async () => {
+    test("hide a file of the same name, hidden names and keys that have no valid path", async () => {
       for (const key of ["/app", "/app/x", "/app/_x", "/app//y", "/app/../z", "//"]) {
         await client.member.put(key, "1");
       }
@@ -133,20 +133,20 @@ describe("the tree over the keys", () => {
       assert.equal(await client.list("/app"), "/app/[/app/w=2 /app/x=1]");
     });
 
-    test("may lie forty levels deep, but not much deeper", async () => {
+    test("can be nested forty levels deep, but not much deeper", async () => {
       await client.set("/a".repeat(40), { value: "1" });
       const deep = client.set("/b".repeat(60), { value: "1" });
       await assert.rejects(deep, refuses(209, "the path has too many names"));
     });
 
-    test("are listed in the order of names", async () => {
+    test("are listed in name order", async () => {
       for (const key of ["/a/x", "/a-b", "/a.b", "/a0"]) await client.set(key, { value: "1" });
       assert.equal(await client.list("/"), "/[/a/[] /a-b=1 /a.b=1 /a0=1]");
     });
   });
 
   describe("large directories", () => {
-    /** Writes this many keys below a path, as a client of v3. */
+    /** Writes `count` keys under a path, as a v3 client. */
     async function fill(path: string, count: number): Promise<void> {
       for (let at = 0; at < count; at += 100) {
         const ops = Array.from({ length: 100 }, (_none, i) => putOp(`${path}/${at + i}`, "1"));
@@ -154,7 +154,7 @@ describe("the tree over the keys", () => {
       }
     }
 
-    test("are listed without what is in their directories", async () => {
+    test("are listed without the contents of their subdirectories", async () => {
       for (const name of ["a", "b"]) await fill(`/dir/${name}`, 1000);
       let read = 0;
       const counted = client.with({
@@ -170,7 +170,7 @@ describe("the tree over the keys", () => {
       assert.equal(all.node.nodes?.[0]?.nodes?.[0]?.nodes?.length, 1000);
     });
 
-    test("are deleted by a request that lets others through", async () => {
+    test("are deleted without blocking other requests", async () => {
       await fill("/top/dir", 2100);
       let requests = 0;
       const counted = client.with({
@@ -184,22 +184,22 @@ describe("the tree over the keys", () => {
       assert.deepEqual(await client.member.keys(), ["/top/="]);
     });
 
-    test("don't get another time to live, because the member would stand still", async () => {
+    test("reject a TTL change, because it would block the member", async () => {
       await fill("/dir", 10_100);
       const limited = client.set("/dir", { dir: true, prevExist: true, ttl: 10 });
       await assert.rejects(limited, refuses(209, "ttl of /dir, which has more than 10000 keys"));
     });
   });
 
-  describe("changes at the same time", () => {
-    test("only one of many creates a node", async () => {
+  describe("concurrent changes", () => {
+    test("only one of many concurrent creates succeeds", async () => {
       const options = { dir: false, refresh: false, prevExist: false };
       const attempts = ["a", "b", "c"].map((value) => client.tree.set("/x", { ...options, value }));
       const results = await client.member.until(Promise.allSettled(attempts));
       assert.equal(results.filter(({ status }) => status === "fulfilled").length, 1);
     });
 
-    test("many set the same text in one transaction each", async () => {
+    test("concurrent sets of the same file take one transaction each", async () => {
       const { node: first } = await client.set("/x", { value: "0" });
       let transactions = 0;
       const counted = client.with({
@@ -218,7 +218,7 @@ describe("the tree over the keys", () => {
       }
     });
 
-    test("a write of a v3 client in between is noticed", async () => {
+    test("an interleaved write from a v3 client is detected", async () => {
       await client.set("/x", { value: "old" });
       const { port } = client.member;
       let between: string | undefined = "1";

@@ -1,4 +1,4 @@
-/** The tree of etcd v2 over the keys of v3, for one caller. Every change is one transaction. */
+/** The etcd v2 tree on top of the v3 keyspace, for one caller. Every change is one transaction. */
 import type { Clock } from "../../env/env.ts";
 import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
@@ -20,7 +20,7 @@ import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 export type KeyPort = Pick<MemberPort, "range"> & WritePort & LeasePort;
 export type KeyClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
 
-/** Each failed attempt means that somebody else has made progress, so this many are rare. */
+/** Every failed attempt means that another writer made progress, so this limit is rarely reached. */
 const ATTEMPTS_MAX = 1000;
 
 export class KeyTree implements Tree {
@@ -79,13 +79,13 @@ export class KeyTree implements Tree {
       const answer = await commit(this.#member, change);
       if (answer === undefined) return undefined;
       await lease.written();
-      // The client need not wait for this, and a lease that stays behind ends by itself.
+      // The client need not wait for this, and a leaked lease expires on its own.
       lifetimes.endUnused(change.leaves ?? 0n).catch(() => undefined);
       return answer;
     });
   }
 
-  /** Makes attempts until one has an answer. */
+  /** Retries until an attempt returns a result. */
   async #repeat(
     lease: RequestLease,
     attempt: () => Promise<TreeAnswer | undefined>,
@@ -100,6 +100,6 @@ export class KeyTree implements Tree {
       }
     }
     await lease.drop();
-    throw new TreeError(300, "others change the same nodes all the time");
+    throw new TreeError(300, "too many conflicting concurrent writes");
   }
 }

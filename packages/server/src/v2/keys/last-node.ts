@@ -1,4 +1,4 @@
-/** A directory stays when its last node is deleted, so it then needs a marker. */
+/** A directory outlives its last child, so deleting that child must write a directory marker. */
 import { deleteOp, keyRange, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import type { Change } from "./change.ts";
@@ -7,7 +7,7 @@ import { keysBelow, parentOf, prefixesOf } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { isThere } from "./stored-node.ts";
 
-/** Keys from `start` up to `end`, without `end` itself. */
+/** The half-open key range [`start`, `end`). */
 export interface Span {
   readonly start: string;
   readonly end: string;
@@ -17,7 +17,7 @@ export function spanOf(key: string): Span {
   return { start: key, end: `${key}\0` };
 }
 
-/** The prefix ends with a slash. */
+/** `prefix` must end with a slash. */
 export function spanBelow(prefix: string): Span {
   return { start: prefix, end: `${prefix.slice(0, -1)}0` };
 }
@@ -27,7 +27,10 @@ export function deletionOf({ start, end }: Span): RequestOp {
   return deleteOp(end === `${start}\0` ? key : keyRange(key, keyToBytes(end)));
 }
 
-/** Returns the additions to a transaction that deletes these keys, by which the parent stays. */
+/**
+ * Returns the guards and writes that a transaction deleting these keys needs in order to preserve the parent
+ * directory.
+ */
 export async function keepParent(
   path: string,
   deleted: readonly Span[],

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { TreeClient } from "../testing/tree-client.ts";
 import { waitForEvents } from "../waiting/wait-for-events.ts";
 
-test("who watches is not told of another time to live", async () => {
+test("watchers are not notified of a TTL change", async () => {
   const client = await TreeClient.start();
   const { member } = client;
   await client.set("/x", { value: "1" });

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { TreeClient } from "../testing/tree-client.ts";
 
-describe("lifetimes of nodes", () => {
+describe("node lifetimes", () => {
   let client: TreeClient;
 
   beforeEach(async () => {
     client = await TreeClient.start();
   });
 
-  describe("times to live", () => {
-    test("end a text and show how long it has", async () => {
+  describe("TTLs", () => {
+    test("expire a file and report its remaining time", async () => {
       const { node } = await client.set("/x", { value: "1", ttl: 10 });
       const expiration = new Date(client.member.clock.wallMs() + 10_000).toISOString().slice(0, 19);
       assert.deepEqual([node.ttl, node.expiration?.slice(0, 19)], [10, expiration]);
@@ -23,7 +23,7 @@ describe("lifetimes of nodes", () => {
       assert.equal(await client.list("/", true), "/[/x=2 /y/[]]");
     });
 
-    test("end a directory with all that is in it, but texts sooner that have less time", async () => {
+    test("expire a directory with its contents, and files with a shorter TTL earlier", async () => {
       await client.set("/dir", { dir: true, ttl: 20 });
       await client.set("/dir/sub/x", { value: "1" });
       await client.set("/dir/short", { value: "1", ttl: 5 });
@@ -57,7 +57,7 @@ describe("lifetimes of nodes", () => {
       assert.deepEqual(await client.member.keys(), []);
     });
 
-    test("start again without a change when a node is refreshed", async () => {
+    test("restart without a write when a node is refreshed", async () => {
       const { index } = await client.set("/x", { value: "1", ttl: 10 });
       await client.member.pass(5);
       const refreshed = await client.set("/x", { ttl: 10, refresh: true, prevExist: true });
@@ -70,7 +70,7 @@ describe("lifetimes of nodes", () => {
       assert.equal((await client.get("/x")).node.ttl, 5);
     });
 
-    test("start again for a directory whose keys keep their lease", async () => {
+    test("restart for a directory while its keys keep their lease", async () => {
       await client.set("/dir", { dir: true, ttl: 10 });
       const { index } = await client.set("/dir/x", { value: "1" });
       const same = { dir: true, ttl: 10, prevExist: true };
@@ -85,7 +85,7 @@ describe("lifetimes of nodes", () => {
       assert.deepEqual(await client.member.keys(), []);
     });
 
-    test("are left out of a local read while nobody leads", async () => {
+    test("are omitted from a local read while there is no leader", async () => {
       await client.set("/x", { value: "1", ttl: 10 });
       const alone = client.with({ leaseTimeToLive: () => new Promise(() => undefined) });
       const { node } = await alone.get("/x", { quorum: false });
@@ -93,7 +93,7 @@ describe("lifetimes of nodes", () => {
       assert.equal((await client.get("/x", { quorum: false })).node.ttl, 10);
     });
 
-    test("leave no lease behind when a node is set again or deleted", async () => {
+    test("leak no lease when a node is overwritten or deleted", async () => {
       const count = async () =>
         (await client.member.until(client.member.port.leaseLeases())).leases.length;
       const before = await count();
@@ -106,7 +106,7 @@ describe("lifetimes of nodes", () => {
       assert.equal(await count(), before);
     });
 
-    test("leave no lease behind that no node has", async () => {
+    test("leak no lease that was never attached to a node", async () => {
       const before = (await client.member.until(client.member.port.leaseLeases())).leases.length;
       await client.set("/x", { value: "1", ttl: 100 });
       await assert.rejects(client.set("/x", { value: "2", ttl: 100, prevExist: false }));

@@ -1,4 +1,4 @@
-/** Times to live, which are leases: granted for a node, and read back as the seconds that are left. */
+/** Node TTLs, implemented as leases: granted for a node, and read back as the remaining seconds. */
 import {
   LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -13,7 +13,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { isOfNode } from "./lease-id.ts";
 import { unlessDenied, unlessTaken } from "./member-errors.ts";
 
-/** As nodes show it: empty for a node that stays, and without `ttl` when no whole second is left. */
+/** The TTL fields of a node. Empty if it never expires; `ttl` is omitted when less than a second remains. */
 export interface Lifetime {
   readonly expiration?: string;
   readonly ttl?: number;
@@ -25,12 +25,12 @@ export type LeasePort = Pick<
   "leaseGrant" | "leaseRevoke" | "leaseRenew" | "leaseTimeToLive"
 >;
 
-/** The longest that a lease can be: 285 years. */
+/** The maximum lease TTL: 285 years. */
 const SECONDS_MAX = 9_000_000_000;
-/** Leases that are asked about at the same time. */
+/** Maximum number of concurrent LeaseTimeToLive requests. */
 const QUESTIONS_MAX = 32;
 
-/** A read that does not need the leader waits this long for what only the leader knows. */
+/** How long a serializable read waits for lease TTLs, which only the leader knows. */
 const PATIENCE_MS = 500;
 
 export class Lifetimes {
@@ -38,14 +38,14 @@ export class Lifetimes {
   readonly #clock: LeaseClock;
   readonly #isLocal: boolean;
 
-  /** `isLocal`: without a leader, nodes are shown as if they had no time to live. */
+  /** With `isLocal`, nodes are returned without a TTL while there is no leader. */
   constructor(leases: LeasePort, clock: LeaseClock, isLocal = false) {
     this.#leases = leases;
     this.#clock = clock;
     this.#isLocal = isLocal;
   }
 
-  /** The seconds that each lease has left: 0 if it has just expired, infinite for 0n, which is no lease. */
+  /** Returns the remaining seconds of each lease: 0 if it has just expired, and Infinity for 0n (no lease). */
   async secondsLeft(leases: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>> {
     const open = [...new Set(leases)].filter((lease) => lease !== 0n);
     const left = new Map<bigint, number>([0n, ...open].map((lease) => [lease, Infinity]));
@@ -60,7 +60,7 @@ export class Lifetimes {
     return left;
   }
 
-  /** Resolves when the promise settles, but not later than a local read can wait. */
+  /** Resolves when the promise settles, or after `LOCAL_READ_WAIT_MS` at the latest. */
   #waitFor(answers: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#clock.setTimer(PATIENCE_MS, resolve);
@@ -72,7 +72,7 @@ export class Lifetimes {
     });
   }
 
-  /** Rounds up as v2 does; leases round down. */
+  /** Rounds up like v2, whereas leases round down. */
   async #ask(ID: bigint): Promise<number> {
     const request = LeaseTimeToLiveRequest.create({ ID });
     const { TTL, grantedTTL } = await this.#leases.leaseTimeToLive(request);
@@ -85,15 +85,18 @@ export class Lifetimes {
     return seconds === 0 ? { expiration } : { expiration, ttl: seconds };
   }
 
-  /** Returns the time to live that a node with this lease shows: none if the lease is its directory's. */
+  /**
+   * Returns the TTL to report for a node with this lease. There is none if the lease is inherited from its
+   * directory.
+   */
   async shown(lease: bigint, directory: bigint): Promise<Lifetime> {
     const own = lease === directory ? 0n : lease;
     return this.toLifetime((await this.secondsLeft([own])).get(own)!);
   }
 
   /**
-   * Starts the lease's time again and returns true, provided that it was granted for this time and that no other
-   * keys have it.
+   * Renews the lease and returns true, provided that it was granted with this TTL and no other node's keys
+   * are attached to it.
    */
   async renew(lease: bigint, seconds: number, isFor: (key: string) => boolean): Promise<boolean> {
     if (lease === 0n) return false;
@@ -105,7 +108,7 @@ export class Lifetimes {
     return true;
   }
 
-  /** Short times are lengthened to what the cluster can promise. The id is another one if `wanted` is taken. */
+  /** A short TTL is raised to the cluster's minimum. If `preferredId` is in use, the lease gets another id. */
   async grant(
     seconds: number,
     wanted = 0n,
@@ -117,7 +120,7 @@ export class Lifetimes {
     return { id: granted.ID, seconds: granted.TTL };
   }
 
-  /** Ends a lease that was granted for a node, if no key has it any more. */
+  /** Revokes a lease that was granted for a node, if no keys are attached to it. */
   async endUnused(lease: bigint): Promise<void> {
     if (!isOfNode(lease)) return;
     const request = LeaseTimeToLiveRequest.create({ ID: lease, keys: true });
@@ -125,7 +128,7 @@ export class Lifetimes {
     if (TTL >= 0 && keys.length === 0) await this.revoke(lease);
   }
 
-  /** Also ends the nodes that have the lease. */
+  /** Also deletes the nodes attached to the lease. */
   async revoke(lease: bigint): Promise<void> {
     await this.#leases.leaseRevoke(LeaseRevokeRequest.create({ ID: lease }));
   }

@@ -1,4 +1,4 @@
-/** Lists a directory: its nodes alone, or with all that is in them. */
+/** Lists the children of a directory, optionally recursively. */
 import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { TreeNode } from "../tree.ts";
@@ -14,16 +14,19 @@ interface Directory {
   readonly directories: Map<string, Directory>;
 }
 
-/** Directories that lie deeper are listed without their nodes: answers must not become too deep to write. */
+/**
+ * Deeper directories are listed without their children, so that the response is not too deeply nested to
+ * serialize.
+ */
 const LEVELS_MAX = 1000;
-/** Nodes made between looks at other requests. */
+/** The number of nodes built before yielding to other requests. */
 const NODES_IN_TURN = 512;
-/** The objects of one node. */
+/** Estimated object overhead per node. */
 const NODE_BYTES = 512;
-/** A value is kept as bytes, and as a string of up to two bytes per character. */
+/** A value is held as bytes, and as a string of up to two bytes per character. */
 const COPIES = 3;
 
-/** `lease` is that of the directory, which the nodes in it do not show as their own. */
+/** `lease` is the directory's lease. Children that inherit it report no TTL of their own. */
 export async function listDirectory(
   path: string,
   isRecursive: boolean,
@@ -32,7 +35,7 @@ export async function listDirectory(
 ): Promise<readonly TreeNode[]> {
   const listing = new Listing(isRecursive ? LEVELS_MAX : 1);
   for (const prefix of await readablePrefixes(snapshot, path)) {
-    // A directory is entered only for a recursive listing, and never if no path leads there.
+    // Descend into a subdirectory only for a recursive listing, and never if its name is invalid.
     const next = (key: string): string => {
       const [name = "", ...inside] = key.slice(prefix.length).split("/", 2);
       const isEntered = inside.length === 0 || (isRecursive && isName(name));
@@ -49,11 +52,11 @@ export async function listDirectory(
   return new NodeWriter(lifetimeOf, () => snapshot.pause()).nodesIn(listing.root, path, lease);
 }
 
-/** Sorts keys into directories. */
+/** Groups keys into directories. */
 class Listing {
   readonly root: Directory = emptyDirectory();
   readonly leases = new Set<bigint>();
-  /** Estimates the memory of the listing and of the nodes made from it. */
+  /** Estimated memory of the listing and of the nodes built from it. */
   bytes = 0;
   readonly #levels: number;
   #lastKept: KeyValue | undefined;
@@ -62,7 +65,7 @@ class Listing {
     this.#levels = levels;
   }
 
-  /** The first spelling of a key counts, and a second one is ignored. */
+  /** If a key exists both with and without the leading slash, the first one added wins. */
   add(kv: KeyValue, prefix: string): void {
     const names = bytesToKey(kv.key)
       .slice(prefix.length)
@@ -84,7 +87,7 @@ class Listing {
     }
   }
 
-  /** The value counts once, even if its key also creates directories. */
+  /** The value is counted once, even if its key also creates directories. */
   #keepForNode(kv: KeyValue): KeyValue {
     const valueBytes = kv === this.#lastKept ? 0 : kv.value.length;
     this.bytes += NODE_BYTES + kv.key.length + COPIES * valueBytes;
@@ -97,7 +100,7 @@ function emptyDirectory(): Directory {
   return { first: undefined, texts: new Map(), directories: new Map() };
 }
 
-/** Makes the answer of a listing, in order of names, and gives way to other requests now and then. */
+/** Builds the nodes of a listing in name order, periodically yielding to other requests. */
 class NodeWriter {
   readonly #lifetimeOf: (lease: bigint) => Lifetime;
   readonly #pause: () => Promise<void>;

@@ -1,4 +1,4 @@
-/** Translates errors of the member for clients of v2, and for a change that is under way. */
+/** Translates member errors for v2 clients, and classifies them for retrying a change. */
 import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
 import type { Later } from "../../lib/reply.ts";
 import { TreeError } from "../tree-error.ts";
@@ -24,22 +24,22 @@ function isOneOf(error: unknown, statuses: readonly EtcdStatus[]): boolean {
   return error instanceof EtcdError && statuses.some((status) => error.is(status));
 }
 
-/** True if a key, a lease or the revision that was read is gone, so that a new attempt may succeed. */
+/** Reports whether a key, a lease or the revision that was read no longer exists, so that a retry may succeed. */
 export function isOvertaken(error: unknown): boolean {
   return isOneOf(error, OVERTAKEN);
 }
 
-/** True if the change may have been made, or may still be. */
+/** Reports whether the change may have been applied, or may still be. */
 export function isOutcomeUnknown(error: unknown): boolean {
   return error instanceof EtcdError && UNKNOWN_OUTCOMES.includes(error.code);
 }
 
-/** Undefined if the caller may not do this. */
+/** Returns undefined if the caller lacks permission. */
 export function unlessDenied<T>(ask: () => T | Later<T>): Promise<T | undefined> {
   return unless(EtcdErrors.permissionDenied, ask);
 }
 
-/** Undefined if there is a lease with this id. */
+/** Returns undefined if a lease with this id already exists. */
 export function unlessTaken<T>(grant: () => T | Later<T>): Promise<T | undefined> {
   return unless(EtcdErrors.leaseExists, grant);
 }
@@ -53,11 +53,11 @@ async function unless<T>(status: EtcdStatus, ask: () => T | Later<T>): Promise<T
   }
 }
 
-/** Clients of v2 know only the errors of the tree. */
+/** v2 clients understand only `TreeError`s. */
 export function toTreeError(error: unknown): unknown {
   if (!(error instanceof EtcdError)) return error;
   if (isOneOf(error, NOT_ALLOWED)) return new TreeError(110, "Insufficient credentials");
-  // A transaction has a few conditions for each directory on the way to the node, and hardly anything else.
-  if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path has too many names");
+  // A transaction has a few guards for each ancestor directory and little else, so the path must be too deep.
+  if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path is too deep");
   return new TreeError(300, error.message);
 }

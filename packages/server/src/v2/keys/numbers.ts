@@ -1,7 +1,8 @@
 /**
- * The numbers that requests of this member are about to give to nodes, by directory. Requests that are made at the same
- * time see the same last node, and would all take the next number; then only one transaction in each round succeeds.
- * Others may still be faster, so this only saves attempts: each transaction makes sure that its number is the last.
+ * Tracks, per directory, the sequence numbers that this member's in-flight requests are about to use.
+ * Concurrent requests see the same last node and would all pick the same number, so only one transaction per
+ * round would succeed. This only avoids retries: other members can still race, and each transaction verifies
+ * that its number is the highest.
  */
 interface Directory {
   requests: number;
@@ -11,7 +12,7 @@ interface Directory {
 export class Numbers {
   readonly #directories = new Map<string, Directory>();
 
-  /** Runs a request, which may take numbers for the directory. */
+  /** Runs a request that may allocate numbers in the directory. */
   async during<T>(path: string, request: () => Promise<T>): Promise<T> {
     const directory = this.#directories.get(path) ?? { requests: 0, last: 0 };
     this.#directories.set(path, directory);
@@ -24,7 +25,7 @@ export class Numbers {
     }
   }
 
-  /** The first number from `lowest` on that nobody else has taken. */
+  /** Returns the first number at or above `lowest` that no concurrent request has taken. */
   take(path: string, lowest: number): number {
     const directory = this.#directories.get(path);
     if (directory === undefined) return lowest;

@@ -1,4 +1,4 @@
-/** The directories above a node: whether it may be there, and how long it may live. */
+/** The ancestor directories of a node, which determine whether it may exist and how long it may live. */
 import { type Compare, keyMissing, type KeyValue, putOp, type RequestOp } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
@@ -7,17 +7,17 @@ import type { Snapshot } from "./snapshot.ts";
 import { isMarkerOf, isUnchanged, lookAt } from "./stored-node.ts";
 
 export interface Parents {
-  /** The lease of the nearest directory that has a time to live; 0n if none has. */
+  /** The lease of the nearest ancestor with a TTL, or 0n if there is none. */
   readonly lease: bigint;
-  /** They hold for as long as a node can be below these directories, with this lease. */
+  /** Guards that hold as long as a node can exist under these directories with this lease. */
   readonly guards: readonly Compare[];
-  /** Writes the parent's marker unless it is there, so that the directory stays when its last node goes. */
+  /** Writes the parent's marker if it is missing, so that the directory outlives its last child. */
   readonly keep: readonly RequestOp[];
 }
 
 /**
- * Goes up to the first directory with a marker: what is above it is a directory as well, and has its lease if it
- * has any. Throws "not a directory" if a text is in the way.
+ * Walks up to the first directory with a marker. That is sufficient, because its ancestors must be
+ * directories and its lease already reflects theirs. Throws "Not a directory" if an ancestor is a file.
  */
 export async function parentsOf(snapshot: Snapshot, path: string): Promise<Parents> {
   const parent = parentOf(path);
@@ -41,7 +41,7 @@ export async function parentsOf(snapshot: Snapshot, path: string): Promise<Paren
   };
 }
 
-/** If the key is missing, adds the condition that it still is. */
+/** Reads a key. If it is missing, adds a guard that it is still missing. */
 async function find(
   snapshot: Snapshot,
   key: string,
@@ -58,7 +58,7 @@ async function directoryGuards(snapshot: Snapshot, path: string): Promise<readon
   return node.guards;
 }
 
-/** Why there is nothing at the path: the uppermost node that is missing, or a text that is in the way. */
+/** Returns the error for a missing path, which names the topmost missing node or the ancestor that is a file. */
 export async function absence(snapshot: Snapshot, path: string): Promise<TreeError> {
   let missing = path;
   for (let at = parentOf(path); at !== ""; at = parentOf(at)) {

@@ -1,6 +1,6 @@
 /**
- * The paths of the tree, and the keys that they stand for. Both are byte strings (see `bytesToKey`), so that `<`
- * is the order of the store. The root's path is empty. Other paths begin with a slash and end without one.
+ * Maps tree paths to keys. Both are byte strings (see `bytesToKey`), so that `<` matches the order of the
+ * store. The root's path is empty; all other paths have a leading slash and no trailing slash.
  */
 import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
@@ -10,7 +10,7 @@ import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 const UNNAMED: ReadonlySet<string> = new Set(["", ".", ".."]);
 const ASCII = /^[\0-\x7f]*$/;
 
-/** The path that a client has written, which may have superfluous slashes. */
+/** Normalizes a client-supplied path, which may have redundant slashes. */
 export function toPath(text: string): string {
   const clean = posix.normalize(`/${text}`);
   return bytesToKey(Buffer.from(clean.endsWith("/") ? clean.slice(0, -1) : clean));
@@ -24,17 +24,20 @@ export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/"));
 }
 
-/** The key of a text. The second one was written without the slash, which only clients of v3 do. */
+/**
+ * Returns the two possible keys of a file: with the leading slash, and without it, as only v3 clients write
+ * it.
+ */
 export function keysOf(path: string): readonly [string, string] {
   return [path, path.slice(1)];
 }
 
-/** The prefixes of all keys in the directory. Again the second one is without the first slash. */
+/** Returns the two key prefixes of a directory: with and without the leading slash. */
 export function prefixesOf(path: string): readonly [string, string] {
   return keysOf(`${path}/`);
 }
 
-/** The key that a directory has if it may be empty or expire. It has no value. */
+/** Returns the directory marker: a key without a value that lets a directory be empty or expire. */
 export function markerOf(path: string): string {
   return `${path}/`;
 }
@@ -43,12 +46,12 @@ export function keysBelow(prefix: string): KeyRange {
   return prefixRange(keyToBytes(prefix));
 }
 
-/** False for the `` of `a//b`, for example: no path leads to such a key. */
+/** Reports whether `name` is a valid path segment. A key with an invalid one, such as `a//b`, is unreachable. */
 export function isName(name: string): boolean {
   return !UNNAMED.has(name) && (ASCII.test(name) || isUtf8(keyToBytes(name)));
 }
 
-/** Listings leave such names out. */
+/** Hidden names are omitted from listings. */
 export function isHidden(name: string): boolean {
   return name.startsWith("_");
 }

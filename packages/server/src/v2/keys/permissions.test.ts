@@ -18,7 +18,7 @@ import { refuses, TreeClient } from "../testing/tree-client.ts";
 const PASSWORD = "secret";
 const NOT_ALLOWED = refuses(110, "Insufficient credentials");
 
-/** A client that may use one key, `/one`, and those that begin with `/app/`. */
+/** Returns a client with access to the key `/one` and the prefix `/app/`. */
 async function signIn(root: TreeClient): Promise<TreeClient> {
   const { port } = root.member;
   const change: MemberPort["changeAuth"] = (kind, request) =>
@@ -39,7 +39,7 @@ async function signIn(root: TreeClient): Promise<TreeClient> {
   return root.with({}, port.as({ token, certificateName: undefined }));
 }
 
-test("a caller needs no rights beside those to the nodes that it names", async () => {
+test("a caller needs permissions only on the nodes that it names", async () => {
   const root = await TreeClient.start();
   await root.set("/other", { value: "1" });
   const client = await signIn(root);

@@ -1,21 +1,21 @@
 /**
- * The time to live of one request's node. A lease is granted when the request is sure to write, and serves every
- * attempt to do so.
+ * The lease for one request's node. It is granted only once the request is certain to write, and is reused
+ * across retries.
  */
 import type { Lifetime, Lifetimes } from "./lifetimes.ts";
 
 export interface NodeLease {
   readonly id: bigint;
-  /** How long it lasts; infinite without a lease. */
+  /** The remaining TTL; Infinity without a lease. */
   readonly seconds: number;
-  /** For the answer. */
+  /** The TTL fields for the response. */
   readonly lifetime: Lifetime;
 }
 
-/** The lease that the node has so far. */
+/** The node's current lease. */
 export interface FormerLease {
   readonly id: bigint;
-  /** Whether a key belongs to the node. */
+  /** Reports whether a key belongs to the node. */
   readonly isFor: (key: string) => boolean;
 }
 
@@ -23,7 +23,7 @@ export class RequestLease {
   readonly #lifetimes: Lifetimes;
   readonly #ttl: number | undefined;
   #own: NodeLease | undefined;
-  /** Whether the last attempt writes a node with `#own`. */
+  /** True if the latest attempt attaches the node to `#granted`. */
   #isTaken = false;
 
   constructor(lifetimes: Lifetimes, ttl?: number) {
@@ -32,8 +32,9 @@ export class RequestLease {
   }
 
   /**
-   * The lease of a node in a directory with the given one (0n: none), which the node does not outlive. A node that is
-   * to live as long as before keeps its lease, whose time starts again. A new lease gets the id `next` if it is free.
+   * Returns the lease for a node whose parent has the lease `directory` (0n for none), which the node must
+   * not outlive. A node whose TTL is unchanged keeps its lease, which is renewed. A new lease gets the id
+   * `next` if that is free.
    */
   async within(directory: bigint, next: bigint, former?: FormerLease): Promise<NodeLease> {
     const seconds = (await this.#lifetimes.secondsLeft([directory])).get(directory)!;
@@ -50,7 +51,7 @@ export class RequestLease {
 
   async #grant(ttl: number, wanted: bigint): Promise<NodeLease> {
     const { id, seconds: granted } = await this.#lifetimes.grant(ttl, wanted);
-    // No lease is that short. `written` ends it.
+    // A lease cannot have a TTL of 0, so `written` revokes it instead.
     return this.#lasting(id, ttl === 0 ? 0 : granted);
   }
 
@@ -58,17 +59,17 @@ export class RequestLease {
     return { id, seconds, lifetime: this.#lifetimes.toLifetime(seconds) };
   }
 
-  /** Call it when the last attempt has written the node. */
+  /** Call once the latest attempt has written the node. */
   async written(): Promise<void> {
     if (this.#ttl === 0 || !this.#isTaken) await this.drop();
   }
 
-  /** Call it when nothing was written. */
+  /** Call if nothing was written. */
   async drop(): Promise<void> {
     if (this.#own === undefined) return;
     const { id } = this.#own;
     this.#own = undefined;
-    // A lease that stays behind does no harm, and ends by itself.
+    // A leaked lease is harmless and expires on its own.
     await this.#lifetimes.revoke(id).catch(() => undefined);
   }
 }

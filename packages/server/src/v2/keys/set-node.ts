@@ -1,4 +1,4 @@
-/** Decides what a request to set a node does: `set`, `create`, `update` or `compareAndSwap`. */
+/** Plans a write to a node: `set`, `create`, `update` or `compareAndSwap`. */
 import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
@@ -38,7 +38,7 @@ export async function setNode(
     leaves: before?.lease === lease.id ? 0n : before?.lease,
     ...written,
     guards: [...node.guards, ...written.guards, ...parents.guards],
-    // A node that has a time of its own may leave an empty directory.
+    // A node with its own TTL may leave its directory empty when it expires.
     keep: lease.id === parents.lease || written.writes.length === 0 ? [] : parents.keep,
     ...former,
   };
@@ -57,7 +57,7 @@ function actionOf(options: Conditions): Action {
   return options.prevExist === true ? "update" : "set";
 }
 
-/** Throws if the node is not what the request needs. */
+/** Throws if the node does not meet the request's preconditions. */
 async function checkNode(
   node: StoredNode,
   action: Action,

@@ -1,4 +1,4 @@
-/** Reads of one revision, which the first of them decides. */
+/** Consistent reads at a single revision, which the first read determines. */
 import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
@@ -9,18 +9,18 @@ import { keysBelow } from "./paths.ts";
 
 export interface Page {
   readonly kvs: readonly KeyValue[];
-  /** True if there are more keys than were asked for. */
+  /** True if there are more keys than the limit. */
   readonly more: boolean;
-  /** All keys, those beyond the limit included. */
+  /** The total number of keys, including those beyond the limit. */
   readonly count: number;
 }
 
 export interface SnapshotOptions {
   readonly member: Pick<MemberPort, "range">;
   readonly clock: Pick<Clock, "defer">;
-  /** True if this member's own state will do, even if it is not the newest. */
+  /** True for a serializable read of this member's local state, which may be stale. */
   readonly isLocal?: boolean;
-  /** With it, `pages` and `keep` may throw `ReadQueued`; the caller then starts again with a new snapshot. */
+  /** If set, `pages` and `retain` may throw `ReadQueued`. The caller then restarts with a new snapshot. */
   readonly memory?: ReadMemory | undefined;
 }
 
@@ -41,7 +41,7 @@ export class Snapshot {
     return this.#revision;
   }
 
-  /** Returns undefined if the caller may not read these keys. Without `limit` it reads all. */
+  /** Returns undefined if the caller lacks permission to read these keys. Reads all of them if `limit` is 0. */
   async read(target: KeyTarget, limit = 0, memory?: ReadMemory): Promise<Page | undefined> {
     const { member, isLocal = false } = this.#options;
     const isFirst = this.#revision === 0;
@@ -57,8 +57,8 @@ export class Snapshot {
   }
 
   /**
-   * Reads the keys that begin with the prefix, page by page. After each page it goes on at the key that `next`
-   * returns for the last one, which may leave out many.
+   * Reads the keys with the prefix, page by page. After each page it continues at `next(lastKey)`, which may
+   * skip many keys.
    */
   async *pages(
     prefix: string,
@@ -75,14 +75,14 @@ export class Snapshot {
       if (!page.more) return;
       const lastKey = bytesToKey(last.key);
       const following = next(lastKey);
-      // Keys that are left out were read in vain, so the next page is short again.
+      // After a skip, part of the page was read for nothing, so reset the page size.
       limit = following === `${lastKey}\0` ? Math.min(limit * 2, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
       start = keyToBytes(following);
       await this.pause();
     }
   }
 
-  /** Reserves further memory for what the caller keeps of the pages. */
+  /** Reserves additional memory for the data that the caller retains from the pages. */
   keep(bytes: number): void {
     this.#keptBytes += bytes;
     this.#options.memory?.reserve(this.#keptBytes, this.#keptBytes);
@@ -96,7 +96,8 @@ export class Snapshot {
         try {
           memory.reserve(this.#keptBytes + bytes, this.#keptBytes + certainBytes);
         } catch (cause) {
-          // The member would queue this page alone, while the earlier ones keep their memory.
+          // Wrap the error: otherwise the member would queue just this page while the earlier pages hold
+          // their memory.
           throw cause instanceof ReadQueued ? new Error(cause.message, { cause }) : cause;
         }
       },
@@ -106,7 +107,7 @@ export class Snapshot {
     });
   }
 
-  /** Gives the event loop a turn. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return new Promise((resolve) => this.#options.clock.defer(resolve));
   }

@@ -1,4 +1,7 @@
-/** Finds the node at a path, with the conditions under which a transaction may rely on it. */
+/**
+ * Looks up the node at a path, with the guards that a transaction needs in order to rely on it. A node of
+ * kind `text` is a v2 file.
+ */
 import {
   type Compare,
   compare,
@@ -14,7 +17,10 @@ import type { Snapshot } from "./snapshot.ts";
 
 interface Place {
   readonly path: string;
-  /** They hold for as long as the path shows this; for a text, provided that its key is there. */
+  /**
+   * Guards that hold as long as the path resolves to this node. For a file, they assume that its key still
+   * exists.
+   */
   readonly guards: readonly Compare[];
 }
 
@@ -24,15 +30,15 @@ export interface MissingNode extends Place {
 
 export interface FoundNode extends Place {
   readonly kind: "text" | "directory";
-  /** The key of the text, or the first key in the directory. Its marker comes before all others. */
+  /** The file's key, or the first key in the directory. A directory's marker sorts before its other keys. */
   readonly kv: KeyValue;
 }
 
 export type StoredNode = MissingNode | FoundNode;
 
 /**
- * Looks for keys in the directory and then for a text, each under both spellings: the first that is there is what
- * the path shows. Keys that the caller may not read are passed over, unless it may read none of them.
+ * Looks for a directory and then for a file, each with and without the leading slash; the first match wins.
+ * Keys that the caller may not read are skipped. Throws if it may read none of them.
  */
 export async function lookAt(snapshot: Snapshot, path: string): Promise<StoredNode> {
   const guards: Compare[] = [];
@@ -68,7 +74,7 @@ export function isMarkerOf(path: string, { key }: KeyValue): boolean {
   return bytesToKey(key) === markerOf(path);
 }
 
-/** The root is always there, and never changes. */
+/** Throws for the root, which always exists and is read-only. */
 export async function refuseRoot(
   path: string,
   snapshot: Snapshot,
@@ -79,7 +85,7 @@ export async function refuseRoot(
   throw new TreeError(code, code === 107 ? "/" : path, snapshot.revision);
 }
 
-/** Returns the prefixes of a directory's keys, without the spelling that the caller may not read. */
+/** Returns the key prefixes of a directory, omitting any that the caller may not read. */
 export async function readablePrefixes(snapshot: Snapshot, path: string): Promise<string[]> {
   const readable: string[] = [];
   for (const prefix of prefixesOf(path)) {

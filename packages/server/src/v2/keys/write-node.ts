@@ -1,4 +1,4 @@
-/** Writes a node where none is, or in place of a text. */
+/** Writes a node at an empty path or in place of a file. */
 import { compare, deleteOp, keyExists, type KeyValue, putOp, toBytes } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
@@ -45,7 +45,7 @@ export function writeText(
   };
 }
 
-/** Writers that don't look at the former value don't get in each other's way. */
+/** Unconditional writes do not conflict with each other. */
 function guardsOf(before: KeyValue, options: SetOptions): Change["guards"] {
   if (options.refresh || hasConditions(options)) return [isUnchanged(before)];
   return [keyExists(before.key), compare(before.key, "lease", "=", before.lease)];

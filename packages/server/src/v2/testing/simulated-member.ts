@@ -1,4 +1,4 @@
-/** A real member, alone in its cluster, on a simulated clock and disk: a test decides how much time passes. */
+/** A real single-member cluster on a simulated clock and disk, so that the test controls time. */
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
@@ -11,7 +11,7 @@ import { SimNetwork } from "../../testing/sim/sim-network.ts";
 const NAME = "m1";
 const CLIENT_URL = "http://m1:2379";
 const PEER_URL = "http://m1:2380";
-/** No request takes longer. */
+/** Longer than any request takes. */
 const PATIENCE_MS = 60_000;
 
 const SETTINGS = {
@@ -70,16 +70,16 @@ export class SimulatedMember {
     });
     member.start();
     const started = await time.run(PATIENCE_MS, () => (member.api?.leaderId ?? 0n) !== 0n);
-    assert.ok(started, "the member does not lead");
+    assert.ok(started, "the member did not become leader");
     return new SimulatedMember(time, member);
   }
 
-  /** The member as a client of v3 without a name uses it. */
+  /** The member as an unauthenticated v3 client sees it. */
   get port(): MemberPort {
     return this.#member.api!;
   }
 
-  /** Lets time run until the promise settles. */
+  /** Advances time until the promise settles. */
   async until<T>(promise: PromiseLike<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => {
@@ -87,7 +87,7 @@ export class SimulatedMember {
     };
     promise.then(settle, settle);
     const ended = await this.#time.run(this.#time.nowMs + PATIENCE_MS, () => isSettled);
-    assert.ok(ended, "a request never ended");
+    assert.ok(ended, "a request never completed");
     return promise;
   }
 
@@ -95,13 +95,13 @@ export class SimulatedMember {
     await this.#time.run(this.#time.nowMs + seconds * 1000);
   }
 
-  /** Writes a key as clients of v3 do. */
+  /** Writes a key as a v3 client. */
   async put(key: string, value: string): Promise<void> {
     const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
     await this.until(this.port.put(request));
   }
 
-  /** All keys, as clients of v3 see them. */
+  /** Returns all keys as a v3 client sees them. */
   async keys(): Promise<string[]> {
     const all = RangeRequest.create({ key: Buffer.alloc(1), rangeEnd: Buffer.alloc(1) });
     const { kvs } = await this.until(Promise.resolve(this.port.range(all)));

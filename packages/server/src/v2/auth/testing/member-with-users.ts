@@ -1,4 +1,4 @@
-/** A member without a cluster that has real users and roles. Its requests are applied at once. */
+/** A member with real users and roles but no cluster. Requests are applied immediately. */
 import assert from "node:assert/strict";
 import { type PasswordHashing, Passwords } from "../../../auth/passwords.ts";
 import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
@@ -21,7 +21,7 @@ import { openBackend } from "../../../storage/open-backend.ts";
 export interface MemberWithUsers {
   readonly member: MemberPort;
   readonly state: StateMachine;
-  /** How many passwords were compared. */
+  /** Returns the number of password comparisons so far. */
   readonly compared: () => number;
 }
 
