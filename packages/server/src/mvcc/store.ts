@@ -197,19 +197,13 @@ export class Store {
     return this.#begin(new WriteTxn(this.#state, this.#txnOwner));
   }
 
-  /**
-   * Starts a delete-only write transaction that may span many event-loop iterations. No other transaction can
-   * start until it ends.
-   */
+  /** Starts a delete-only transaction that may span many event-loop iterations and excludes all others. */
   beginLongWrite(): WriteTxn {
     this.counts.deletes += 1;
     return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new HeldMeta()));
   }
 
-  /**
-   * Resolves when the open incremental write ends; undefined if there is none. Transactions outside apply
-   * must wait for it.
-   */
+  /** Resolves when the open incremental write, if any, ends. Transactions outside apply must wait for it. */
   get longWrite(): Promise<void> | undefined {
     return this.#guard.ended;
   }
@@ -239,10 +233,7 @@ export class Store {
     return this.#state.index.get(bytesToKey(key))?.isDeleted === false;
   }
 
-  /**
-   * Returns the encoded `mvccpb.KeyValue` of the key's newest version, or undefined if the key does not
-   * exist. Like all record reads, it throws `CorruptRecordError`.
-   */
+  /** Returns the key's newest encoded `mvccpb.KeyValue`, if it exists. Throws `CorruptRecordError`. */
   newestRecord(key: string): Uint8Array | undefined {
     return this.recordAt(key, this.#state.currentRevision);
   }
