@@ -1,6 +1,6 @@
 /**
- * Walks the keys that later versions are merged with, in order. Entries of keys without a later version are copied many
- * at a time, and a leaf that has only such keys stays as it is, if it can.
+ * A cursor over the existing keys that new versions are merged into. Entries of keys without a new version
+ * are copied in bulk, and a leaf with only such keys is reused unchanged where possible.
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import { FrozenBlock } from "./frozen-block.ts";
@@ -10,15 +10,15 @@ import { EntryReader, type KeySpan } from "./packed-entry.ts";
 
 export class OldKeys {
   readonly #leaves: readonly IndexLeaf[];
-  /** Takes the keys that are passed. */
+  /** Receives the keys that the cursor skips. */
   readonly #merged: LeafWriter;
-  /** Place of the next leaf. */
+  /** Index of the next leaf. */
   #next = 0;
-  /** The entries of the open leaf, how many of them are left, and whether any key of the leaf may have a lease. */
+  /** The open leaf's entries, how many remain, and whether any of its keys may have a lease. */
   readonly #entries = new EntryReader();
   #left = 0;
   #hasLeases = false;
-  /** Entries that are passed and not copied yet: where they begin, their number, and how many of the keys exist. */
+  /** Entries that have been skipped but not yet copied: start offset, count and live count. */
   #start = 0;
   #passed = 0;
   #live = 0;
@@ -29,12 +29,12 @@ export class OldKeys {
     this.#merged = merged;
   }
 
-  /** True if the last `moveTo` has found the key itself. */
+  /** True if the last `seek` found an exact match. */
   get isAtKey(): boolean {
     return this.#isAtKey;
   }
 
-  /** Passes the keys below `key`, those of one leaf at the most. Returns false if there may be more of them. */
+  /** Skips the keys below `key`, at most one leaf at a time. Returns false if there may be more to skip. */
   moveTo(key: KeySpan): boolean {
     this.#isAtKey = false;
     if (this.#left > 0) return this.#moveInLeaf(key);
@@ -53,7 +53,7 @@ export class OldKeys {
     return true;
   }
 
-  /** Passes the rest of a leaf. Returns false if no key is left. */
+  /** Skips the rest of a leaf. Returns false if no keys are left. */
   moveOn(): boolean {
     if (this.#left === 0) {
       const leaf = this.#leaves[this.#next];
@@ -70,7 +70,7 @@ export class OldKeys {
     return true;
   }
 
-  /** Returns the history of the key that `moveTo` has found, and leaves the key out. */
+  /** Returns the history of the key that `seek` found, and omits that key from the output. */
   take(): KeyIndex {
     if (this.#left === 0) return contentOf(this.#leaves[this.#next++]!).values[0]!;
     this.#entries.skipKey();
@@ -80,7 +80,7 @@ export class OldKeys {
     return keyIndex;
   }
 
-  /** Returns true if all keys of the next leaf are known to be below `key`, without a look at each. */
+  /** True if all keys of the next leaf are known to be below `key`, without reading each one. */
   #isNextBelow(key: string): boolean {
     const leaf = this.#leaves[this.#next]!;
     if (!(leaf instanceof FrozenBlock)) return leaf.keys[0]! < key;
@@ -130,7 +130,7 @@ export class OldKeys {
   }
 }
 
-/** Reads the key of the next entry. Returns a negative number if it is below `key`, and 0 if it is the same. */
+/** Reads the next entry's key and compares it with the given key. Negative if it is smaller, 0 if equal. */
 function compareNextKey(entries: EntryReader, { bytes, start, end }: KeySpan): number {
   const length = entries.number();
   const own = entries.bytes;

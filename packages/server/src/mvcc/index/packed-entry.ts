@@ -1,19 +1,19 @@
 /**
- * A key and its history as flat bytes: the form in which leaves of the index hold them, in memory and in an image.
+ * The flat encoding of a key and its history, used by index leaves both in memory and in an image.
  *
  *     entry:   varint key bytes · key · varint (revisions − 1) << 1 | hasLease · [8 bytes lease]
  *              · first · later …
  *     first:   varint main · varint sub · varint (main − created) · varint version
- *     later:   varint (main − main before) · varint sub << 1 | isTombstone
+ *     later:   varint (main − previous main) · varint sub << 1 | isTombstone
  *
- * The oldest revision stores its version number; those of later revisions follow from it.
+ * Only the oldest revision stores its version number. Later version numbers are derived from it.
  */
 import { assert } from "../../lib/assert.ts";
 import { getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 import { KeyIndex } from "./key-index.ts";
 
-/** Numbers in the history of each revision: main, sub, created, version. */
+/** Numbers per revision in a history: main, sub, created, version. */
 const REVISION_NUMBERS = 4;
 const LEASE_BYTES = 8;
 const FIRST_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
@@ -28,12 +28,12 @@ export interface StoredVersion {
   readonly lease: bigint;
 }
 
-/** Enough room for an entry. */
+/** Returns an upper bound on the size of an entry. */
 export function entryBytesMax(keyBytes: number, revisions: number): number {
   return keyBytes + FIRST_BYTES_MAX + revisions * LATER_BYTES_MAX;
 }
 
-/** Writes at `start`, where there must be room; returns the position after the entry. */
+/** Writes an entry at `start`, where it must fit. Returns the end offset. */
 export function writeEntry(bytes: Buffer, start: number, key: string, keyIndex: KeyIndex): number {
   const { length: revisions } = keyIndex;
   assert(revisions > 0, "a key without a revision is in the index");
@@ -65,7 +65,7 @@ export interface KeySpan {
   readonly end: number;
 }
 
-/** Like `writeEntry`, for a key with one version. */
+/** Like `writeEntry`, for a key with a single version. */
 export function writeOnlyEntry(
   bytes: Buffer,
   start: number,
@@ -73,7 +73,7 @@ export function writeOnlyEntry(
   version: StoredVersion,
 ): number {
   let at = writeVarint(bytes, start, key.end - key.start);
-  // Keys are short, so that this loop is cheaper than a call out of JavaScript.
+  // Keys are short, so this loop is cheaper than a native call.
   for (let from = key.start; from < key.end; from++) bytes[at++] = key.bytes[from]!;
   return writeFirst(bytes, writeHead(bytes, at, 1, version.lease), version);
 }
@@ -98,12 +98,12 @@ function writeFirst(
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** Reads entries. One object is used for many, hence mutable. */
+/** Reads entries. It is mutable so that one instance can be reused. */
 export class EntryReader {
   bytes: Buffer = NO_BYTES;
-  /** Position of the next byte. */
+  /** Offset of the next byte. */
   at = 0;
-  /** The following are of the entry that `skipHistory` has passed. */
+  /** These two fields describe the history that `skipHistory` skipped last. */
   revisions = 0;
   isLive = false;
 
@@ -155,7 +155,7 @@ export class EntryReader {
     return nextMain === main && nextSub === sub;
   }
 
-  /** Passes the history that follows the key, and notes what it is like. */
+  /** Skips the history that follows the key, and sets `revisions` and `isLive`. */
   skipHistory(): void {
     const later = this.#head(undefined);
     this.revisions = later + 1;
@@ -169,7 +169,7 @@ export class EntryReader {
     }
   }
 
-  /** Returns the number of revisions but the first. */
+  /** Returns the number of revisions after the first. */
   #head(keyIndex: KeyIndex | undefined): number {
     const laterAndMark = this.number();
     if (laterAndMark % 2 === 1) {
@@ -181,7 +181,7 @@ export class EntryReader {
     return Math.floor(laterAndMark / 2);
   }
 
-  /** Fills an array of the right length, because growing one takes several times as long. */
+  /** Preallocates the array, because growing one takes several times as long. */
   #restoreAll(keyIndex: KeyIndex, later: number): void {
     const older = new Array<number>(later * REVISION_NUMBERS);
     let main = this.number();
@@ -204,7 +204,7 @@ export class EntryReader {
     keyIndex.restoreHistory(older);
   }
 
-  /** Entries were written here or have a checksum, so that their numbers are right. */
+  /** Reads a varint without validation. Entries are either written by this process or checksummed. */
   number(): number {
     const { bytes } = this;
     let byte = bytes[this.at++]!;

@@ -1,12 +1,12 @@
 /**
- * A leaf of the index: up to 64 keys in order, with their histories, in one area of memory.
+ * An index leaf: up to 64 sorted keys and their histories in one memory region.
  *
- *     table     of each key: where its entry begins; the place of its cached record, or −1 − that of its history
- *     entries   one after the other (see `packed-entry.ts`)
+ *     table     per key: the offset of its entry; its cache handle, or −1 − the index of its loaded history
+ *     entries   concatenated (see `packed-entry.ts`)
  *
- * The history of a key that is in use is loaded: it is in a `KeyIndex`, and the entry only keeps the key's place. The
- * leaf knows these objects too, so that walking it looks no key up. A leaf that comes from an image stays frozen, without
- * a table, until one of its keys is looked for.
+ * The history of a key that is in use is loaded into a `KeyIndex`, and its entry is then only a placeholder.
+ * The leaf also references these objects, so that scanning it needs no key lookups. A leaf that comes from an
+ * image stays frozen, without a table, until one of its keys is looked up.
  */
 import {
   BLOCK_KEYS_MAX,
@@ -21,42 +21,42 @@ import type { Area, LeafMemory } from "./leaf-memory.ts";
 import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";
 
 const TABLE_BYTES = 2 * 4 * BLOCK_KEYS_MAX;
-/** A leaf with more bytes is split, because adding a key moves half of them. */
+/** A larger leaf is split, because inserting a key moves half of its bytes on average. */
 const LEAF_BYTES_MAX = 16 * 1024;
 
-/** Keys that can be counted without visiting them. */
+/** A group of keys that can be counted without visiting them. */
 export interface KeyGroup {
-  /** Keys that exist. */
+  /** Number of live keys. */
   readonly live: number;
-  /** No revision of the keys is above it. */
+  /** An upper bound on the keys' revisions. */
   readonly newest: number;
 }
 
-/** A key with a longer history is always loaded, because unpacking it takes too long. */
+/** A key with a longer history stays loaded, because unpacking it is too slow. */
 export const PACKED_REVISIONS_MAX = 64;
 
-/** Shared by all leaves. Nothing else runs while one of them is used. */
+/** Shared by all leaves, which is safe because they are only used synchronously. */
 const reader = new EntryReader();
 let scratch = Buffer.allocUnsafeSlow(4096);
 
 export class PackedLeaf implements BlockFacts {
-  /** No key of the leaf is below it; all keys of the leaf before are. */
+  /** The inclusive lower bound of this leaf's keys. All keys of the previous leaf are below it. */
   readonly bound: string;
   /** Number of keys. */
   size = 0;
-  /** Keys that exist; loaded ones do not count. */
+  /** Number of live keys, excluding loaded ones. */
   live = 0;
   /** Number of loaded keys. */
   loaded = 0;
   hasLeases = false;
-  /** No revision in the leaf is above it, but for those of loaded keys. */
+  /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
   newest = 0;
   readonly #memory: LeafMemory;
   #frozen: FrozenBlock | undefined;
   #area: Area;
-  /** Bytes of the entries. */
+  /** Total size of the entries. */
   #used = 0;
-  /** The loaded histories, with gaps. */
+  /** The loaded histories. Free slots are undefined. */
   #histories: (KeyIndex | undefined)[] = NONE;
 
   constructor(bound: string, memory: LeafMemory, area: Area = NO_AREA) {
@@ -79,12 +79,12 @@ export class PackedLeaf implements BlockFacts {
     return this.#frozen;
   }
 
-  /** Whether it must be split before another key is added. */
+  /** True if the leaf must be split before another key is added. */
   get isFull(): boolean {
     return this.size === BLOCK_KEYS_MAX || (this.#used > LEAF_BYTES_MAX && this.size > 1);
   }
 
-  /** The place of the key, or −1 − the place that it would take. */
+  /** Returns the key's slot, or −1 − its insertion point if it is absent. */
   find(key: string): number {
     this.#open();
     const { bytes, words, start } = this.#area;
@@ -92,7 +92,7 @@ export class PackedLeaf implements BlockFacts {
     const entries = start + TABLE_BYTES;
     let low = 0;
     let high = this.size;
-    // All keys in between begin as the sought one does, up to the shorter of these lengths.
+    // All keys between `low` and `high` share a prefix with `key` of at least the smaller of these lengths.
     let lowCommon = 0;
     let highCommon = 0;
     while (low < high) {
@@ -126,7 +126,7 @@ export class PackedLeaf implements BlockFacts {
     return reader.key();
   }
 
-  /** Counts all keys, loaded ones too. Valid until the next change. */
+  /** Summarizes all keys, including loaded ones. Valid until the next change. */
   get group(): KeyGroup {
     if (this.loaded === 0) return this;
     let { live, newest } = this;
@@ -138,7 +138,7 @@ export class PackedLeaf implements BlockFacts {
     return { live, newest };
   }
 
-  /** The history of a key. Changes to the object are lost unless the key is loaded. */
+  /** Returns a key's history. Changes to the object are lost unless the key is loaded. */
   historyAt(place: number): KeyIndex {
     const recordPlace = this.#area.words[this.#placeWord(place)]!;
     if (recordPlace < 0) return this.#histories[-1 - recordPlace]!;
@@ -149,7 +149,7 @@ export class PackedLeaf implements BlockFacts {
     return keyIndex;
   }
 
-  /** Returns true if the key at `place` has the revision. */
+  /** True if the key in `slot` has the revision. */
   hasRevision(place: number, main: number, sub: number): boolean {
     if (this.isLoadedAt(place)) return this.historyAt(place).has(main, sub);
     this.#seek(place);
@@ -161,7 +161,7 @@ export class PackedLeaf implements BlockFacts {
     return this.#area.words[this.#placeWord(place)]! < 0;
   }
 
-  /** Hands the history over to the caller, who gives it back with `store`. */
+  /** Loads a key's history. The caller owns it until it calls `store`. */
   load(place: number): KeyIndex {
     const keyIndex = this.historyAt(place);
     this.live -= keyIndex.isDeleted ? 0 : 1;
@@ -173,7 +173,7 @@ export class PackedLeaf implements BlockFacts {
     return keyIndex;
   }
 
-  /** Takes the history of a loaded key back. */
+  /** Packs a loaded key's history back into the leaf. */
   store(place: number, key: string, keyIndex: KeyIndex): void {
     const length = pack(key, keyIndex);
     this.#replace(place, this.#lengthAt(place), length);
@@ -181,7 +181,7 @@ export class PackedLeaf implements BlockFacts {
     this.#count(place, keyIndex);
   }
 
-  /** Replaces the history of a key that is not loaded; `wasLive` tells whether the key existed before. */
+  /** Replaces the history of a key that is not loaded. `wasLive` is true if the key existed before. */
   rewrite(place: number, key: string, keyIndex: KeyIndex, wasLive: boolean): void {
     this.live -= wasLive ? 1 : 0;
     this.#replace(place, this.#lengthAt(place), pack(key, keyIndex));
@@ -205,7 +205,7 @@ export class PackedLeaf implements BlockFacts {
     this.#count(place, keyIndex);
   }
 
-  /** Adds a key whose history the caller keeps. The leaf must not be full. */
+  /** Adds a key whose history stays loaded. The leaf must not be full. */
   insertLoaded(place: number, key: string, keyIndex: KeyIndex): void {
     this.insert(place, key, PLACEHOLDER);
     this.live--;
@@ -240,7 +240,10 @@ export class PackedLeaf implements BlockFacts {
     return right;
   }
 
-  /** Appends copies of the keys of another leaf from `first` on. They must be above all own keys. */
+  /**
+   * Appends copies of another leaf's keys, starting at slot `first`. They must sort after all keys of this
+   * leaf.
+   */
   take(other: PackedLeaf, first: number): void {
     other.#open();
     this.#open();
@@ -265,13 +268,13 @@ export class PackedLeaf implements BlockFacts {
     this.newest = Math.max(this.newest, other.newest);
   }
 
-  /** Gives its memory back; it must not be used any more. */
+  /** Releases the leaf's memory. The leaf must not be used afterward. */
   release(): void {
     this.#memory.give(this.#area);
     this.#area = NO_AREA;
   }
 
-  /** Writes all keys from `first` on. */
+  /** Writes all keys starting at slot `first`. */
   writeTo(writer: BlockWriter, first: number): void {
     if (this.#frozen !== undefined) {
       writer.addPacked(this.#frozen.packed);
@@ -293,7 +296,7 @@ export class PackedLeaf implements BlockFacts {
     }
   }
 
-  /** Gives a frozen leaf its table. */
+  /** Builds the table of a frozen leaf. */
   #open(): void {
     const frozen = this.#frozen;
     if (frozen === undefined) return;
@@ -350,7 +353,7 @@ export class PackedLeaf implements BlockFacts {
     if (this.loaded === 0) this.#histories = NONE;
   }
 
-  /** Takes note of an entry that was written. */
+  /** Updates the table and counters for an entry that was just written. */
   #count(place: number, keyIndex: KeyIndex): void {
     this.#area.words[this.#placeWord(place)] = keyIndex.recordPlace;
     this.live += keyIndex.isDeleted ? 0 : 1;
@@ -358,7 +361,7 @@ export class PackedLeaf implements BlockFacts {
     if (keyIndex.main > this.newest) this.newest = keyIndex.main;
   }
 
-  /** Puts `length` bytes of the scratch memory in the place of `old` bytes where the entry begins. */
+  /** Replaces `old` bytes at the start of the entry with `length` bytes from the scratch buffer. */
   #replace(place: number, old: number, length: number): void {
     this.#reserve(length - old);
     const { bytes, words, start } = this.#area;
@@ -376,13 +379,13 @@ export class PackedLeaf implements BlockFacts {
     for (let i = 0; i < length; i++) bytes[at + i] = scratch[i]!;
   }
 
-  /** Makes room for more bytes of entries. */
+  /** Ensures capacity for `count` more bytes of entries. */
   #reserve(count: number): void {
     const needed = TABLE_BYTES + this.#used + count;
     if (needed > this.#area.length) this.#move(needed);
   }
 
-  /** Gives back the memory that the other half of the keys had. */
+  /** Releases the memory freed by a split. */
   #shrink(): void {
     this.#move(TABLE_BYTES + this.#used);
   }
@@ -402,11 +405,11 @@ export class PackedLeaf implements BlockFacts {
 const NONE: (KeyIndex | undefined)[] = [];
 const NO_AREA: Area = { bytes: Buffer.alloc(0), words: new Int32Array(0), start: 0, length: 0 };
 
-/** The history of loaded keys in the entries. */
+/** The dummy history stored in the entries of loaded keys. */
 const PLACEHOLDER = new KeyIndex();
 PLACEHOLDER.put(1, 0);
 
-/** Writes an entry to the scratch memory; returns its length. */
+/** Encodes an entry into the scratch buffer and returns its length. */
 function pack(key: string, keyIndex: KeyIndex): number {
   const needed = entryBytesMax(key.length, keyIndex.length);
   if (scratch.length < needed) scratch = Buffer.allocUnsafeSlow(needed);

@@ -25,7 +25,7 @@ function contents(index: TreeIndex, start = "", end?: string): string[] {
   return found;
 }
 
-/** An index beside a plain map, which get the same changes. */
+/** An index and a plain map that receive the same changes. */
 class Pair {
   index = new TreeIndex();
   readonly model = new Map<string, KeyIndex>();
@@ -36,7 +36,7 @@ class Pair {
     this.#prng = new Prng(seed);
   }
 
-  /** All keys end alike, so that one map has them all, and many histories are packed again. */
+  /** All keys share a suffix so that they land in one shard, which causes many evictions. */
   key(): string {
     const number = this.#prng.nextInt(1000);
     return `${"long".repeat(number % 90 === 0 ? 70 : 1)}${number}/name`;
@@ -62,7 +62,7 @@ class Pair {
     if (!isKept) this.remove(key);
   }
 
-  /** Deletes the keys from `start` to `end`, slice by slice. */
+  /** Deletes the keys from `start` to `end` in slices. */
   deleteRange(start: string, end: string): void {
     const main = ++this.main;
     for (let next: string | undefined = start; next !== undefined; ) {
@@ -79,7 +79,7 @@ class Pair {
     assert.equal(left?.[0], undefined);
   }
 
-  /** Compacts both to the present revision, and compares the revisions that they still have. */
+  /** Compacts both to the current revision and compares their remaining revisions. */
   compact(): void {
     for (const [key, known] of [...this.model]) {
       const mains = Array.from({ length: known.length }, (_none, at) => known.mainAt(at));
@@ -111,7 +111,7 @@ class Pair {
     return keys.sort().map((key) => describe(key, this.model.get(key)!));
   }
 
-  /** Counts keys, those in groups without a visit. */
+  /** Counts the live keys, skipping whole groups where possible. */
   countLive(start: string, end: string): number {
     let live = 0;
     const visit = (_key: string, { isDeleted }: KeyIndex): boolean => {
@@ -127,14 +127,14 @@ class Pair {
   }
 }
 
-/** A comparison of the whole arrays would take a minute to describe a difference. */
+/** Comparing the whole arrays would take a minute to format a difference. */
 function assertSame(actual: readonly string[], expected: readonly string[]): void {
   const at = expected.findIndex((line, place) => line !== actual[place]);
   assert.equal(actual[at], expected[at]);
   assert.equal(actual.length, expected.length);
 }
 
-/** Writes the index leaf by leaf, and loads what was written. */
+/** Writes the index leaf by leaf and loads the result. */
 async function reloaded(index: TreeIndex, newest: number): Promise<TreeIndex> {
   const writer = new BlockWriter(1000);
   let next: string | undefined = "";
@@ -149,7 +149,7 @@ async function reloaded(index: TreeIndex, newest: number): Promise<TreeIndex> {
   return loaded;
 }
 
-test("the index equals a map of histories, whether these are packed or loaded", async () => {
+test("the index matches a map of histories, whether they are packed or loaded", async () => {
   for (const seed of [1, 2]) {
     const pair = new Pair(seed);
     for (let round = 0; round < 4; round++) {
@@ -166,7 +166,7 @@ test("the index equals a map of histories, whether these are packed or loaded", 
       assertSame(contents(pair.index), pair.expected());
       if (round % 3 === 2) {
         pair.index = await reloaded(pair.index, pair.main);
-        // Records are cached for the life of a process.
+        // Cache handles do not survive a restart.
         for (const keyIndex of pair.model.values()) keyIndex.recordPlace = 0;
         assert.equal(pair.countLive("", "\u00ff"), pair.countLive("", "\u00fe"));
       }
@@ -177,7 +177,7 @@ test("the index equals a map of histories, whether these are packed or loaded", 
   }
 });
 
-test("an index that is written while it changes has at least what it had when that began", () => {
+test("an index written during concurrent changes contains at least its initial contents", () => {
   const index = new TreeIndex();
   for (let i = 0; i < 1000; i++) index.getOrCreate(`k${i}`).put(i + 2, 0);
   const writer = new BlockWriter(1000);
@@ -194,7 +194,7 @@ test("an index that is written while it changes has at least what it had when th
   assert.equal(keys.filter((key) => !key.endsWith("+")).length, 1000);
 });
 
-test("keys in use are counted by groups, like all others", () => {
+test("loaded keys are included in group counts", () => {
   const index = new TreeIndex();
   for (let i = 0; i < 300; i++) index.getOrCreate(`k${i}`).put(i + 2, 0);
   index.get("k7")!.tombstone(900, 0);

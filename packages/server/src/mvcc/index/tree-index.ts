@@ -1,13 +1,14 @@
 /**
- * All keys of the store and their histories, in key order; values are elsewhere.
+ * All keys of the store and their histories, in key order. Values are stored elsewhere.
  *
- *     B+ tree   →  leaves     64 keys and their histories as bytes, so that a key costs no object
- *     KeyShards →  KeyIndex   the histories of the keys that were last asked for
+ *     B+ tree   →  leaves     64 keys and their histories as bytes, so that a key needs no object
+ *     KeyShards →  KeyIndex   the histories of recently requested keys
  *
- * A history is either packed in its leaf or loaded. Loaded ones that have not been asked for in a while are packed
- * again: a `KeyIndex` may be changed only until the next call to the index.
+ * A history is either packed in its leaf or loaded. Loaded histories are eventually packed again, so a
+ * `KeyIndex` may be modified only until the next call to the index.
  *
- * Keys are latin1 strings, one character a byte. A range is [key, end) with `end` undefined for "no upper bound".
+ * Keys are latin1 strings, one character per byte. A range is [key, end), and an undefined `end` means no
+ * upper bound.
  */
 import { assert } from "../../lib/assert.ts";
 import { BPlusTree } from "../../lib/b-plus-tree.ts";
@@ -20,9 +21,9 @@ import { firstKeyOf, type IndexLeaf } from "./leaf-writer.ts";
 import { EntryReader } from "./packed-entry.ts";
 import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.ts";
 
-/** Leaves added to the tree between pauses. */
+/** Leaves added to the tree between yields. */
 const SLICE_LEAVES = 256;
-/** A leaf with no more keys than this may be joined with the next one. */
+/** A leaf with at most this many keys may be merged with the next one. */
 const SMALL_LEAF_KEYS = 16;
 const JOINED_KEYS_MAX = 32;
 
@@ -31,20 +32,20 @@ type Change = (key: string, keyIndex: KeyIndex) => void;
 
 export class TreeIndex {
   readonly #memory = new LeafMemory();
-  /** By their bounds; the first one's is "", and is always there. */
+  /** Keyed by lower bound. The first leaf has the bound "" and always exists. */
   readonly #leaves = new BPlusTree<PackedLeaf>();
   readonly #loaded = new KeyShards();
   #size = 0;
-  /** A key that was created by the last call, and is not in its leaf yet. */
+  /** A key created by the last call that has not been inserted into its leaf yet. */
   #created: Created | undefined = undefined;
-  /** Visits under way: leaves must stay as they are. */
+  /** Number of visits in progress. Leaves must not change during a visit. */
   #visits = 0;
 
   constructor() {
     this.#leaves.set("", new PackedLeaf("", this.#memory));
   }
 
-  /** Keys known, deleted ones that still have history included. */
+  /** Number of keys, including deleted keys that still have history. */
   get size(): number {
     this.#settle();
     return this.#size;
@@ -60,8 +61,8 @@ export class TreeIndex {
   }
 
   /**
-   * Like `get`, but leaves the history as it is: it may only be read, until the next call. For work that asks for
-   * very many keys once, which would push out the histories in use.
+   * Like `get`, but does not load the history. The result is read-only and valid until the next call. Use it
+   * for one-off scans of many keys, which would otherwise evict the histories in use.
    */
   peek(key: string): KeyIndex | undefined {
     this.#settle();
@@ -84,11 +85,11 @@ export class TreeIndex {
   }
 
   /**
-   * Fills an empty index with leaves in key order that have no revision above `newest`. The index owns the
-   * leaves from then on.
+   * Fills an empty index with leaves that are in key order and have no revision above `newest`. Takes
+   * ownership of the leaves.
    */
   async load(leaves: readonly IndexLeaf[], newest: number, pause: Pause): Promise<void> {
-    assert(this.#size === 0, "the index is loaded already");
+    assert(this.#size === 0, "the index is already loaded");
     for (const [at, content] of leaves.entries()) {
       const bound = at === 0 ? "" : firstKeyOf(content);
       if (content instanceof FrozenBlock) {
@@ -123,8 +124,8 @@ export class TreeIndex {
   }
 
   /**
-   * Visits keys in order until `visit` returns false. Neither the index nor a history may change meanwhile. If
-   * `passes` returns true for a group of keys that lie completely in range, these are not visited.
+   * Visits keys in order until `visit` returns false. Neither the index nor any history may change during the
+   * visit. A group of keys that is entirely in range is skipped if `trySkip` returns true for it.
    */
   visit(
     key: string,
@@ -152,9 +153,9 @@ export class TreeIndex {
   }
 
   /**
-   * Like `visit`, for at most `limit` keys, fewer if they have long histories. Returns the key at which to go on,
-   * or undefined at the end of the range; the index may change between calls. A group that `passes` counts as
-   * one key.
+   * Like `visit`, but for at most `limit` keys, or fewer if they have long histories. Returns the key to
+   * resume from, or undefined at the end of the range. The index may change between calls. A skipped group
+   * counts as one key.
    */
   visitSlice(
     key: string,
@@ -174,12 +175,12 @@ export class TreeIndex {
       visit(found, keyIndex);
       return true;
     };
-    // A slice can only end at a key, so that the group in which it ends is visited.
+    // A slice can only end at a key, so the group in which it ends must be visited.
     this.visit(key, end, visitKey, passes && ((keys) => left-- > 0 && passes(keys)));
     return next;
   }
 
-  /** Returns true if the key has the revision. Like `peek`, this loads no history. */
+  /** True if the key has the revision. Like `peek`, it does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
     this.#settle();
     const leaf = this.#leafOf(key);
@@ -187,7 +188,7 @@ export class TreeIndex {
     return place >= 0 && leaf.hasRevision(place, main, sub);
   }
 
-  /** Lets `change` change the history of a key, which it may not keep. See `peek` for when to use it. */
+  /** Calls `update` to modify a key's history, which it must not retain. See `peek` for when to use this. */
   change(key: string, change: Change): void {
     this.#settle();
     const leaf = this.#leafOf(key);
@@ -196,8 +197,8 @@ export class TreeIndex {
   }
 
   /**
-   * Like `visitSlice`, for keys that exist. `change` may add a revision to each history, but not keep it. Histories stay
-   * packed, which is much quicker than to load each key.
+   * Like `visitSlice`, but for live keys. `update` may add one revision to each history and must not retain
+   * it. Histories stay packed, which is much faster than loading each key.
    */
   changeSlice(
     key: string,
@@ -226,8 +227,8 @@ export class TreeIndex {
   }
 
   /**
-   * Writes the keys of one leaf from `start` on. Returns where to go on; undefined at the end. The index may change
-   * between calls.
+   * Writes the keys of one leaf, starting at `start`. Returns the key to resume from, or undefined at the
+   * end. The index may change between calls.
    */
   writeLeaf(start: string, writer: BlockWriter): string | undefined {
     this.#settle();
@@ -248,7 +249,7 @@ export class TreeIndex {
     return keyIndex;
   }
 
-  /** Packs up to two histories to make room for that of `key`. */
+  /** Evicts and packs up to two histories to make space for that of `key`. */
   #unloadFor(key: string): void {
     for (let left = 2; left > 0; left--) {
       const surplus = this.#loaded.takeSurplus(key);
@@ -263,7 +264,7 @@ export class TreeIndex {
     }
   }
 
-  /** Packs a new key into its leaf. */
+  /** Inserts the most recently created key into its leaf. */
   #settle(): void {
     const created = this.#created;
     if (created === undefined) return;
@@ -295,7 +296,7 @@ export class TreeIndex {
     next.release();
   }
 
-  /** `change` may add one revision. */
+  /** `update` may add one revision. */
   #changeAt(
     leaf: PackedLeaf,
     place: number,

@@ -1,4 +1,4 @@
-/** The store as a plain list of changes, every answer computed from scratch. */
+/** A model of the store: a plain list of changes, with every result computed from scratch. */
 export interface ModelChange {
   readonly main: number;
   readonly sub: number;
@@ -26,7 +26,7 @@ export class MvccModel {
   revision = 1;
   compactRevision = -1;
 
-  /** Keys that exist at a revision, in order. */
+  /** Returns the keys that exist at a revision, in order. */
   at(revision: number): ModelVersion[] {
     const versions = new Map<string, ModelVersion>();
     for (const { main, key, value, lease } of this.changes) {
@@ -49,7 +49,7 @@ export class MvccModel {
     return [...versions.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  /** One transaction. */
+  /** Applies one transaction. */
   write(writes: readonly ModelWrite[]): void {
     const main = this.revision + 1;
     let sub = 0;
@@ -69,7 +69,7 @@ export class MvccModel {
     if (sub > 0) this.revision = main;
   }
 
-  /** Events of a range from a revision on, as `describeEvent` prints them. */
+  /** Returns the events of a range starting at revision `from`, formatted like `describeEvent`. */
   events(start: string, end: string | undefined, from: number, withPrevious: boolean): string[] {
     return this.changes
       .filter(({ key, main }) => main >= from && key >= start && (end === undefined || key < end))

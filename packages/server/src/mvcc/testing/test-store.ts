@@ -1,4 +1,4 @@
-/** A store on a simulated disk, for tests: closing and reopening it is a restart. */
+/** A test store on a simulated disk. Closing and reopening it simulates a restart. */
 import { KeyValue, PutRequest, RangeRequest, type RangeResponse } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -19,7 +19,10 @@ import { Store, type StoreOptions } from "../store.ts";
 
 export const DIRECTORY = "/store";
 
-/** A clock on which every slice of work is over at once, so that background work yields all the time. */
+/**
+ * Returns a clock on which every time slice expires immediately, so that background work yields at every
+ * step.
+ */
 export function hastyClock(): Clock {
   let nowMs = 0;
   return { ...nodeClock, monotonicMs: () => (nowMs += 10) };
@@ -28,15 +31,15 @@ export function hastyClock(): Clock {
 export interface TestStoreOptions {
   readonly clock?: Clock;
   readonly cacheBytesMax?: number;
-  /** Whether a stop leaves an image of the index, and a start looks for one. */
+  /** If true, shutdown writes an index image and startup loads it. */
   readonly images?: boolean;
-  /** Changes between two images that are made while the store is open. */
+  /** Number of changes between periodic images. */
   readonly imageChangesMin?: number;
-  /** Opens the engine of every life; by default one in memory, on a simulated disk. */
+  /** Opens the engine on each start. Defaults to an in-memory engine on a simulated disk. */
   readonly openEngine?: () => Promise<Engine>;
 }
 
-/** The lease that each key is attached to, as the store reports it. */
+/** Records the lease that each key is attached to, as reported by the store. */
 export class RecordedLeases {
   readonly keys = new Map<string, bigint>();
 
@@ -55,11 +58,11 @@ export class TestStore {
   leases!: RecordedLeases;
   readonly errors: Error[] = [];
   readonly fs: MemoryFileSystem;
-  /** Wraps the file system through which the next stop writes its image. */
+  /** Wraps the file system to inject faults when the next shutdown writes its image. */
   faults: (fs: FileSystem) => FileSystem = (fs) => fs;
-  /** Messages of the log. */
+  /** The logged messages. */
   readonly logged: string[] = [];
-  /** The content of the newest checkpoint, whichever code requested it. */
+  /** The revisions in the newest checkpoint, regardless of which code requested it. */
   durable: { revision: number; compactRevision: number } = { revision: 1, compactRevision: -1 };
   #engine!: Engine;
   readonly #clock: Clock;
@@ -80,12 +83,12 @@ export class TestStore {
     return test;
   }
 
-  /** Writes a checkpoint, so that a restart finds everything done so far. */
+  /** Writes a checkpoint, so that all changes so far survive a restart. */
   async checkpoint(): Promise<void> {
     await this.backend.checkpoint(this.#nextApplied);
   }
 
-  /** Starts a new process on the same disk, which has only what a checkpoint holds. */
+  /** Simulates a clean restart. Only checkpointed data survives. */
   async restart(): Promise<void> {
     this.store.close();
     await this.store.saveImage();
@@ -93,14 +96,14 @@ export class TestStore {
     await this.killAndRestart();
   }
 
-  /** A new process after one that was killed. */
+  /** Simulates a restart after the process was killed. */
   async killAndRestart(): Promise<void> {
     this.store.close();
     await this.backend.close();
     await this.#open();
   }
 
-  /** A new process after a power failure, which may have taken everything that was not synced. */
+  /** Simulates a restart after a power failure, which may lose any unsynced data. */
   async crash(prng: Prng): Promise<void> {
     this.store.close();
     this.fs.crash("random", prng);
@@ -108,8 +111,8 @@ export class TestStore {
   }
 
   /**
-   * Flips a bit in the stored value of each revision, and restarts, because memory still has the value. The
-   * records must be in a checkpoint.
+   * Flips a bit in the stored value of each revision, then restarts to drop the cached values. The records
+   * must have been checkpointed.
    */
   async damage(...revisions: readonly number[]): Promise<void> {
     const batch = new ListBatch();
@@ -128,7 +131,7 @@ export class TestStore {
     await this.killAndRestart();
   }
 
-  /** Damages the page of metadata that begins with the revision, unnoticed by the running store. */
+  /** Corrupts the metadata page that starts at the revision, without the running store noticing. */
   async damagePage(revision: number): Promise<void> {
     const key = Buffer.concat([Uint8Array.of(buckets.keyMeta), encodeRevision(revision, 0)]);
     const page = Buffer.from(this.#engine.get(key)!);
@@ -143,7 +146,7 @@ export class TestStore {
     await this.backend.close();
   }
 
-  /** Freezes the backend as the member does. */
+  /** Freezes the backend the way a member does. */
   get freeze(): StoreOptions["freeze"] {
     return () => this.backend.frozenView(this.#nextApplied);
   }
@@ -155,7 +158,7 @@ export class TestStore {
     return this.store.currentRevision;
   }
 
-  /** `end` as in requests: none for one key, `\0` for no upper bound. */
+  /** `end` works as in requests: empty for one key, `\0` for no upper bound. */
   delete(key: string, end = ""): number {
     const txn = this.store.beginWrite();
     const deleted = txn.deleteRange(toKeyRange(Buffer.from(key), Buffer.from(end)));
@@ -220,7 +223,7 @@ export class TestStore {
   }
 }
 
-/** The index revision by revision, and all that depends on it. */
+/** Dumps the index, revision by revision, and all state derived from it. */
 export function everything(t: TestStore): string[] {
   const { currentRevision, compactRevision, keysTotal } = t.store;
   const found = [`at ${currentRevision}, compacted to ${compactRevision}, ${keysTotal} keys`];
@@ -250,7 +253,7 @@ export function putRequest(
   return PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value), ...options });
 }
 
-/** `key=value@create,mod,version` of each, with `#lease` if there is one. */
+/** Formats each as `key=value@create,mod,version`, followed by `#lease` if it has one. */
 export function describe(kvs: readonly KeyValue[]): string[] {
   return kvs.map((kv) => {
     const { createRevision, modRevision, version, lease } = kv;

@@ -1,4 +1,4 @@
-/** Watch streams that record what their clients would get, and can be slow. */
+/** Test watch streams that record their responses and can simulate slow clients. */
 import { type Event, WatchCreateRequest, WatchResponse } from "@kvorum/proto";
 import assert from "node:assert/strict";
 import type { Clock } from "../../env/env.ts";
@@ -49,7 +49,7 @@ export class TestWatch {
     return new TestWatch(t, options, options.clock ?? nodeClock);
   }
 
-  /** Watches over a store that has been reopened. */
+  /** Wraps an existing store, such as one that has been reopened. */
   static over(t: TestStore, options: TestWatchOptions = {}): TestWatch {
     return new TestWatch(t, options, options.clock ?? nodeClock);
   }
@@ -58,7 +58,7 @@ export class TestWatch {
     return new TestClient(this.watchable, room);
   }
 
-  /** Lets background work go on until all watchers are synced or blocked. */
+  /** Runs background work until all watchers are synced or blocked. */
   async settle(): Promise<void> {
     for (let turns = 0; turns < 200; turns++) {
       await new Promise<void>((resolve) => {
@@ -72,7 +72,7 @@ export class TestWatch {
 export class TestClient {
   readonly stream: WatchStream;
   readonly responses: WatchResponse[] = [];
-  /** Responses it takes before it is full. */
+  /** Number of responses that the client accepts before it is full. */
   room: number;
 
   constructor(watchable: WatchableStore, room: number) {
@@ -91,20 +91,20 @@ export class TestClient {
     return this.stream.create(WatchCreateRequest.create(request), () => {});
   }
 
-  /** Everything that was received is read, and `room` more responses may come. */
+  /** Simulates reading all received responses, so that `capacity` more can be sent. */
   drain(room: number = Number.POSITIVE_INFINITY): void {
     this.room = room;
     this.stream.resume();
   }
 
-  /** Events of a watcher, or of all. */
+  /** Returns the events of one watcher, or of all. */
   events(watchId?: number): Event[] {
     return this.responses
       .filter((response) => watchId === undefined || response.watchId === watchId)
       .flatMap(({ events }) => events);
   }
 
-  /** `PUT a=1@2` or `DELETE a@3`, with `<-0` for a previous value. */
+  /** Formats events as `PUT a=1@2` or `DELETE a@3`, with `<-0` for a previous value. */
   described(watchId?: number): string[] {
     return this.events(watchId).map(describeEvent);
   }
@@ -115,7 +115,7 @@ export class TestClient {
       assert.deepEqual(
         Buffer.from(encoded).toString("hex"),
         WatchResponse.encode(copy).toString("hex"),
-        "the wire form must be that of the response",
+        "the encoded bytes must match the response",
       );
     }
     this.responses.push(WatchResponse.decode(WatchResponse.encode(copy)));

@@ -1,7 +1,7 @@
 import { RingBuffer } from "../../lib/ring-buffer.ts";
 import type { Change } from "../change.ts";
 
-/** Memory that a change takes besides its record. */
+/** Memory used by a change, excluding its record. */
 const OVERHEAD_BYTES = 200;
 const REVISIONS_MAX = 2 ** 20;
 
@@ -11,8 +11,8 @@ interface Entry {
 }
 
 /**
- * The changes of the newest revisions, in memory, up to a number of bytes. A watcher that is a little
- * behind catches up from here, in one turn, without reading the store.
+ * A size-limited in-memory window of the most recent changes. A slightly lagging watcher catches up from it
+ * synchronously, without reading the store.
  */
 export class ChangeWindow {
   readonly #bytesMax: number;
@@ -26,12 +26,12 @@ export class ChangeWindow {
     this.#firstRevision = currentRevision + 1;
   }
 
-  /** The window holds all changes from this revision on. */
+  /** The window holds all changes at or above this revision. */
   get firstRevision(): number {
     return this.#firstRevision;
   }
 
-  /** Revisions come one by one, without a gap. */
+  /** Adds the changes of one revision. Revisions must be consecutive. */
   add(changes: readonly Change[]): void {
     let bytes = OVERHEAD_BYTES;
     for (const change of changes) {
@@ -45,12 +45,12 @@ export class ChangeWindow {
     }
   }
 
-  /** The changes of one revision ≥ `firstRevision`; undefined if it does not exist yet. */
+  /** Returns the changes of a revision ≥ `firstRevision`, or undefined if it does not exist yet. */
   changesAt(revision: number): readonly Change[] | undefined {
     return this.#entries.at(revision - this.#firstRevision)?.changes;
   }
 
-  /** Forgets everything; the next change will have a revision above `currentRevision`. */
+  /** Discards all changes. The next change will have a revision above `currentRevision`. */
   clear(currentRevision: number): void {
     if (this.#entries.size > 0) this.#entries.clear();
     this.#bytes = 0;

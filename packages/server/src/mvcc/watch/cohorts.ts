@@ -2,7 +2,7 @@ import type { Change } from "../change.ts";
 import { RangeMap } from "./range-map.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** Watchers that get the same events: their responses differ only in the watch id. */
+/** Watchers that receive the same events, so that their responses differ only in the watch ID. */
 export interface Cohort {
   readonly watchers: Watcher[];
   readonly changes: Change[];
@@ -14,7 +14,7 @@ export interface Cohort {
 export class Cohorts {
   readonly all: Cohort[] = [];
   readonly #byRange = new RangeMap<Cohort[]>();
-  /** The lowest revision that any of the watchers wants. */
+  /** The lowest next revision of any watcher. */
   nextRevision: number = Infinity;
 
   add(watcher: Watcher): void {
@@ -34,7 +34,7 @@ export class Cohorts {
     }
   }
 
-  /** Adds a change to the lists of the cohorts that want it; returns their number. */
+  /** Adds a change to the cohorts that accept it and returns their number. */
   collect(change: Change): number {
     let added = 0;
     this.#byRange.visit(change.key, (cohorts) => {
@@ -49,7 +49,7 @@ export class Cohorts {
   }
 }
 
-/** True if two watchers of one range get the same events. */
+/** True if two watchers of the same range receive the same events. */
 function standAlike(a: Watcher, b: Watcher): boolean {
   return (
     a.nextRevision === b.nextRevision &&

@@ -6,7 +6,7 @@ import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
 
-test("a history longer than a walk keeps is cut at a whole revision, and says how far it went", async () => {
+test("a history longer than one scan is truncated at a revision boundary and reports its last revision", async () => {
   const t = await TestStore.open();
   const txnKeys = 30_000;
   for (let i = 0; i < 4; i++) {

@@ -11,7 +11,7 @@ async function turns(count: number): Promise<void> {
   }
 }
 
-test("a compaction during a read waits for it", async () => {
+test("a compaction waits for a read in progress", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 1200; i++) {
     t.put(`k${i % 5}`, String(i));
@@ -40,7 +40,7 @@ test("a compaction during a read waits for it", async () => {
   await compacted;
 });
 
-test("later changes are found among older keys, which are passed", async () => {
+test("recent changes are found while groups of older keys are skipped", async () => {
   const t = await TestStore.open({ images: true });
   for (let i = 0; i < 3000; i++) t.put(`k${i}`, "v");
   await t.checkpoint();

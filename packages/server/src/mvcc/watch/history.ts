@@ -1,9 +1,9 @@
 /**
- * Reads the changes of a key range from a revision on, oldest first, for watchers that are far behind.
+ * Reads the changes to a key range starting at a revision, oldest first, for watchers that lag far behind.
  *
- * One walk over the range's keys in the index finds the revisions; then their records are read in order, in
- * batches. The walk keeps at most about `CHANGES_MAX` of the lowest revisions: a longer history takes several
- * walks. No batch splits a revision.
+ * One index scan over the range finds the revisions, and their records are then read in order, in batches. A
+ * scan retains only about `CHANGES_MAX` of the lowest revisions, so a longer history takes several scans. A
+ * batch never splits a revision.
  */
 import type { Clock } from "../../env/env.ts";
 import { EMPTY } from "../../lib/bytes.ts";
@@ -15,7 +15,7 @@ import { TurnSlicer } from "../turn.ts";
 
 const SLICE_KEYS = 1000;
 const CHANGES_MAX = 50_000;
-/** Records read at a time; a batch of changes is at least this, if there are as many. */
+/** Minimum number of changes per batch, except for the last batch. */
 const BATCH_CHANGES = 500;
 
 export interface HistoryRange {
@@ -27,7 +27,7 @@ export interface HistoryRange {
 export interface HistoryBatch {
   /** Oldest first. */
   readonly changes: readonly Change[];
-  /** Everything up to this revision was in this or an earlier batch. */
+  /** All changes up to this revision are in this batch or an earlier one. */
   readonly throughRevision: number;
 }
 
@@ -41,8 +41,9 @@ interface Found {
 }
 
 /**
- * `fromRevision` must not be compacted; it is pinned while the generator lives. The last batch reaches
- * the revision that was current when the walk began, or less if the history is long.
+ * `fromRevision` must not be compacted, and it stays pinned until the generator finishes. The last batch
+ * extends to the revision that was current when the scan started, or to an earlier one if the history is
+ * long.
  */
 export async function* readHistory(
   state: StoreState,
@@ -70,7 +71,7 @@ export async function* readHistory(
   }
 }
 
-/** Collects the changes of revisions from `#from` to `throughRevision`, which it lowers as needed. */
+/** Collects the changes from `#from` to `throughRevision`, lowering the latter if there are too many. */
 class Walk {
   throughRevision: number;
   readonly #from: number;
@@ -82,7 +83,7 @@ class Walk {
     this.throughRevision = throughRevision;
   }
 
-  /** True if there is nothing to collect among the keys. */
+  /** True if the group has no changes to collect. */
   passes({ newest }: KeyGroup): boolean {
     return newest < this.#from;
   }
@@ -99,7 +100,7 @@ class Walk {
     }
   }
 
-  /** Forgets the highest revisions when there are too many; whole revisions only. */
+  /** Drops the highest revisions if there are too many changes. Never splits a revision. */
   trim(): void {
     if (this.#found.length > this.#lengthMax) {
       const sorted = this.sorted();
@@ -136,7 +137,7 @@ async function walkIndex(
   }
 }
 
-/** The end of the batch that begins at `start`: whole revisions. */
+/** Returns the end of the batch that starts at `start`, rounded up to a whole revision. */
 function batchEnd(found: readonly Found[], start: number): number {
   let end = Math.min(start + BATCH_CHANGES, found.length);
   while (end < found.length && found[end]!.main === found[end - 1]!.main) {
@@ -179,7 +180,7 @@ async function readChanges(
   });
 }
 
-/** The version before a change, unless it is compacted. */
+/** Returns the version before a change, unless it is compacted. */
 function previousOf(
   state: StoreState,
   { key, main, version }: Found,

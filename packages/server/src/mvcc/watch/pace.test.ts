@@ -10,12 +10,12 @@ async function open(responseMs: number): Promise<{ w: TestWatch; clock: ManualCl
   return { w: await TestWatch.open({ clock, responseMs }), clock };
 }
 
-/** How many events each response brought. */
+/** Returns the number of events in each response. */
 function sizes(client: TestClient): number[] {
   return client.responses.map(({ events }) => events.length);
 }
 
-test("a change that comes alone is delivered at once, to however many watch it", async () => {
+test("an isolated change is delivered immediately to any number of watchers", async () => {
   const { w, clock } = await open(0.5);
   const client = w.client();
   for (let i = 0; i < 50; i++) {
@@ -28,7 +28,7 @@ test("a change that comes alone is delivered at once, to however many watch it",
   }
 });
 
-test("changes in quick succession come in one response, when the first is paid off", async () => {
+test("rapid changes are batched into one response once the debt is paid off", async () => {
   const { w, clock } = await open(4);
   const client = w.client();
   const one = client.watch("a");
@@ -50,7 +50,7 @@ test("changes in quick succession come in one response, when the first is paid o
   );
 });
 
-test("a rest is never longer than a tenth of a second", async () => {
+test("throttling never lasts longer than 100 ms", async () => {
   const { w, clock } = await open(1000);
   const client = w.client();
   client.watch("a");
@@ -63,7 +63,7 @@ test("a rest is never longer than a tenth of a second", async () => {
   }
 });
 
-test("a stream that was not served for a while does not wait for others", async () => {
+test("an idle stream is not throttled because of other streams", async () => {
   const { w } = await open(50);
   const busy = w.client();
   const quiet = w.client();
@@ -75,7 +75,7 @@ test("a stream that was not served for a while does not wait for others", async 
   assert.deepEqual([sizes(busy), sizes(quiet)], [[1], [1]]);
 });
 
-test("a progress notice comes after the changes that wait for the end of a rest", async () => {
+test("a progress notification follows the changes delayed by throttling", async () => {
   const { w, clock } = await open(10);
   const client = w.client();
   client.watch("a");
@@ -96,7 +96,7 @@ test("a progress notice comes after the changes that wait for the end of a rest"
   );
 });
 
-test("a progress notice comes although changes go on and the watchers are too many for one turn", async () => {
+test("a progress notification is sent despite continuous changes and too many watchers for one iteration", async () => {
   const { w, clock } = await open(0.5);
   const client = w.client();
   for (let i = 0; i < 600; i++) {
@@ -121,7 +121,7 @@ test("a progress notice comes although changes go on and the watchers are too ma
   assert.ok(behind.every(({ kv }) => kv!.modRevision > revision));
 });
 
-test("a stream that is full at the end of its rest goes on when it has room, and not before", async () => {
+test("a stream that is full when throttling ends resumes only once it has capacity", async () => {
   const { w, clock } = await open(10);
   const client = w.client(1);
   client.watch("a");
@@ -135,7 +135,7 @@ test("a stream that is full at the end of its rest goes on when it has room, and
   assert.deepEqual(client.described(), ["PUT a=1@2", "PUT a=2@3"]);
 });
 
-test("watchers that rested share the bytes of their events, whatever their stream", async () => {
+test("throttled watchers share encoded events across streams", async () => {
   const { w, clock } = await open(1);
   const seen: (Uint8Array | undefined)[] = [];
   for (let i = 0; i < 3; i++) {
@@ -167,7 +167,7 @@ const watchA = {
   fragment: false,
 };
 
-test("a revision that thousands watch reaches them over several turns, each once", async () => {
+test("a revision with thousands of watchers is delivered once to each, over several event-loop iterations", async () => {
   const w = await TestWatch.open();
   const clients = Array.from({ length: 3 }, () => w.client());
   for (let i = 0; i < 900; i++) {
@@ -190,7 +190,7 @@ test("a revision that thousands watch reaches them over several turns, each once
   assert.equal(w.watchable.counts.slowWatchers, 0);
 });
 
-test("the watchers of a closed stream go in slices, and get nothing meanwhile", async () => {
+test("the watchers of a closed stream are removed in slices and receive nothing meanwhile", async () => {
   const w = await TestWatch.open({ clock: hastyClock() });
   const client = w.client();
   const other = w.client();

@@ -1,20 +1,21 @@
 /**
- * Limits the rate of watch responses. Each response adds its cost in milliseconds to a debt, which passing time
- * pays off. While there is a debt, a stream that was served recently rests: it does not get changes as they
- * happen. When the debt is paid off, each of its watchers gets the missed changes in one response. So a single
- * change is delivered at once to all its watchers, and under load responses grow larger instead of more
- * numerous, because a response costs client and server several times as much as an event in it.
+ * Limits the rate of watch responses. Each response adds its cost in milliseconds to a debt that decreases in
+ * real time. While there is debt, a recently served stream is throttled and does not receive changes as they
+ * happen. Once the debt is paid off, each of its watchers receives the missed changes in one response. An
+ * isolated change is therefore delivered immediately, and under load responses get larger instead of more
+ * frequent. This matters because a response costs the client and the server several times as much as an event
+ * in it.
  */
 import type { Clock } from "../../env/env.ts";
 
 const RESPONSE_MS = 0.05;
 /** A smaller debt is not worth a timer. */
 const OWED_MS_MIN = 1;
-/** The longest rest. */
+/** The maximum throttling delay. */
 const OWED_MS_MAX = 100;
 
 export interface Resting {
-  /** Called when the rest is over. */
+  /** Called when throttling ends. */
   wake(): void;
 }
 
@@ -32,31 +33,31 @@ export class Pace {
     this.#nowMs = clock.monotonicMs();
   }
 
-  /** When `look` was last called. */
+  /** The time of the last `updateTime` call. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Looks at the clock: to be called before changes are handed out. */
+  /** Reads the clock and reduces the debt. Call this before delivering changes. */
   look(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#owedMs = Math.max(0, this.#owedMs - (nowMs - this.#nowMs));
     this.#nowMs = nowMs;
   }
 
-  /** To be called for each response sent. */
+  /** Call this for each response sent. */
   charge(): void {
     this.#owedMs = Math.min(this.#owedMs + this.#responseMs, OWED_MS_MAX);
   }
 
-  /** True if a stream that was last served at `servedAtMs` must rest. */
+  /** True if a stream that was last served at `servedAtMs` must be throttled. */
   mustRest(servedAtMs: number): boolean {
     return this.#owedMs > OWED_MS_MIN && this.#nowMs - servedAtMs < OWED_MS_MAX;
   }
 
   /**
-   * To be called once per rest. All streams wake together, so that their watchers are at the same revision and
-   * share encoded events.
+   * Call this once each time a stream becomes throttled. All streams wake together, so that their watchers
+   * are at the same revision and share encoded events.
    */
   rest(stream: Resting): void {
     this.#resting.push(stream);

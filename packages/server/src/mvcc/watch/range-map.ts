@@ -1,14 +1,17 @@
 import { IntervalTree } from "../../lib/interval-tree.ts";
 
-/** The keys from `start` to below `end`, or `start` alone. */
+/** The keys in [start, end), or only `start`. */
 export interface WatchedRange {
   readonly start: string;
-  /** Undefined for no upper bound, and where `isPoint`. */
+  /** Undefined if there is no upper bound or `isPoint` is set. */
   readonly end: string | undefined;
   readonly isPoint: boolean;
 }
 
-/** Maps ranges to values. Finding the ranges that hold a key takes time in proportion to those found. */
+/**
+ * Maps ranges to values. Finding the ranges that contain a key takes time proportional to the number of
+ * matches.
+ */
 export class RangeMap<V> {
   readonly #byKey = new Map<string, V>();
   readonly #byRange = new IntervalTree<V>();
@@ -33,7 +36,10 @@ export class RangeMap<V> {
     }
   }
 
-  /** Visits the values of all ranges that hold the key, in a fixed order. Nothing may change meanwhile. */
+  /**
+   * Visits the values of all ranges that contain the key, in a deterministic order. The map must not change
+   * meanwhile.
+   */
   visit(key: string, visit: (value: V) => void): void {
     const value = this.#byKey.get(key);
     if (value !== undefined) visit(value);

@@ -2,10 +2,10 @@ import type { Clock } from "../../env/env.ts";
 import { TurnSlicer } from "../turn.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** Watchers between looks at the clock. */
+/** Watchers removed between clock checks. */
 const STEP = 64;
 
-/** Removes the watchers of closed streams in slices, because there may be a hundred thousand of them. */
+/** Removes the watchers of closed streams in time slices, because there may be 100,000 of them. */
 export class Reaper {
   readonly #clock: Clock;
   readonly #remove: (watcher: Watcher) => void;
@@ -17,7 +17,7 @@ export class Reaper {
     this.#remove = remove;
   }
 
-  /** Begins in the next turn. The collection behind `watchers` must not grow any more. */
+  /** Starts removing in the next event-loop iteration. The underlying collection must not grow afterward. */
   take(watchers: Iterator<Watcher>): void {
     this.#waiting.push(watchers);
     this.#continueLater();
@@ -42,7 +42,7 @@ export class Reaper {
     if (this.#waiting.length > 0) this.#continueLater();
   }
 
-  /** False when there are no more. */
+  /** Returns false when the iterator is exhausted. */
   #step(watchers: Iterator<Watcher>): boolean {
     for (let i = 0; i < STEP; i++) {
       const next = watchers.next();

@@ -1,9 +1,9 @@
 /**
- * Watchers against a list of changes. Random writes, compactions, slow clients, progress requests, and
- * in the middle a follower that falls behind and gets a snapshot. Whatever happens, each watcher's
- * events are those of its range from its start on: ordered, unique, complete, whole revisions; or a
- * prefix of them and then a cancellation that names the compaction. A progress notice at R comes after
- * everything up to R.
+ * Checks watchers against a model (a plain list of changes) under random writes, compactions, slow clients,
+ * progress requests, and a follower that falls behind and receives a snapshot. Each watcher must receive the
+ * events of its range from its start revision: ordered, unique, complete and in whole revisions. Otherwise it
+ * must receive a prefix of them followed by a cancellation with the compact revision. A progress notification
+ * at R must follow all events up to R.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -100,7 +100,7 @@ interface WatcherRecord {
   readonly from: number;
   readonly prevKv: boolean;
   readonly filter: number;
-  /** Responses that the client had when it was created, and when it was cancelled. */
+  /** The client's response count when the watcher was created and when it was canceled. */
   readonly createdAt: number;
   cancelledAt: number | undefined;
 }
@@ -108,7 +108,7 @@ interface WatcherRecord {
 class Rig {
   readonly model = new MvccModel();
   readonly #w: TestWatch;
-  /** The leader's store: gets every write too, and goes on while the follower is cut off. */
+  /** The leader's store. It receives every write, including while the follower is partitioned. */
   readonly #leader: TestStore;
   readonly #clients: TestClient[];
   readonly #watchers: WatcherRecord[] = [];
@@ -270,7 +270,7 @@ class Rig {
     const actual = events.map((event, i) => {
       const text = describeEvent(event);
       const main = event.kv!.modRevision;
-      // The version before may be compacted by the time that the event is sent.
+      // The previous version may be compacted by the time the event is sent.
       const mayMiss = event.prevKv === undefined && main - 1 < this.model.compactRevision;
       return mayMiss && wanted[i]?.startsWith(`${text}<-`) ? wanted[i] : text;
     });
@@ -312,7 +312,7 @@ function mainOf(text: string): number {
   return Number(/@(\d+)/.exec(text)?.[1]);
 }
 
-/** Time goes on with every look at the clock, and timers are due when the loop comes round. */
+/** A clock that advances on every read, and whose timers fire in the next event-loop iteration. */
 function restlessClock(): Clock {
   const clock = hastyClock();
   return {
@@ -327,7 +327,7 @@ function restlessClock(): Clock {
   };
 }
 
-/** No revision is split over two responses, and revisions rise. */
+/** Checks that revisions increase and that none is split across responses. */
 function checkWhole(responses: readonly WatchResponse[]): void {
   let last = 0;
   for (const { events } of responses) {
@@ -337,12 +337,12 @@ function checkWhole(responses: readonly WatchResponse[]): void {
   }
 }
 
-test("whatever happens, watchers get all of it in order, or are told that they cannot", async () => {
+test("watchers receive all events in order or are canceled", async () => {
   const stepsArb = fc.array(stepArb, { maxLength: 40, size: "max" });
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom(0, 2000, 100_000),
-      // Cost of a response: never a rest, a rest now and then, a rest after every response.
+      // Response costs that cause throttling never, occasionally and after every response.
       fc.constantFrom(0, 6, 30),
       fc.tuple(stepsArb, stepsArb, stepsArb),
       async (windowBytesMax, responseMs, [before, cutOff, after]) => {

@@ -1,12 +1,12 @@
 /**
- * Responses with events, in wire form. A response consists of an encoded header and encoded events, and
- * watchers that get the same events one after the other share both. Watchers of different streams often have
- * the same id too, and then share the whole response.
+ * Encodes watch responses that carry events. A response consists of an encoded header and encoded events, and
+ * consecutive watchers that receive the same events share both. Watchers on different streams often have the
+ * same ID too, and then share the whole response.
  */
 import { type Event, ResponseHeader, type WatchResponse } from "@kvorum/proto";
 import type { Change } from "../change.ts";
 
-/** The parts of a header that are the member's own. */
+/** The member-specific header fields. */
 export interface HeaderFields {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -17,14 +17,14 @@ const HEADER_TAG = 0x0a;
 const WATCH_ID_TAG = 0x10;
 const FRAGMENT_TAG = 0x38;
 const EVENTS_TAG = 0x5a;
-/** Upper bounds: the bytes of tag and length of one part, and the bytes of the small fields. */
+/** Upper bounds on the size of one field's tag and length, and on the total size of the scalar fields. */
 const PART_OVERHEAD_BYTES = 6;
 const FIELDS_BYTES_MAX = 16;
-/** Bytes of responses kept to be shared. */
+/** Limit on the encoded responses cached for sharing. */
 const SHARED_BYTES_MAX = 1024 * 1024;
 const SHARED_ID_MAX = 1023;
 
-/** Events are decoded only on access, because a gRPC stream sends the wire form. */
+/** Events are decoded only on access, because a gRPC stream sends the encoded bytes. */
 export class EventsResponse implements WatchResponse {
   header: ResponseHeader | undefined;
   watchId: number;
@@ -55,8 +55,8 @@ export class EventsResponse implements WatchResponse {
 }
 
 /**
- * Encoded responses by watch id, for the low ids that streams assign. An array, because a Map with many changes
- * keeps its old tables in memory (see `Line`).
+ * Caches encoded responses by watch ID, for the low IDs that streams assign. It uses an array, because a Map
+ * with heavy churn retains its old tables (see `FifoQueue`).
  */
 class SharedBytes {
   readonly #byId: (Uint8Array | undefined)[] = [];
@@ -67,7 +67,7 @@ class SharedBytes {
     return this.#byId[id];
   }
 
-  /** Ignores ids out of range. The id must not have bytes yet. */
+  /** Ignores IDs that are out of range. The ID must not be cached yet. */
   add(id: number, bytes: Uint8Array): void {
     if (id < 0 || id > SHARED_ID_MAX) return;
     this.#byId[id] = bytes;
@@ -85,8 +85,8 @@ export class ResponseEncoder {
   #header: ResponseHeader = ResponseHeader.create();
   #headerBytes: Uint8Array = Buffer.alloc(0);
   /**
-   * The last response, the bytes of its events, and the encoded responses that differ from it only in the watch
-   * id.
+   * The last response, its encoded events, and the encoded responses that differ from it only in the watch
+   * ID.
    */
   #last: EventsResponse | undefined = undefined;
   #lastHeader: ResponseHeader | undefined = undefined;
@@ -98,7 +98,7 @@ export class ResponseEncoder {
     this.#headerFields = headerFields;
   }
 
-  /** Shared between responses: not to be changed. */
+  /** The result is shared between responses and must not be modified. */
   header(revision: number): ResponseHeader {
     const { clusterId, memberId, raftTerm } = this.#headerFields();
     if (this.#header.revision !== revision || this.#header.raftTerm !== raftTerm) {
@@ -108,7 +108,10 @@ export class ResponseEncoder {
     return this.#header;
   }
 
-  /** The response's bytes; its header is the one that `header` returned last. Shared: not to be changed. */
+  /**
+   * Encodes a response with the header that `header` returned last. The result is shared and must not be
+   * modified.
+   */
   encode(response: EventsResponse): Uint8Array {
     if (!this.#isLast(response)) {
       this.#lastBytes.clear();
@@ -155,7 +158,7 @@ export class ResponseEncoder {
   }
 }
 
-/** Bytes that a change takes in a response. */
+/** Returns an upper bound on a change's size in a response. */
 export function eventBytes(change: Change, withPrevious: boolean): number {
   return change.eventBytes(withPrevious) + PART_OVERHEAD_BYTES;
 }

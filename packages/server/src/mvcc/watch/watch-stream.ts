@@ -1,6 +1,6 @@
 /**
- * The watchers of one Watch RPC and the way to its client. Everything that the client gets from here
- * goes through one ordered sink, so a progress notification can never overtake an event.
+ * The watchers of one Watch RPC. All responses go through one ordered sink, so a progress notification can
+ * never overtake an event.
  */
 import {
   type WatchCreateRequest,
@@ -18,30 +18,30 @@ import { EventsResponse, eventBytes } from "./watch-response.ts";
 import { Watcher, type WatcherFilters, type WatcherSpec } from "./watcher.ts";
 
 const PROGRESS_WATCH_ID = -1;
-/** Watchers that one turn checks for periodic progress notices. */
+/** Watchers checked for periodic progress notifications per event-loop iteration. */
 const NOTICES_PER_TURN = 500;
 const WATCH_EVENTS_OVERHEAD_BYTES = 64;
 
-/** Takes the responses of one watch stream. */
+/** Receives the responses of one watch stream. */
 export interface WatchSink {
   /**
-   * Takes one response; `encoded`, when given, is its wire form and must not be changed. Returns false if the
-   * sink is full: no more events until `WatchStream.resume()`.
+   * Sends one response. `encoded`, if given, is its wire format and must not be modified. Returns false if
+   * the sink is full, in which case no more events are sent until `WatchStream.resume()`.
    */
   send(response: WatchResponse, encoded?: Uint8Array): boolean;
 }
 
-/** A watcher could not be created; the text is for the client's `cancel_reason`. */
+/** A watcher could not be created. The message is sent to the client as `cancel_reason`. */
 export class WatchCreateError extends Error {
   override readonly name = "WatchCreateError";
 }
 
 export class WatchStream implements Resting {
-  /** Watchers that wait for `resume`. */
+  /** The watchers that are waiting for `resume`. */
   readonly blocked: Line<Watcher> = new Line();
-  /** For the store: the time of the next periodic progress notices. */
+  /** When the next periodic progress notifications are due. Managed by the store. */
   progressDue: Due<WatchStream> | undefined = undefined;
-  /** Number of watchers that are not synced; `Watcher.moveTo` updates it. */
+  /** Number of unsynced watchers. Updated by `Watcher.moveTo`. */
   behind = 0;
   readonly #store: WatchableStore;
   readonly #sink: WatchSink;
@@ -50,7 +50,7 @@ export class WatchStream implements Resting {
   #isPaused = false;
   #isResting = false;
   #isClosed = false;
-  /** The last revision that `takesLive` was asked for. */
+  /** The last revision passed to `canSendLive`. */
   #askedRevision = 0;
   #servedAtMs = Number.NEGATIVE_INFINITY;
   #isProgressWanted = false;
@@ -65,7 +65,7 @@ export class WatchStream implements Resting {
     return this.#watchers.values();
   }
 
-  /** The sink is full. */
+  /** True if the sink is full. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
@@ -74,14 +74,14 @@ export class WatchStream implements Resting {
     return this.#isClosed;
   }
 
-  /** True if any watcher wants periodic progress notices. */
+  /** True if any watcher has requested periodic progress notifications. */
   get wantsProgress(): boolean {
     return this.#progressWatchers > 0;
   }
 
   /**
-   * Creates a watcher and returns its id; `onCreated` gets it before any event is sent. The caller has
-   * checked permissions. Throws `WatchCreateError`.
+   * Creates a watcher and returns its ID. `onCreated` receives the ID before any event is sent. The caller
+   * must have checked permissions. Throws `WatchCreateError`.
    */
   create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
     const spec = toWatcherSpec(request);
@@ -97,12 +97,12 @@ export class WatchStream implements Resting {
     return id;
   }
 
-  /** False when there is no such watcher. */
+  /** Returns false if there is no such watcher. */
   cancel(watchId: number): boolean {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined || this.#isClosed) return false;
     this.#forget(watcher);
-    // Deferred, so that the caller answers the cancellation before a waiting progress notice leaves.
+    // Deferred, so that the caller's cancel response precedes a pending progress notification.
     if (this.#isProgressWanted) {
       this.#store.defer(() => {
         this.trySendProgress();
@@ -112,16 +112,16 @@ export class WatchStream implements Resting {
   }
 
   /**
-   * Sends one notification with watch id −1. It says that all watchers of the stream have been sent everything
-   * up to its revision. If some watchers are behind, it is sent when all have caught up. A stream without
-   * watchers, or with one that begins in the future, gets none.
+   * Sends one progress notification with watch ID −1, which means that all watchers of the stream have been
+   * sent all events up to its revision. If some watchers are unsynced, it is sent once they catch up. Nothing
+   * is sent if the stream has no watchers or one of them starts at a future revision.
    */
   requestProgress(): void {
     this.#isProgressWanted = true;
     this.trySendProgress();
   }
 
-  /** The sink has room again. */
+  /** Call this when the sink has capacity again. */
   resume(): void {
     if (this.#isPaused) {
       this.#isPaused = false;
@@ -129,16 +129,16 @@ export class WatchStream implements Resting {
     }
   }
 
-  /** For `Pace`: the rest is over. */
+  /** Called by `WatchThrottle` when throttling ends. */
   wake(): void {
     this.#isResting = false;
     this.#goOn();
   }
 
   /**
-   * For the store: true if changes can be sent as they happen. A rest begins at most once per revision, and
-   * never while a progress notice is due: with many watchers some would always be behind, and the notice would
-   * never leave.
+   * Called by the store. True if changes can be sent as they happen. Throttling starts at most once per
+   * revision and never while a progress request is pending: with many watchers some would always be unsynced,
+   * and the notification would never be sent.
    */
   takesLive(revision: number): boolean {
     const { pace } = this.#store;
@@ -153,7 +153,7 @@ export class WatchStream implements Resting {
     return !this.#isPaused && !this.#isResting;
   }
 
-  /** Ends all watchers; nothing is sent any more. Idempotent. */
+  /** Removes all watchers and stops sending. Idempotent. */
   close(): void {
     if (this.#isClosed) return;
     this.#progressWatchers = 0;
@@ -161,7 +161,10 @@ export class WatchStream implements Resting {
     this.#store.removeStream(this);
   }
 
-  /** For the store: sends changes at or above the watcher's next revision. The stream must not be paused. */
+  /**
+   * Called by the store to send changes at or above the watcher's next revision. The stream must not be
+   * paused.
+   */
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void {
     watcher.wasActive = true;
     const { fragmentBytes } = this.#store;
@@ -175,17 +178,17 @@ export class WatchStream implements Resting {
     if (start === 0) this.#sendPart(watcher, revision, changes, false);
   }
 
-  /** For the store: cancels a watcher whose next revision is compacted. The stream must not be paused. */
+  /** Called by the store to cancel a watcher whose next revision is compacted. The stream must not be paused. */
   sendCompacted(watcher: Watcher, compactRevision: number): void {
     this.#sendEnd(watcher, { compactRevision });
   }
 
-  /** For the store: cancels a watcher whose next change is damaged. The stream must not be paused. */
+  /** Called by the store to cancel a watcher whose next change is corrupt. The stream must not be paused. */
   sendDamaged(watcher: Watcher, damage: DamagedRecordError): void {
     this.#sendEnd(watcher, { cancelReason: damage.toRpcString() });
   }
 
-  /** Answers a progress request if all watchers are synced by now. */
+  /** Responds to a pending progress request if all watchers are synced. */
   trySendProgress(): void {
     const canSend = this.behind === 0 && !this.#isPaused && !this.#isClosed;
     if (!this.#isProgressWanted || !canSend) return;
@@ -197,8 +200,8 @@ export class WatchStream implements Resting {
   }
 
   /**
-   * Sends the periodic notification to each watcher that wants it and got no event since the last one. Many
-   * watchers take several turns.
+   * Sends a periodic progress notification to each watcher that requested it and has received no event since
+   * the last one. With many watchers this spans several event-loop iterations.
    */
   notifyProgress(watchers: Iterator<Watcher> = this.#watchers.values()): void {
     for (let i = 0; i < NOTICES_PER_TURN; i++) {
@@ -240,7 +243,7 @@ export class WatchStream implements Resting {
       return this.#nextId++;
     }
     if (!Number.isSafeInteger(wanted)) {
-      throw new WatchCreateError("kvorum: a watch ID must lie between -2^53 and 2^53");
+      throw new WatchCreateError("kvorum: a watch ID must be between -2^53 and 2^53");
     }
     if (this.#watchers.has(wanted)) {
       throw new WatchCreateError("mvcc: duplicate watch ID provided on the WatchStream");
@@ -286,7 +289,7 @@ export class WatchStream implements Resting {
   }
 }
 
-/** An empty key stands for `\0`, the smallest key: the client wants every key from the first on. */
+/** An empty key is treated as `\0`, the smallest key. */
 function toWatcherSpec(request: WatchCreateRequest): WatcherSpec {
   const { rangeEnd, startRevision } = request;
   if (startRevision < 0) {
@@ -316,7 +319,7 @@ function toFilters(types: readonly number[]): WatcherFilters | undefined {
   };
 }
 
-/** The end of a fragment that begins at `start`: at least one event. */
+/** Returns the end of the fragment that starts at `start`. A fragment has at least one event. */
 function fragmentEnd(
   changes: readonly Change[],
   start: number,
