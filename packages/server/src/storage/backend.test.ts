@@ -58,7 +58,7 @@ async function collect(iterator: BucketIterator): Promise<string[]> {
   }
 }
 
-test("reads see what was noted, before, during and after its checkpoint", async () => {
+test("reads see a write before, during and after its checkpoint", async () => {
   const { backend } = await setUp();
   const expectAll = async (): Promise<void> => {
     assert.equal(text(backend.get(lease, bytes("a"))), "2");
@@ -90,7 +90,7 @@ test("reads see what was noted, before, during and after its checkpoint", async 
   await backend.close();
 });
 
-test("packed entries share records, which no later checkpoint touches", async () => {
+test("packed entries share values, which later checkpoints do not modify", async () => {
   const { backend } = await setUp();
   const pack = (key: string, entry: string): void =>
     backend.pack(keyMeta, bytes(key), bytes(entry));
@@ -112,7 +112,7 @@ test("packed entries share records, which no later checkpoint touches", async ()
   await backend.close();
 });
 
-test("iteration honours its range within the bucket", async () => {
+test("iteration honors its range within the bucket", async () => {
   const { backend } = await setUp();
   for (const key of ["a", "b", "c"]) {
     backend.put(members, bytes(key), bytes(key));
@@ -128,7 +128,7 @@ test("iteration honours its range within the bucket", async () => {
   await backend.close();
 });
 
-test("the applied state is stored with the changes it stands for", async () => {
+test("the applied state is stored atomically with its changes", async () => {
   const { memory, backend } = await setUp();
   assert.equal(backend.loadApplied(), undefined);
   backend.put(lease, bytes("a"), bytes("1"));
@@ -145,7 +145,7 @@ test("the applied state is stored with the changes it stands for", async () => {
   await again.backend.close();
 });
 
-test("checkpoints asked for during one share the next, and take what is pending then", async () => {
+test("checkpoints requested during another one share the next checkpoint, which includes all pending changes", async () => {
   const { backend } = await setUp();
   const durable: number[] = [];
   let index = 1;
@@ -166,7 +166,7 @@ test("checkpoints asked for during one share the next, and take what is pending 
   await backend.close();
 });
 
-test("a frozen view is exactly its checkpoint, whatever is asked for at the same time", async () => {
+test("a frozen view shows exactly its checkpoint despite concurrent requests", async () => {
   const { backend } = await setUp();
   let index = 0;
   const step = (): void => {
@@ -213,7 +213,7 @@ test("a failed write poisons the backend and is reported once", async () => {
   await backend.close();
 });
 
-test("a changed value is noticed by every way of reading", async () => {
+test("every read path detects a corrupt value", async () => {
   const { backend, engine } = await setUp();
   backend.put(lease, bytes("k1"), bytes("value"));
   await backend.checkpoint(appliedAt(1));
@@ -230,7 +230,7 @@ test("a changed value is noticed by every way of reading", async () => {
   await backend.close();
 });
 
-test("a value moved to another key, or cut short, is noticed", async () => {
+test("a value that is truncated or moved to another key is detected", async () => {
   const { backend, engine } = await setUp();
   backend.put(lease, bytes("k1"), bytes("value"));
   await backend.checkpoint(appliedAt(1));
@@ -244,7 +244,7 @@ test("a value moved to another key, or cut short, is noticed", async () => {
   await backend.close();
 });
 
-test("a store in which a durable checkpoint is missing is refused", async () => {
+test("a store that is missing a durable checkpoint is rejected", async () => {
   const { memory, backend, engine } = await setUp();
   for (let index = 1; index <= 5; index++) {
     await backend.checkpoint(appliedAt(index));
@@ -257,7 +257,7 @@ test("a store in which a durable checkpoint is missing is refused", async () => 
   await assert.rejects(open(memory), { name: "CorruptionError" });
 });
 
-test("after any crash the store is exactly at a checkpoint, never before a durable one", async () => {
+test("after any crash the store is exactly at a checkpoint, and no durable checkpoint is lost", async () => {
   for (let seed = 0; seed < 60; seed++) {
     const prng = new Prng(seed);
     const { memory, backend } = await setUp();
@@ -341,7 +341,7 @@ test("random changes and reads agree with a plain map", async () => {
   await backend.close();
 });
 
-test("checkpoints and views that wait for the same one follow each other, one by one", async () => {
+test("checkpoints and views queued behind the same checkpoint run one at a time", async () => {
   const { backend } = await setUp();
   const noted: number[] = [];
   const checkAll = (): void => {
@@ -368,7 +368,7 @@ test("checkpoints and views that wait for the same one follow each other, one by
   await backend.close();
 });
 
-test("closing waits for earlier checkpoints, and refuses later ones", async () => {
+test("close waits for earlier checkpoints and rejects later ones", async () => {
   const { backend } = await setUp();
   const first = backend.checkpoint(appliedAt(1));
   const view = backend.frozenView(appliedAt(2)).then((opened) => opened.close());

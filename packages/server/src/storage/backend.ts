@@ -1,4 +1,4 @@
-/** The contract of the write-behind store under the applied state machine. */
+/** The interface of the write-behind store that persists the state machine. */
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
@@ -12,27 +12,28 @@ export interface AppliedState {
   readonly confState: Uint8Array;
 }
 
-/** Returns the applied state; called in the same turn in which pending changes are frozen. */
+/** Returns the applied state. It is called synchronously when the pending changes are frozen. */
 export type AppliedSource = () => AppliedState;
 
 export interface BucketIterator {
-  /** The next entries (keys without the bucket byte), at most `maxItems`; empty at the end. */
+  /** Returns up to `maxItems` entries, with keys stripped of the bucket byte; empty at the end. */
   next(maxItems: number): Promise<readonly EngineEntry[]>;
   close(): Promise<void>;
 }
 
-/** The records of bucket `keyValue`, in order. */
+/** Scans the records of the `keyValue` bucket in order. */
 export interface RecordWalk {
   /**
-   * Reads the next records, about a millisecond of work, when `take` has returned all earlier ones; false at
-   * the end.
+   * Buffers the next records, which is about a millisecond of work. Call it once `take` has returned all
+   * earlier ones. Resolves to false at the end.
    */
   read(): Promise<boolean>;
   /**
-   * The next record that was read. Damaged ones are left out; bucket key-meta tells which records must exist.
+   * Returns the next buffered record. Corrupt records are skipped; the key-meta bucket lists those that must
+   * exist.
    */
   take(): EntrySlice | undefined;
-  /** True if damaged records were left out so far. */
+  /** True if any corrupt record has been skipped. */
   readonly hasDamaged: boolean;
   close(): Promise<void>;
 }
@@ -45,104 +46,110 @@ export interface BucketSpan extends KeyRange {
 export interface BucketRange extends KeyRange {
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
-  /** A value that does not match its checksum is returned as an empty one. Not allowed for `keyValue`. */
+  /** Returns an empty value on a checksum mismatch instead of throwing. Not allowed for `keyValue`. */
   readonly damagedAsEmpty?: boolean;
 }
 
-/** A durable state of the whole store, unaffected by later writes. The caller must close it. */
+/** A durable snapshot of the whole store, unaffected by later writes. The caller must close it. */
 export interface FrozenView {
   readonly applied: AppliedState;
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
-  /** Walks a bucket; bucket `keyValue` only from its first record to an optional upper bound. */
+  /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
-  /** Walks bucket `keyValue`. With a bound, some records beyond it may follow. */
+  /** Scans the `keyValue` bucket. Some records beyond `below` may also be returned. */
   records(below?: Uint8Array): RecordWalk;
   close(): Promise<void>;
 }
 
 /**
- * Owners keep their state in memory and note every change here synchronously while applying. The member calls
- * `checkpoint` regularly, and only that makes changes durable. After a crash the store is exactly at its last
- * durable checkpoint, and the log above it is applied again.
+ * Bucket owners keep their state in memory and record every change here synchronously during apply. Changes
+ * become durable only through `checkpoint`, which the member calls periodically. After a crash the store is
+ * exactly at its last durable checkpoint, and later log entries are replayed.
  *
- * Keys and values passed in must not change afterwards. A stored value that fails its checksum throws
- * `CorruptionError`. Bucket `keyValue` is different: a damaged record reads as missing and affects no other,
- * because its owner knows that it must exist, and whose it is.
+ * Keys and values must not be modified after they are passed in. Reading a value that fails its checksum
+ * throws `CorruptionError`. The `keyValue` bucket is the exception: a corrupt record reads as missing and
+ * affects no others, because the owner knows that it must exist and which key it belongs to.
  */
 export interface Backend {
-  /** Notes a change; a later one on the same key replaces it. */
+  /** Buffers a write. A later write to the same key replaces it. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
   delete(bucket: Bucket, key: Uint8Array): void;
   /**
-   * Adds a record to bucket `keyValue`, which takes records in no other way. Its key must be above all keys
-   * that the bucket has ever held. Records lie together in blocks, which only `delete` changes. Copies key and
-   * value.
+   * Appends a record to the `keyValue` bucket, which is the only way to add one. The key must be greater than
+   * every key that the bucket has ever held. Records are packed into blocks, which only `delete` modifies.
+   * Copies the key and value.
    */
   append(key: Uint8Array, value: Uint8Array): void;
   /**
-   * Adds one of many small entries with rising keys. Consecutive entries are joined into one value of some
-   * kilobytes under the key of the first, and nothing marks where one ends. Copies `entry`, and never changes a
-   * value that a checkpoint holds.
+   * Appends one of many small entries with increasing keys. Consecutive entries are concatenated, without
+   * delimiters, into one value of a few kilobytes under the first entry's key. Copies `entry`, and never
+   * modifies a checkpointed value.
    */
   pack(bucket: Bucket, key: Uint8Array, entry: Uint8Array): void;
 
-  /** Reads your own writes. Synchronous: a few microseconds when it must ask the engine. */
+  /** Reads a value, including pending writes. Synchronous; an engine read takes a few microseconds. */
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
   /**
-   * Like `get`, for many keys at once off the event loop, with the state at the time of the call. The values are
-   * views of larger memory: copy those that you keep. With `memory` long reads of bucket `keyValue` cost less,
-   * and no value may be used after its release.
+   * Like `get`, but reads many keys off the event loop, as of the time of the call. The values are views into
+   * larger buffers, so copy any that you retain. Passing `memory` makes large `keyValue` reads cheaper; the
+   * values are then valid only until it is released.
    */
   getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]>;
-  /** Walks a bucket as of now. Allowed only while nothing is pending or being written: at load. */
+  /**
+   * Iterates over a bucket's current contents. Allowed only while no writes are pending or in flight, as
+   * during loading.
+   */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
 
   /**
-   * Approximate bytes noted and not yet durable, including those being written. A deleted record counts with
-   * its whole block, because a checkpoint reads and rewrites the block.
+   * Approximate bytes that are not durable yet, including those being written. A deleted record counts as its
+   * whole block, because a checkpoint reads and rewrites that block.
    */
   readonly pendingBytes: number;
-  /** The part of `pendingBytes` that `append` and `pack` have added. */
+  /** The part of `pendingBytes` that comes from `append` and `pack`. */
   readonly pendingAppendedBytes: number;
   /** Approximate bytes that checkpoints have written since the backend was opened. */
   readonly writtenBytes: number;
-  /** The part of `writtenBytes` that `append` and `pack` have added, exactly as it is stored. */
+  /** The part of `writtenBytes` that comes from `append` and `pack`, in exact stored bytes. */
   readonly appendedBytes: number;
-  /** Whether a checkpoint is being written. */
+  /** True while a checkpoint is being written. */
   readonly checkpointing: boolean;
   /**
-   * Writes all pending changes, with the applied state, as one atomic durable batch. If a checkpoint is being
-   * written, waits for it and then writes the changes pending at that time; all callers that wait share one
-   * checkpoint. Rejects if the backend has failed or fails now.
+   * Durably writes all pending changes and the applied state as one atomic batch. If a checkpoint is in
+   * progress, waits for it and then writes whatever is pending, in one checkpoint shared by all waiting
+   * callers. Rejects if the write fails or the backend has already failed.
    */
   checkpoint(applied: AppliedSource): Promise<void>;
   /** Writes a checkpoint, and returns a view of exactly that checkpoint. */
   frozenView(applied: AppliedSource): Promise<FrozenView>;
-  /** Called after each checkpoint is durable: log entries up to `applied.index` are no longer needed. */
+  /** Registers a callback for each durable checkpoint. Log entries up to `applied.index` are then obsolete. */
   onDurable(callback: (applied: AppliedState) => void): void;
-  /** Called once, at the first failed engine write. The process must end; nothing will be written. */
+  /**
+   * Registers a callback for the first failed engine write. No further writes happen, and the process must
+   * exit.
+   */
   onFatal(callback: (error: Error) => void): void;
 
   /** The applied state of the last durable checkpoint; `undefined` in a new store. */
   loadApplied(): AppliedState | undefined;
   /** Number of the last durable checkpoint, 0 in a new store. It identifies the store's content. */
   readonly checkpointNumber: number;
-  /** Reclaims disk space of deleted data, in one span or everywhere. */
+  /** Reclaims the disk space of deleted data, in one span or in the whole store. */
   defragment(span?: BucketSpan): Promise<void>;
   sizeBytes(): Promise<number>;
-  /** Approximate bytes of a span on disk as of the last `flush`, garbage included. */
+  /** Approximate on-disk size of a span as of the last `flush`, including garbage. */
   spanBytes(span: BucketSpan): Promise<number>;
-  /** See `Engine` for these six. */
+  /** The next six members are documented in `Engine`. */
   snapshotsClosed(): Promise<void>;
   expunge(): Promise<void>;
   obsoleteFiles(): Promise<string[]>;
   flush(): Promise<void>;
   readonly needsReopen: boolean;
   reopen(): Promise<void>;
-  /** Waits for a running checkpoint, drops what is pending, closes the engine. */
+  /** Waits for a running checkpoint, discards pending changes and closes the engine. */
   close(): Promise<void>;
 }

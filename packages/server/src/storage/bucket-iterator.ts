@@ -5,7 +5,7 @@ import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
 import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyRange } from "./engine.ts";
 
-/** The engine key of a bucket's key. */
+/** Prefixes a key with its bucket. */
 export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
   const result = Buffer.allocUnsafe(key.length + 1);
   result[0] = bucket;
@@ -13,7 +13,7 @@ export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
   return result;
 }
 
-/** The engine keys of a span. */
+/** Returns the engine key range of a span. */
 export function engineRange({ bucket, gte, lt }: BucketSpan): KeyRange {
   return {
     gte: gte === undefined ? Uint8Array.of(bucket) : engineKey(bucket, gte),
@@ -21,7 +21,7 @@ export function engineRange({ bucket, gte, lt }: BucketSpan): KeyRange {
   };
 }
 
-/** Walks a bucket of the engine: removes prefixes and verifies checksums. */
+/** Iterates over a bucket in the engine, stripping key prefixes and verifying checksums. */
 class EngineBucketIterator implements BucketIterator {
   readonly #inner: EngineIterator;
   readonly #range: BucketRange;
@@ -49,7 +49,7 @@ class EngineBucketIterator implements BucketIterator {
   }
 }
 
-/** Walks bucket key-value like any other bucket. */
+/** Adapts the key-value bucket to the ordinary iterator interface. */
 class RecordIterator implements BucketIterator {
   readonly #walk: RecordWalk;
   readonly #below: Uint8Array | undefined;
@@ -64,7 +64,7 @@ class RecordIterator implements BucketIterator {
     do {
       for (let record = this.#walk.take(); record !== undefined; record = this.#walk.take()) {
         const { key, value } = record;
-        // The last block may go beyond the bound.
+        // The last block may extend beyond the bound.
         if (this.#below !== undefined && Buffer.compare(key, this.#below) >= 0) return entries;
         entries.push([key, value]);
         if (entries.length === maxItems) return entries;
@@ -85,7 +85,7 @@ export function iterateBucket(
   snapshot?: EngineSnapshot,
 ): BucketIterator {
   if (bucket === buckets.keyValue) {
-    assert(isUpTo(range), "records are walked whole and from the first on");
+    assert(isUpTo(range), "record iteration supports only an upper bound");
     return new RecordIterator(walkRecords(engine, range.lt, snapshot), range.lt);
   }
   const inner = engine.iterate({
@@ -97,7 +97,7 @@ export function iterateBucket(
   return new EngineBucketIterator(inner, range);
 }
 
-/** Walks the blocks whose first keys are below `below`, or all. */
+/** Scans the blocks whose first key is below `below`, or all blocks if it is undefined. */
 export function walkRecords(
   engine: Engine,
   below: Uint8Array | undefined,
@@ -118,7 +118,7 @@ function isUpTo({ gte, reverse, keysOnly }: BucketRange): boolean {
   return gte === undefined && reverse !== true && keysOnly !== true;
 }
 
-/** For calls that need an engine without pending changes. */
+/** Fails a call that requires a backend without pending changes. */
 export function failPending(pendingBytes: number): never {
-  return fail(`a bucket is walked while ${pendingBytes} bytes are pending`);
+  return fail(`a bucket is iterated while ${pendingBytes} bytes are pending`);
 }

@@ -1,11 +1,11 @@
 /**
- * The buckets of the store: a one-byte prefix of every engine key. Numbers are part of the on-disk
- * format: never reuse or renumber one.
+ * The store's buckets. The bucket number is the first byte of every engine key. The numbers are part of the
+ * on-disk format, so never reuse or change one.
  */
 export const buckets = {
-  /** The backend's own records: the applied state and the checkpoints' numbers. */
+  /** The backend's own records: the applied state and checkpoint numbers. */
   backend: 1,
-  /** MVCC: revision → metadata of the versions from that revision on, without values, packed. */
+  /** MVCC: revision → a packed page of version metadata, without values, starting at that revision. */
   keyMeta: 2,
   /** MVCC: scheduled and finished compaction, current revision. */
   meta: 4,
@@ -18,9 +18,9 @@ export const buckets = {
   auth: 10,
   authUsers: 11,
   authRoles: 12,
-  /** MVCC: revision → the value of a key's version, many to a block (see `record-block.ts`). */
+  /** MVCC: revision → the record of a key's version, packed into blocks (see `record-block.ts`). */
   keyValue: 13,
-  /** The keys of those blocks. */
+  /** The directory of the `keyValue` blocks' keys. */
   keyValueBlocks: 14,
 } as const;
 
@@ -28,20 +28,19 @@ export type BucketName = keyof typeof buckets;
 export type Bucket = (typeof buckets)[BucketName];
 
 /**
- * Entries of bucket `meta` that say who made the revisions. They are the only ones there whose loss harms nothing but the
- * history.
+ * The key prefix of revision metadata in the `meta` bucket. These are the only entries in that bucket whose
+ * loss affects nothing but the history.
  */
 export const originsPrefix: Uint8Array = Buffer.from("origins/");
 
-/** The bucket in which older builds kept each value as an entry of its own. */
+/** The bucket in which older builds stored each value as a separate entry. */
 export const formerKeyValue = 3;
 
-/** True for buckets that the backend itself writes in order to store the others. */
+/** True for the buckets that the backend uses internally. */
 export function isOfBackend(bucket: number): boolean {
   return bucket === buckets.backend || bucket === buckets.keyValueBlocks;
 }
 
-/** One above the highest bucket number. */
 export const bucketsEnd = 15;
 
 const names: readonly (BucketName | undefined)[] = namesByNumber();
@@ -54,12 +53,11 @@ function namesByNumber(): (BucketName | undefined)[] {
   return result;
 }
 
-/** Whether it is the number of a bucket. */
 export function isBucket(bucket: number): bucket is Bucket {
   return names[bucket] !== undefined;
 }
 
-/** The name of a bucket for messages; `unknown` for any other number. */
+/** Returns a bucket's name for messages, or `unknown` for an invalid number. */
 export function bucketName(bucket: number): string {
   return names[bucket] ?? "unknown";
 }

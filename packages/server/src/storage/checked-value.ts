@@ -1,6 +1,6 @@
 /**
- * Every stored value ends with a CRC-32C over its engine key and itself, because the engine does not notice
- * flipped bits in its tables. The checksum also detects an intact value under a wrong key.
+ * Every stored value ends with a CRC-32C of its engine key and its content, because the engine does not
+ * detect bit flips in its tables. The checksum also detects an intact value under the wrong key.
  */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -9,7 +9,7 @@ import { bucketName } from "./buckets.ts";
 
 export const CHECKSUM_BYTES = 4;
 
-/** The value as it is stored under the engine key `key`. */
+/** Appends the checksum to a value that will be stored under the engine key `key`. */
 export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
   const sealed = Buffer.allocUnsafe(value.length + CHECKSUM_BYTES);
   sealed.set(value);
@@ -17,13 +17,13 @@ export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
   return sealed;
 }
 
-/** True if `sealed` is a value that `sealValue` has made for `key`. */
+/** True if `sealed` has a valid checksum for `key`. */
 export function isSealed(key: Uint8Array, sealed: Uint8Array): boolean {
   const length = sealed.length - CHECKSUM_BYTES;
   return length >= 0 && crc32c(sealed, crc32c(key), 0, length) === getUint32(sealed, length);
 }
 
-/** The value within the sealed bytes stored under `key`, without copying. Throws `CorruptionError`. */
+/** Verifies and strips the checksum, without copying. Throws `CorruptionError`. */
 export function unsealValue(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   if (!isSealed(key, sealed)) {
     const hex = Buffer.from(key.subarray(1)).toString("hex");

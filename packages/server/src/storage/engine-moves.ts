@@ -1,6 +1,7 @@
 /**
- * Moves an engine to another directory in order to reopen it, after a full disk or for a new manifest. Its files must not
- * change while the former engine serves reads (see `lasting-engine.ts`).
+ * Reopens an engine in another directory, after a full disk or to get a new manifest. A new directory is
+ * needed because the old engine's files must not change while it still serves reads (see
+ * `reopening-engine.ts`).
  */
 import type { DiskRoom } from "../env/disk-room.ts";
 import type { Clock } from "../env/env.ts";
@@ -26,7 +27,7 @@ export interface EngineMovesOptions {
   readonly room: DiskRoom;
 }
 
-/** The former engine may go on with a compaction for a moment, so that its files change. */
+/** The old engine may briefly continue a compaction, which changes its files. */
 const ATTEMPTS = 20;
 const PAUSE_MS = 100;
 
@@ -37,7 +38,7 @@ export class EngineMoves {
     this.#options = options;
   }
 
-  /** The engine, which outlives a full disk from now on. */
+  /** Wraps the engine so that it recovers from a full disk. */
   lasting(engine: Engine, place: Place): Engine {
     const { room } = this.#options;
     const standing = (): Standing => place.standing;

@@ -1,4 +1,7 @@
-/** Reads data that a backend has written: checks each value's checksum, and gives views of one checkpoint. */
+/**
+ * Reads data written by a backend, verifying each value's checksum, and provides views of a single
+ * checkpoint.
+ */
 import { assert } from "../lib/assert.ts";
 import type {
   AppliedState,
@@ -13,7 +16,7 @@ import { unsealValue } from "./checked-value.ts";
 import type { Engine, EngineSnapshot } from "./engine.ts";
 import { appliedKey, decodeApplied, type StoredApplied } from "./write-behind/applied-record.ts";
 
-/** Reads a value and checks its checksum. Throws `CorruptionError`. */
+/** Reads a value and verifies its checksum. Throws `CorruptionError`. */
 export function getChecked(
   engine: Engine,
   bucket: Bucket,
@@ -25,15 +28,15 @@ export function getChecked(
   return sealed === undefined ? undefined : unsealValue(stored, sealed);
 }
 
-/** The last durable checkpoint; undefined in a new store. Throws `CorruptionError`. */
+/** Loads the last durable checkpoint, or undefined in a new store. Throws `CorruptionError`. */
 export function loadStored(engine: Engine, snapshot?: EngineSnapshot): StoredApplied | undefined {
   const stored = getChecked(engine, buckets.backend, appliedKey, snapshot);
   return stored === undefined ? undefined : decodeApplied(stored);
 }
 
 /**
- * The engine's state at its last durable checkpoint; there must be one. Batches are atomic and contain their
- * applied state, so that a view is consistent whenever it is taken.
+ * A view of the engine at its last durable checkpoint, which must exist. Batches are atomic and include their
+ * applied state, so a view is consistent no matter when it is taken.
  */
 export class EngineView implements FrozenView {
   readonly #engine: Engine;
@@ -51,7 +54,7 @@ export class EngineView implements FrozenView {
   }
 
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
-    assert(bucket !== buckets.keyValue, "the records of a view can only be walked");
+    assert(bucket !== buckets.keyValue, "the records of a view can only be scanned");
     return getChecked(this.#engine, bucket, key, this.#snapshot);
   }
 

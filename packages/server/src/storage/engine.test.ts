@@ -25,7 +25,7 @@ engineConformance("classic-level", async () => {
   return { open, directory, cleanUp: () => rm(directory, { recursive: true }) };
 });
 
-test("joined batches are one, in whatever order it is read", () => {
+test("concatenated batches read as one, in any access order", () => {
   const parts = [["a"], [], ["b", "c"], []].map((keys) => {
     const batch = new ListBatch();
     for (const key of keys) batch.put(Buffer.from(key), Buffer.from(`value of ${key}`));
@@ -47,7 +47,7 @@ test("joined batches are one, in whatever order it is read", () => {
   }
 });
 
-test("LevelDB keeps no diary, which would only grow", async () => {
+test("LevelDB writes no info log, which would grow without bound", async () => {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-diary-"));
   for (let start = 0; start < 2; start++) {
     const engine = await classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() })(
@@ -64,7 +64,7 @@ test("LevelDB keeps no diary, which would only grow", async () => {
   await rm(directory, { recursive: true });
 });
 
-test("a write that succeeded stays so when the directory cannot be read then", async () => {
+test("a successful write is not failed by an unreadable directory", async () => {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-unread-"));
   const disk = new NodeFileSystem();
   let reads = 0;
@@ -92,7 +92,7 @@ test("a write that succeeded stays so when the directory cannot be read then", a
   await rm(directory, { recursive: true });
 });
 
-test("a compaction frees what was deleted, however much LevelDB makes a table of at once", async () => {
+test("a compaction frees deleted data regardless of how much LevelDB flushes into one table", async () => {
   for (const mebibytes of [1, 12]) {
     const directory = await mkdtemp(join(tmpdir(), "kvorum-compact-"));
     const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });

@@ -1,34 +1,34 @@
 /**
- * The contract of a storage engine: an ordered map of byte strings with atomic durable batches and
- * frozen views. Small enough that LevelDB, RocksDB and a plain memory map all serve it;
- * `engine-conformance.ts` is the suite every implementation must pass.
+ * The storage engine interface: an ordered map of byte strings with atomic durable batches and snapshots. It
+ * is small enough for LevelDB, RocksDB or an in-memory map to implement. Every implementation must pass
+ * `engine-conformance.ts`.
  *
- * Keys are compared as unsigned bytes and are never empty. The engine is dumb: it knows neither
- * buckets nor checksums (see `backend.ts` and `checked-value.ts`).
+ * Keys are compared as unsigned bytes and are never empty. The engine has no notion of buckets or checksums
+ * (see `backend.ts` and `checked-value.ts`).
  */
 
 import type { SlabArena } from "../lib/slab-arena.ts";
 
-/** A half-open key range. A missing bound is open. */
+/** A half-open key range. A missing bound means unbounded. */
 export interface KeyRange {
   readonly gte?: Uint8Array | undefined;
   readonly lt?: Uint8Array | undefined;
 }
 
 export interface IterateOptions extends KeyRange {
-  /** From the last key of the range to the first. */
+  /** Iterates in descending key order. */
   readonly reverse?: boolean;
-  /** Values are not read; each value of the result is empty. */
+  /** Skips reading values and returns empty ones. */
   readonly keysOnly?: boolean;
-  /** Keys are not read; each key of the result is empty. */
+  /** Skips reading keys and returns empty ones. */
   readonly valuesOnly?: boolean;
-  /** The view to walk; without it, the state at the time of the call. */
+  /** The snapshot to read. Defaults to the state at the time of the call. */
   readonly snapshot?: EngineSnapshot;
 }
 
-/** A frozen view. Pins old data until closed, so close it. */
+/** A point-in-time view. It pins old data until it is closed. */
 export interface EngineSnapshot {
-  /** Idempotent. Iterators that walk the view must be closed before. */
+  /** Idempotent. Iterators on the snapshot must be closed first. */
   close(): Promise<void>;
 }
 
@@ -36,23 +36,23 @@ export type EngineEntry = readonly [key: Uint8Array, value: Uint8Array];
 
 export interface EngineIterator {
   /**
-   * The next entries in order, at most `maxItems` (fewer also when the engine's read-ahead buffer is
-   * full); an empty array means the end. One call at a time.
+   * Returns up to `maxItems` entries in order, or fewer if the engine's read-ahead buffer fills up. An empty
+   * array means the end. Calls must not overlap.
    */
   next(maxItems: number): Promise<readonly EngineEntry[]>;
   /** Idempotent. */
   close(): Promise<void>;
 }
 
-/** Changes that are written as one, in order: a later one of the same key wins. */
+/** An ordered list of writes that are applied atomically. The last write to a key wins. */
 export interface EngineBatch {
   readonly size: number;
   keyAt(at: number): Uint8Array;
-  /** `undefined` deletes. */
+  /** Returns undefined for a delete. */
   valueAt(at: number): Uint8Array | undefined;
 }
 
-/** A batch that is put together change by change. */
+/** A batch that is built one write at a time. */
 export class ListBatch implements EngineBatch {
   readonly #keys: Uint8Array[] = [];
   readonly #values: (Uint8Array | undefined)[] = [];
@@ -80,15 +80,15 @@ export class ListBatch implements EngineBatch {
   }
 }
 
-/** Joins batches into one. Finding a change is fast if changes are asked for in order. */
+/** Concatenates batches. Access is fast when it is sequential. */
 export class JoinedBatch implements EngineBatch {
   readonly size: number;
   readonly #parts: readonly EngineBatch[];
-  /** The part asked last, and where it begins. */
+  /** The most recently accessed part and its start index. */
   #part = 0;
   #start = 0;
 
-  /** The parts must not grow any more. */
+  /** The parts must not grow afterward. */
   constructor(parts: readonly EngineBatch[]) {
     this.#parts = parts;
     this.size = parts.reduce((sum, part) => sum + part.size, 0);
@@ -118,53 +118,56 @@ export class JoinedBatch implements EngineBatch {
 }
 
 /**
- * An open engine. Returned buffers belong to the caller; a batch and its buffers must not change
- * until the write settles. Any rejected `write` leaves the engine unusable: what it holds on disk is either
- * without or with the whole batch, and only a reopen tells (see `EngineError`).
+ * An open engine. The caller owns returned buffers. A batch and its buffers must not change until the write
+ * settles. A rejected `write` leaves the engine unusable. The disk then has either all or none of the batch,
+ * and only reopening the engine reveals which (see `EngineError`).
  */
 export interface Engine {
-  /** Blocks the event loop for a few microseconds (a page read, if the page is not cached). */
+  /** Blocks the event loop for a few microseconds, or for one disk read if the page is not cached. */
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined;
-  /** Values in the order of `keys`, all from one state. */
+  /** Returns the values in the order of `keys`, all from one consistent state. */
   getMany(
     keys: readonly Uint8Array[],
     snapshot?: EngineSnapshot,
   ): Promise<(Uint8Array | undefined)[]>;
   /**
-   * Like `getMany`, but a value may be an earlier one of its key, and is a view of memory that is allotted in
-   * `memory`. Undefined also for a value that `getMany` must be asked for.
+   * Like `getMany`, but a value may be stale, and it is a view into `memory`. Undefined can also mean that
+   * the caller must fall back to `getMany`.
    */
   readonly getFormer?: (
     keys: readonly Uint8Array[],
     memory: SlabArena,
   ) => Promise<(Uint8Array | undefined)[]>;
-  /** One atomic batch; durable when resolved. Calls are applied in order. */
+  /** Writes one atomic batch, which is durable when the promise resolves. Calls are applied in order. */
   write(batch: EngineBatch): Promise<void>;
-  /** Freezes the state of all writes that have resolved. */
+  /** Returns a snapshot that includes all completed writes. */
   snapshot(): EngineSnapshot;
   iterate(options?: IterateOptions): EngineIterator;
-  /** Moves buffered writes into tables, and removes the files that only finished reads were using. */
+  /** Flushes buffered writes to tables, and removes files that only finished reads were using. */
   flush(): Promise<void>;
-  /** Drops deleted and overwritten data of a range from disk, unless a snapshot pins it. Default: all keys. */
+  /**
+   * Removes a range's deleted and overwritten data from disk, unless a snapshot pins it. Defaults to all
+   * keys.
+   */
   compact(range?: KeyRange): Promise<void>;
-  /** Resolves when the snapshots that are open now have been closed. */
+  /** Resolves when all currently open snapshots have been closed. */
   snapshotsClosed?(): Promise<void>;
   /**
-   * Like `compact` for all keys, but verifies that no live file was left out, and rejects otherwise. Older snapshots
-   * must be closed. Replaced files stay while iterators use them: see `obsoleteFiles`.
+   * Like a full `compact`, but rejects unless every live file was rewritten. Older snapshots must be closed.
+   * Replaced files remain while iterators use them; see `obsoleteFiles`.
    */
   expunge?(): Promise<void>;
-  /** Removes the files that nothing needs, and names those that remain although they are not live, or not yet. */
+  /** Removes unused files, and returns the remaining files that are no longer live or not live yet. */
   obsoleteFiles?(): Promise<string[]>;
-  /** Bytes that the entries take on disk, garbage included. */
+  /** On-disk size of all entries, including garbage. */
   sizeBytes(): Promise<number>;
-  /** Approximate bytes that the flushed entries of a range take on disk, garbage included. */
+  /** Approximate on-disk size of a range's flushed entries, including garbage. */
   rangeBytes(range: KeyRange): Promise<number>;
-  /** True if the engine has accumulated much metadata that it only discards when it is opened. */
+  /** True if the engine has accumulated a lot of metadata that only reopening discards. */
   readonly needsReopen?: boolean;
-  /** Reopens the engine in another directory. Reads and open views go on; writes wait. */
+  /** Reopens the engine in another directory. Reads and open snapshots keep working, while writes wait. */
   reopen?(): Promise<void>;
-  /** Idempotent. Waits for running calls; closes what was left open. */
+  /** Idempotent. Waits for in-flight calls and closes anything left open. */
   close(): Promise<void>;
 }
 
@@ -172,46 +175,45 @@ export interface Engine {
 export type EngineOpener = (directory: string) => Promise<Engine>;
 
 /**
- * Checks the files of the engine in `from`, and opens a twin of it in `into`, an existing empty directory. The
- * files in `from` do not change, neither then nor later. Resolves to undefined, after checking `from`, if the
- * file system offers no cheap way to make a twin. Throws `CorruptionError`, and `EngineError` `engine/locked`
- * if `from` or another twin of it is open in another process.
+ * Verifies the engine files in `from` and opens a clone of them in `into`, an existing empty directory. The
+ * files in `from` are never modified. If the file system cannot clone cheaply, still verifies `from` and
+ * resolves to undefined. Throws `CorruptionError`, or `EngineError` `engine/locked` if another process has
+ * `from` or a clone of it open.
  */
 export type EngineTwinOpener = (from: string, into: string) => Promise<Engine | undefined>;
 
-/** The operations on directories of one kind of engine. */
+/** Opens directories with one kind of engine. */
 export interface Engines {
   readonly open: EngineOpener;
   readonly openTwin: EngineTwinOpener;
   /**
-   * Like `openTwin`, while this process has the engine in `from` open. That engine must get no writes meanwhile.
-   * Rejects if its background compaction changes the files. Each of the two has a lock of its own.
+   * Like `openClone`, but for an engine that this process has open in `from`. That engine must receive no
+   * writes meanwhile. Rejects if its background compaction changes the files. The two engines have separate
+   * locks.
    */
   readonly openSuccessor: EngineTwinOpener;
 }
 
 /**
- * Creates the files of an engine with many initial entries. This is much cheaper than writing them to an open
- * engine, which must accept them in any order and survive being killed at any time.
+ * Bulk-loads the files of a new engine. This is much cheaper than writing to an open engine, which must
+ * accept entries in any order and survive a crash at any time.
  */
 export interface EngineFill {
   /**
-   * Takes a batch of puts only. Among keys with the same first byte, each must be above all earlier ones. One
-   * call at a time; the batch may be changed once the call resolves.
+   * Writes a batch that contains only puts. Keys with the same first byte must be strictly increasing. Calls
+   * must not overlap. The batch may be modified once the call resolves.
    */
   write(batch: EngineBatch): Promise<void>;
-  /**
-   * Once it resolves, all entries are durable and the engine can be opened. Before that the engine has none.
-   */
+  /** Makes all entries durable so that the engine can be opened. Until then the engine is empty. */
   finish(): Promise<void>;
-  /** Resolves when all writing has ended. To be called at the end, also after a failure. */
+  /** Waits for all writes to finish. Must always be called, even after an error. */
   close(): Promise<void>;
 }
 
 export type EngineErrorCode =
   /** Another process (or another opener in this one) holds the directory. */
   | "engine/locked"
-  /** The engine found its own files damaged. */
+  /** The engine detected corruption in its own files. */
   | "engine/corrupt"
   /** The engine was closed, or closed itself after a failed write. */
   | "engine/closed"

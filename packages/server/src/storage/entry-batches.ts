@@ -3,7 +3,7 @@ import type { EngineEntry } from "./engine.ts";
 
 const ITEMS_PER_READ = 512;
 
-/** All entries of an iterator, in batches. Closes the iterator, also when the caller leaves the loop early. */
+/** Yields all entries of an iterator in batches. Closes the iterator even if the caller exits the loop early. */
 export async function* entryBatches(
   iterator: BucketIterator,
 ): AsyncGenerator<readonly EngineEntry[]> {

@@ -1,4 +1,4 @@
-/** A store on a disk that is full for a while. */
+/** Tests a store on a disk that is temporarily full. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskRoom } from "../env/disk-room.ts";
@@ -30,9 +30,9 @@ function crowded(): CrowdedFileSystem {
   return new CrowdedFileSystem(new MemoryFileSystem({ clock: nodeClock }));
 }
 
-/** Makes the next write fail in the engine, which takes no other after that. */
+/** Makes the next write fail in the engine, which then accepts no more writes. */
 async function failWrite(fs: CrowdedFileSystem, store: StoreDir, name: string): Promise<void> {
-  // The engine is asked only while there is room. What is left is too little for the write.
+  // Writes reach the engine only while there is free space, so make the disk reject this one anyway.
   fs.refuses = true;
   fs.freeMib = 20;
   store.backend.put(buckets.lease, key(name), key(name));
@@ -44,7 +44,7 @@ async function failWrite(fs: CrowdedFileSystem, store: StoreDir, name: string): 
   await written;
 }
 
-test("a store goes on after the disk was full, and has everything at the next start", async () => {
+test("a store recovers from a full disk and has all data after a restart", async () => {
   const fs = crowded();
   const store = await openOn(fs);
   store.backend.put(buckets.lease, key("a"), key("a"));
@@ -67,7 +67,7 @@ test("a store goes on after the disk was full, and has everything at the next st
   await again.close();
 });
 
-test("a store that is being filled does not wait for room, which its removal makes", async () => {
+test("a staged store does not wait for free space, because its removal frees space", async () => {
   const fs = crowded();
   const store = await openOn(fs);
   const staged = await store.stageStore();
@@ -81,13 +81,14 @@ test("a store that is being filled does not wait for room, which its removal mak
   await store.close();
 });
 
-test("a store can be replaced while it waits for room", async () => {
+test("a store can be replaced while it waits for free space", async () => {
   const fs = crowded();
   const store = await openOn(fs);
   const staged = await store.stageStore();
   staged.backend.put(buckets.lease, key("new"), key("new"));
   await staged.backend.checkpoint(applied(9));
-  // Enough to name the new store, but not for a checkpoint. The removal of the old store would make room.
+  // Enough for the pointer to the new store, but not for a checkpoint. Removing the old store would free
+  // space.
   fs.freeMib = 1;
   store.backend.put(buckets.lease, key("old"), key("old"));
   const late = assert.rejects(store.backend.checkpoint(applied(2)), /the store was replaced/);
@@ -100,7 +101,7 @@ test("a store can be replaced while it waits for room", async () => {
   await again.close();
 });
 
-/** An engine on a disk that was full just now, with what it does when it is told to write. */
+/** Wraps an engine on a disk that has just been full, with the given write behavior. */
 function enduring(
   engine: Partial<Engine>,
   succeed: LastingEngineOptions["succeed"],
@@ -118,7 +119,7 @@ function enduring(
   });
 }
 
-test("a successor is opened when compactions no longer change the files", async () => {
+test("a replacement is opened only after compactions have stopped changing the files", async () => {
   const compaction = createDeferred<void>();
   const steps: string[] = [];
   const successor = { write: async () => void steps.push("written") } as unknown as Engine;
@@ -139,7 +140,7 @@ test("a successor is opened when compactions no longer change the files", async 
   assert.deepEqual(steps, ["compacted", "succeeded", "written"]);
 });
 
-test("a store that cannot be opened beside itself asks for a start", async () => {
+test("a store that cannot be cloned requires a restart", async () => {
   const engine = enduring({}, async () => undefined);
   await assert.rejects(engine.write(new ListBatch()), /only a start opens the store anew/);
 });

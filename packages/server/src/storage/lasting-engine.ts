@@ -1,9 +1,9 @@
 /**
- * An engine that outlives a full disk. After a write that has failed, an engine takes no other, but it can still be read.
- * So it goes on serving reads while the disk is full. When there is room again, a successor with the same content takes
- * its place, and the write is repeated there. The former engine is closed when its last view is.
+ * An engine wrapper that recovers from a full disk. After a failed write, an engine accepts no more writes
+ * but is still readable, so it keeps serving reads while the disk is full. Once space is available, a clone
+ * replaces it and the write is retried there. The old engine is closed when its last view is closed.
  *
- * The same hand-over serves `reopen`.
+ * `reopen` uses the same mechanism.
  */
 import type { DiskRoom } from "../env/disk-room.ts";
 import { createDeferred } from "../lib/deferred.ts";
@@ -20,40 +20,43 @@ import {
 } from "./engine.ts";
 import type { Standing } from "./store-pointer.ts";
 
-/** An engine that continues another one, whose files it does not need. */
+/** An engine with the contents of the one that it replaces, and independent of that engine's files. */
 export interface Successor {
   readonly engine: Engine;
-  /** Makes it the engine that the next start opens. After a rejection it is closed, and that may be either engine. */
+  /**
+   * Makes this the engine that the next startup opens. On failure it is closed, and startup may open either
+   * one.
+   */
   readonly commit: () => Promise<void>;
-  /** To be called when the former engine is closed. */
+  /** Call this after the old engine is closed. */
   readonly removeFormer: () => Promise<void>;
 }
 
 export interface LastingEngineOptions {
   readonly engine: Engine;
   readonly room: DiskRoom;
-  /** Only a live store waits for room. The others must not hold up their own removal, which makes room. */
+  /** Only the live store waits for free space. Others must not block their own removal, which frees space. */
   readonly standing: () => Standing;
-  /** Opens a successor from the files as they are. Undefined if the file system does not allow that. */
+  /** Opens a replacement from the current files. Resolves to undefined if the file system does not support it. */
   readonly succeed: () => Promise<Successor | undefined>;
 }
 
 /**
- * A write begins only if so much is free. An engine may need more, as it writes its memory to a table now and then, but
- * deletions must find room in the reserve of a small disk.
+ * Minimum free space for starting a write. An engine may need more when it flushes its memtable, but the
+ * threshold must be low enough for deletes to proceed within the reserve of a small disk.
  */
 const WRITE_BYTES = 8 * 1024 * 1024;
 
-/** A compaction and the writes beside it may take this much until its input is deleted. */
+/** A compaction and concurrent writes may use this much space before its inputs are deleted. */
 const COMPACTION_BYTES = 256 * 1024 * 1024;
 
-/** Each attempt opens an engine, so there are few on a disk that refuses writes although it has room. */
+/** Each retry opens an engine, so retries are limited on a disk that rejects writes despite having free space. */
 const REFUSALS_MAX = 1;
 
 const NEEDS_START =
-  "the disk was full and has room again, but on this file system only a start opens the store anew";
+  "disk space is available again, but this file system requires a restart to reopen the store";
 
-/** One engine, with the views and iterators that are open on it. */
+/** One engine instance and a reference count of its open views and iterators. */
 class Reign {
   readonly engine: Engine;
   readonly #unused = createDeferred<void>();
@@ -64,7 +67,7 @@ class Reign {
     this.engine = engine;
   }
 
-  /** Notes a view. The returned function must be called when it is closed. */
+  /** Adds a reference for a view. Call the returned function when the view is closed. */
   hold(): () => void {
     this.#views += 1;
     let isHeld = true;
@@ -75,14 +78,14 @@ class Reign {
     };
   }
 
-  /** Resolves when the last view is closed. No other may be opened from now on. */
+  /** Resolves when the last view is closed. No new views may be opened afterward. */
   end(): Promise<void> {
     this.#isOver = true;
     if (this.#views === 0) this.#unused.resolve();
     return this.#unused.promise;
   }
 
-  /** Gives up the views that are still open. */
+  /** Stops waiting for the views that are still open. */
   abandon(): void {
     this.#unused.resolve();
   }
@@ -108,17 +111,17 @@ class View implements EngineSnapshot {
 export class LastingEngine implements Engine {
   readonly #options: LastingEngineOptions;
   #reign: Reign;
-  /** True if the engine takes no more writes. */
+  /** True if the engine accepts no more writes. */
   #isBroken = false;
   #isClosed = false;
   /** Writes wait for a compaction that may fill the disk. */
   #lowDiskCompaction: Promise<void> | undefined;
-  /** False on a file system that allows no successor. */
+  /** False if the file system does not support opening a replacement. */
   #canReopen = true;
   readonly #writes = new Mutex();
-  /** Manual compactions and hand-overs run one at a time, because a compaction changes the files. */
+  /** Serializes manual compactions and engine replacements, because a compaction changes the files. */
   readonly #compactions = new Mutex();
-  /** Former engines that are still open, and when they are closed. */
+  /** Replaced engines that are still open, each with a promise that resolves when it is closed. */
   readonly #former = new Map<Reign, Promise<void>>();
   readonly getFormer?: NonNullable<Engine["getFormer"]>;
 
@@ -200,7 +203,7 @@ export class LastingEngine implements Engine {
   }
 
   async reopen(): Promise<void> {
-    // This shortens the pause of writes: the successor has less log to replay.
+    // Flushing first shortens the write stall, because the replacement has less log to replay.
     await this.flush();
     await this.#writes.run(async () => {
       if (this.#isClosed || this.#isBroken || this.#options.standing() !== "live") return;
@@ -252,12 +255,12 @@ export class LastingEngine implements Engine {
     }, REFUSALS_MAX);
   }
 
-  /** Resolves to false if the file system allows no successor. */
+  /** Resolves to false if the file system does not support opening a replacement. */
   #succeed(): Promise<boolean> {
     return this.#compactions.run(async () => {
       const successor = await this.#options.succeed();
       if (successor === undefined) return false;
-      // If the commit fails, a write to the former engine could be lost.
+      // If the commit fails, a write to the old engine could be lost.
       this.#isBroken = true;
       await successor.commit();
       const former = this.#reign;
@@ -268,7 +271,7 @@ export class LastingEngine implements Engine {
     });
   }
 
-  /** Never rejects: what remains of the former engine is removed by the next start. */
+  /** Never rejects, because the next startup removes any leftovers of the old engine. */
   async #retire(former: Reign, remove: () => Promise<void>): Promise<void> {
     await former.end();
     await former.engine.close().catch(() => undefined);

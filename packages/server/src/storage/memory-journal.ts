@@ -1,7 +1,7 @@
 /**
- * The journal of the memory engine: one record a batch, `CRC-32C (u32), length (u32), operations`;
- * an operation is `key length (u32), key, 1 + value length or 0 for a deletion (u32), value`. Records
- * start on sectors of their own, so that no durable byte is ever written again.
+ * The journal of the in-memory engine, with one record per batch: `CRC-32C (u32), length (u32), operations`.
+ * An operation is `key length (u32), key, 1 + value length or 0 for a deletion (u32), value`. Records are
+ * sector-aligned, so that durable bytes are never rewritten.
  */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
@@ -36,7 +36,7 @@ export function encodeJournalBatch(batch: EngineBatch): Uint8Array {
   return bytes;
 }
 
-/** The complete batches at the start of `bytes`, and where they end; a torn one may follow. */
+/** Returns the complete batches at the start of `bytes` and their end offset. A torn batch may follow. */
 export function decodeJournal(bytes: Uint8Array): { batches: EngineBatch[]; end: number } {
   const batches: EngineBatch[] = [];
   let at = 0;

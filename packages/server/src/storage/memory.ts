@@ -1,7 +1,7 @@
 /**
- * The engine of simulations and tests. It keeps the whole map in memory, and a journal of its batches on the
- * given file system, which adds durability, latency, crashes and sizes. A batch is visible once it is durable.
- * A write copies the map if a view holds it.
+ * The engine for simulations and tests. It keeps the whole map in memory and journals its batches to the
+ * given file system, which models durability, latency, crashes and sizes. A batch becomes visible once it is
+ * durable. The map is copy-on-write while a snapshot references it.
  */
 import type { File, FileSystem } from "../env/file-system.ts";
 import { readFile, readFully, writeFully } from "../env/file-io.ts";
@@ -24,10 +24,10 @@ import { decodeJournal, encodeJournalBatch } from "./memory-journal.ts";
 
 const JOURNAL = "journal";
 
-/** A state of the map. Frozen, once a view or an iterator holds it. */
+/** One version of the map. It is immutable once a snapshot or an iterator references it. */
 class MemoryState implements EngineSnapshot {
   readonly map: Map<string, Uint8Array>;
-  /** Held by a view: must not change any more. */
+  /** True if a snapshot or an iterator references this state. */
   shared = false;
   #sorted: string[] | undefined;
 
@@ -41,7 +41,7 @@ class MemoryState implements EngineSnapshot {
     return this.#sorted;
   }
 
-  /** The state after `batch`: this one changed, or a changed copy if it is shared. */
+  /** Returns the state after applying `batch`. Modifies the map in place unless it is shared. */
   after(batch: EngineBatch): MemoryState {
     const next = new MemoryState(this.shared ? new Map(this.map) : this.map);
     for (let at = 0; at < batch.size; at++) {
@@ -99,7 +99,7 @@ class MemoryIterator implements EngineIterator {
   }
 }
 
-/** The first place in `keys` whose key is not less than `bound`. */
+/** Returns the index of the first key that is ≥ `bound`. */
 function lowerBound(keys: readonly string[], bound: Uint8Array): number {
   const wanted = bytesToKey(bound);
   let low = 0;
@@ -115,10 +115,7 @@ function lowerBound(keys: readonly string[], bound: Uint8Array): number {
   return low;
 }
 
-/**
- * The engines of one simulated machine. After a simulated crash a new object has no directory locked, like a
- * new process.
- */
+/** The engines of one simulated machine. A new instance, as after a simulated crash, holds no directory locks. */
 export class MemoryEngines implements Engines {
   readonly #fs: FileSystem;
   readonly #open = new Set<string>();
@@ -152,7 +149,7 @@ export class MemoryEngines implements Engines {
   readonly openSuccessor: EngineTwinOpener = this.openTwin;
 }
 
-/** Copies the files of an engine; opening the copy makes their names durable. */
+/** Copies an engine's files. Opening the copy syncs their directory entries. */
 async function copyFiles(fs: FileSystem, from: string, into: string): Promise<void> {
   for (const name of await fs.readdir(from)) {
     if (name.endsWith(".tmp")) continue;
@@ -176,7 +173,8 @@ async function openMemoryEngine(
   await readFully(file, bytes, 0);
   const journal = decodeJournal(bytes);
   if (journal.end < bytes.length) await file.truncate(journal.end);
-  // As LevelDB does: after a failed write the kernel's cache may hold data that the disk does not have.
+  // Rewrite the journal, as LevelDB does: after a failed write, the page cache may hold data that is not on
+  // disk.
   await writeFully(file, bytes.subarray(0, journal.end), 0);
   await file.sync();
   let state = new MemoryState(new Map());

@@ -11,8 +11,8 @@ import { ringEnd, ringStart, verifyRing } from "./write-behind/applied-record.ts
 import { WriteBehindBackend } from "./write-behind/write-behind-backend.ts";
 
 /**
- * Makes a backend over an open engine, which it owns from then on. Throws `CorruptionError` if a durable
- * checkpoint is missing in the engine, and has closed the engine then.
+ * Creates a backend that takes ownership of an open engine. If the engine is missing a durable checkpoint,
+ * closes it and throws `CorruptionError`.
  */
 export async function openBackend(engine: Engine): Promise<Backend> {
   try {
@@ -28,13 +28,13 @@ export async function openBackend(engine: Engine): Promise<Backend> {
 }
 
 /**
- * Buckets that are read by key, where a missing entry has a meaning. The others are walked, or must have the
- * entry.
+ * The buckets that are read by point lookups and in which a missing entry is meaningful. The other buckets
+ * are scanned, or the entry is known to exist.
  */
 const ASKED_BY_KEY: readonly (readonly [Bucket, BucketRange])[] = [
   [buckets.backend, {}],
   [buckets.meta, { lt: originsPrefix }],
-  // Damaged values are left to their reader, who can do without them.
+  // Corrupt values are left to their reader, which tolerates them.
   [buckets.meta, { gte: originsPrefix, lt: prefixEnd(originsPrefix)!, keysOnly: true }],
   [buckets.meta, { gte: prefixEnd(originsPrefix)! }],
   [buckets.cluster, {}],
@@ -42,8 +42,8 @@ const ASKED_BY_KEY: readonly (readonly [Bucket, BucketRange])[] = [
 ];
 
 /**
- * The engine has a filter for every table, and does not verify its checksum. A flipped bit there can make the
- * engine report that a key does not exist. A walk uses no filters, so that it finds all keys.
+ * The engine does not verify the checksums of its tables' Bloom filters, so a bit flip there can make it
+ * report that a key does not exist. An iterator does not use the filters and therefore finds all keys.
  */
 async function checkFindable(engine: Engine, bucket: Bucket, range: BucketRange): Promise<void> {
   for await (const entries of entryBatches(iterateBucket(engine, bucket, range))) {

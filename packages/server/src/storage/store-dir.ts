@@ -1,19 +1,19 @@
 /**
- * Manages the directories of the engine, and replaces a store by a new one.
+ * Manages the engine directories and replaces one store with another.
  *
  *   <data>/                      0700
  *   <data>/member/               0700
- *   <data>/member/STORE          names the live engine directory
- *   <data>/member/store-<n>/     n in 16 hexadecimal digits, rising with every replacement;
- *                                the owner of the content may add files to the engine's
+ *   <data>/member/STORE          points to the live engine directory
+ *   <data>/member/store-<n>/     n is 16 hexadecimal digits and increases with every replacement;
+ *                                higher layers may add their own files
  *   <data>/member/wal/           the write-ahead log
  *
- * A start works on a twin of the live store. The twin takes the place of the live store once the member has
- * found all of its state intact (`accept`), so that a refused start changes nothing. A received snapshot is
- * loaded into a directory of its own, too. `STORE` is replaced atomically once the new engine is durable, so
- * that a crash leaves either the old store or the new one. An accepted start removes the directories that
- * `STORE` does not name. The engine's own lock, which twins share, is the lock of the data directory: open the
- * engine before the log is touched.
+ * Startup works on a hard-link clone of the live store. The clone replaces the live store once the member has
+ * verified all of its state (`accept`), so a failed startup changes nothing. A received snapshot is also
+ * loaded into a separate directory. `STORE` is replaced atomically once the new engine is durable, so a crash
+ * leaves either the old store or the new one. `accept` removes the directories that `STORE` does not point
+ * to. The engine's lock, which clones share, also locks the data directory, so open the engine before
+ * touching the log.
  */
 import type { DiskRoom } from "../env/disk-room.ts";
 import type { Env } from "../env/env.ts";
@@ -43,20 +43,18 @@ import {
   writePointer,
 } from "./store-pointer.ts";
 
-/**
- * Another program or an older build has written the data directory; the message says how to take over its data.
- */
+/** The data directory was written by other software or an older build. The message explains how to migrate it. */
 class StoreFormatError extends Error {
   override readonly name = "StoreFormatError";
 }
 
 const OF_OLDER_BUILD =
-  "is of an older build, whose format cannot be read any more: " +
-  "save a snapshot with that build and restore it, or let the member join anew";
+  "was written by an older build in a format that is no longer supported: " +
+  "save a snapshot with that build and restore it, or let the member rejoin the cluster";
 const OF_ETCD =
-  "was written by etcd, whose files cannot be read here: " +
-  "start etcd there once more, save a snapshot of it, and restore that with kvorumctl snapshot restore";
-/** Where etcd keeps its store. */
+  "was written by etcd, whose files Kvorum cannot read: " +
+  "start etcd on it, save a snapshot, and restore that with kvorumctl snapshot restore";
+/** The directory of etcd's database. */
 const ETCD_DIRECTORY = "snap";
 const ETCD_STORE = `${ETCD_DIRECTORY}/db`;
 
@@ -65,27 +63,27 @@ export interface StoreDirOptions {
   /** The data directory, an absolute path. Created if it is missing. */
   readonly dataDir: string;
   readonly engines: Engines;
-  /** If it is given, the store outlives a full disk. Otherwise the first write without room is its last. */
+  /** If set, the store recovers from a full disk. Otherwise the first ENOSPC is fatal. */
   readonly room?: DiskRoom | undefined;
 }
 
-/** A store that is being filled and is not the live one yet. */
+/** A store that is being loaded and is not live yet. */
 export interface StagedStore {
   readonly backend: Backend;
   /**
-   * Makes it the live store, durably. Its content must be in a durable checkpoint by then. Closes the old store
-   * and removes its files. The staged backend goes on as the live one.
+   * Durably makes this the live store, then closes the old store and removes its files. The contents must
+   * already be in a durable checkpoint. The staged backend becomes the live one.
    */
   activate(): Promise<void>;
-  /** Closes and removes it. */
+  /** Closes the store and removes its files. */
   discard(): Promise<void>;
 }
 
-/** An open engine, and the numbers of its directories. */
+/** An open engine and its directory number. */
 interface OpenedEngine {
   readonly engine: Engine;
   readonly number: number;
-  /** Number of the live store; this engine may be a twin of it. */
+  /** Number of the live store. This engine may be a clone of it. */
   readonly live: number;
 }
 
@@ -99,7 +97,7 @@ interface StoreDirParts {
   readonly memberDir: string;
   readonly pointer: LivePointer;
   readonly store: OpenedStore;
-  /** Number of the store that `STORE` names; the opened one may be a twin of it. */
+  /** Number of the store that `STORE` points to. The opened store may be a clone of it. */
   readonly live: number;
 }
 
@@ -107,7 +105,7 @@ export class StoreDir {
   readonly #options: StoreDirOptions;
   readonly #memberDir: string;
   readonly #pointer: LivePointer;
-  /** The live store. Until it is accepted, this may be a twin of it. */
+  /** The live store, or a clone of it until `accept`. */
   #store: OpenedStore;
   readonly #formerLive: number;
   #isAccepted = false;
@@ -140,8 +138,8 @@ export class StoreDir {
   }
 
   /**
-   * To be called once the member has read everything that it needs and found it intact, and before it writes
-   * anything. Removes all other stores.
+   * Removes all other stores. Call this after the member has read and verified its state, and before it
+   * writes anything.
    */
   async accept(): Promise<void> {
     const { fs } = this.#options.env;
@@ -156,22 +154,20 @@ export class StoreDir {
   }
 
   /**
-   * To be called instead of `accept`: closes the store and changes no file of the live one. Returns the reason,
-   * with the live store's name in place of the twin's.
+   * The alternative to `accept`: closes the store without modifying any file of the live one. Returns the
+   * error, with the clone's directory name replaced by the live store's.
    */
   async refuse(reason: unknown): Promise<Error> {
     const [trial, live] = [storeName(this.#store.place.number), storeName(this.#formerLive)];
-    // The reason matters more than an error here. The next accepted start removes what remains.
+    // The original error matters more than one from closing. The next successful startup removes any
+    // leftovers.
     await this.close().catch(() => undefined);
     return renamed(toError(reason), trial, live);
   }
 
-  /**
-   * Creates a store beside the live one. It is empty, or has the engine files that `fill` writes to its
-   * directory.
-   */
+  /** Creates a store next to the live one. It is empty unless `fill` writes engine files to its directory. */
   async stageStore(fill?: (directory: string) => Promise<void>): Promise<StagedStore> {
-    assert(this.#isAccepted, "a store that is not accepted is to be replaced");
+    assert(this.#isAccepted, "the store is being replaced before it was accepted");
     const { env, engines } = this.#options;
     const number = await createStore(env.fs, this.#memberDir, this.#store.place.number + 1);
     await env.fs.syncDirectory(this.#memberDir);
@@ -191,8 +187,8 @@ export class StoreDir {
   }
 
   /**
-   * Removes the directories of earlier stores, which a failed removal has left, unless `isInUse` says that one may be
-   * staged. Returns the names of those that remain beside the live one.
+   * Removes older store directories left by a failed removal, unless `isInUse` reports that one may be
+   * staged. Returns the names of the remaining directories other than the live one.
    */
   async removeEarlier(isInUse: () => boolean): Promise<string[]> {
     const { fs } = this.#options.env;
@@ -210,7 +206,7 @@ export class StoreDir {
     await this.#store.backend.close();
     if (this.#isAccepted || !this.#isTwin) return;
     const { fs } = this.#options.env;
-    // An `accept` that has failed may have replaced `STORE` already.
+    // A failed `accept` may already have replaced `STORE`.
     const named = await readPointer(fs, this.#memberDir);
     if (named !== this.#store.place.number) await fs.remove(this.directory);
   }
@@ -254,10 +250,10 @@ async function openStore(
 }
 
 /**
- * Opens the store of a data directory, or creates an empty one if there has never been any. The caller must
- * accept or refuse it. Rejects with `EngineError` `engine/locked` if another process uses it,
- * `DirectoryAccessError` if `member` is not a directory, `StoreFormatError` if an older build has written
- * it, `CorruptionError` if the store cannot be trusted.
+ * Opens the store in a data directory, or creates an empty one if there has never been one. The caller must
+ * call `accept` or `reject`. Throws `EngineError` `engine/locked` if another process is using it,
+ * `DirectoryAccessError` if `member` is not a directory, `StoreFormatError` if an older build wrote it, and
+ * `CorruptionError` if it is corrupt.
  */
 export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> {
   const { env, dataDir } = options;
@@ -285,7 +281,7 @@ export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> 
   }
 }
 
-/** Opens a twin of the live store, or the store itself if there can be no twin. */
+/** Opens a clone of the live store, or the store itself if cloning is not supported. */
 async function openLive(
   options: StoreDirOptions,
   memberDir: string,
@@ -311,8 +307,8 @@ async function openLive(
 }
 
 /**
- * Removes a twin that cannot be used, whose engine is closed. Returns the reason, with the live store's name in
- * place of the twin's.
+ * Removes an unusable clone whose engine is closed. Returns the error, with the clone's directory name
+ * replaced by the live store's.
  */
 async function discardTwin(
   fs: FileSystem,
@@ -330,26 +326,30 @@ function renamed(error: Error, trial: string, live: string): Error {
 }
 
 /**
- * Rejects if there has never been a store in a data directory, where `openStoreDir` would create one. Creates nothing.
- * Also rejects with `StoreFormatError` for a directory of etcd, and with `CorruptionError` if `STORE` is damaged.
+ * Rejects if the data directory has never held a store, where `openStoreDir` would create one. Creates
+ * nothing. Also rejects with `StoreFormatError` for an etcd directory, and with `CorruptionError` if `STORE`
+ * is corrupt.
  */
 export async function requireStore(fs: FileSystem, dataDir: string): Promise<void> {
   const memberDir = `${dataDir}/member`;
   await refuseOfEtcd(fs, dataDir);
   const hasMember = (await tryStat(fs, memberDir)) !== undefined;
   if (!hasMember || (await readPointer(fs, memberDir)) === undefined) {
-    throw new ValueError(`${dataDir} is no data directory of a member`);
+    throw new ValueError(`${dataDir} is not a member's data directory`);
   }
 }
 
-/** etcd creates its database before it reads the log, so even a failed start leaves one beside our store. */
+/**
+ * etcd creates its database before it reads the log, so even a failed etcd start leaves one next to our
+ * store.
+ */
 async function refuseOfEtcd(fs: FileSystem, dataDir: string): Promise<void> {
   if ((await tryStat(fs, `${dataDir}/member/${POINTER}`)) !== undefined) return;
   if ((await tryStat(fs, `${dataDir}/member/${ETCD_STORE}`)) === undefined) return;
   throw new StoreFormatError(`data directory ${dataDir} ${OF_ETCD}`);
 }
 
-/** The files stay, because etcd may have accepted writes. Their directory may be unreadable if root started etcd. */
+/** The files are kept, because etcd may have accepted writes. They may be unreadable if etcd ran as root. */
 async function warnOfEtcdFiles({ env }: StoreDirOptions, memberDir: string): Promise<void> {
   const path = `${memberDir}/${ETCD_DIRECTORY}`;
   if ((await tryStat(env.fs, path)) === undefined) return;
@@ -372,14 +372,14 @@ async function hasFormerRecords(engine: Engine): Promise<boolean> {
 async function prepareDirectories(options: StoreDirOptions, memberDir: string): Promise<void> {
   const { env, dataDir } = options;
   if (!(await createPrivateDirectory(env.fs, dataDir))) {
-    // As etcd does: operators hand over directories of their own making, so this is only a warning.
+    // As in etcd, this is only a warning, because operators often create the directory themselves.
     const problem = await directoryAccessProblem(env.fs, dataDir);
     if (problem !== undefined) env.log.warn("check file permission", { error: problem });
   }
   await ensurePrivateDirectory(env.fs, memberDir, env.log);
 }
 
-/** The first store's directory must be durable before the pointer that names it. */
+/** The first store's directory must be durable before the pointer to it. */
 async function createFirst(options: StoreDirOptions, memberDir: string): Promise<OpenedEngine> {
   const { env, engines } = options;
   const path = `${memberDir}/${storeName(1)}`;
@@ -388,7 +388,10 @@ async function createFirst(options: StoreDirOptions, memberDir: string): Promise
   return { engine: await engines.open(path), number: 1, live: 1 };
 }
 
-/** Only after the live store is locked: a starting process must not remove a running one's files. */
+/**
+ * Call this only while the live store is locked, so that a starting process never removes a running one's
+ * files.
+ */
 async function removeLeftovers(fs: FileSystem, memberDir: string, live: number): Promise<void> {
   for (const name of await fs.readdir(memberDir)) {
     const number = parseStoreName(name);

@@ -1,7 +1,7 @@
 /**
- * Brings watchers that are behind up to date: from the window of recent changes if that reaches back
- * far enough, else from the store's history. Runs while there are such watchers, in slices, in rounds
- * of a few hundred watchers.
+ * Catches up unsynced watchers, from the window of recent changes if it goes back far enough and from the
+ * store's history otherwise. The loop runs while there are unsynced watchers, in time slices and in rounds of
+ * a few hundred watchers.
  */
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -18,12 +18,12 @@ import { eventBytes } from "./watch-response.ts";
 import type { Watcher } from "./watcher.ts";
 
 const ROUND_WATCHERS = 256;
-/** A response with events of several revisions ends at the first bound it reaches. */
+/** A response that spans several revisions ends when it reaches either limit. */
 const RESPONSE_REVISIONS_MAX = 1000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
-/** Changes taken from the window between looks at the clock. */
+/** Changes read from the window between clock checks. */
 const WINDOW_STEP = 64;
-/** Changes collected from the window in one turn, over all cohorts. */
+/** Maximum changes collected from the window per event-loop iteration, across all cohorts. */
 const WINDOW_CHANGES_MAX = 20_000;
 
 export interface WatchSyncOptions {
@@ -32,7 +32,7 @@ export interface WatchSyncOptions {
   readonly clock: Clock;
   readonly pace: Pace;
   readonly onFatal: (error: Error) => void;
-  /** Called when a watcher has everything up to the store's revision; it has left the loop then. */
+  /** Called when a watcher has caught up to the store's revision and has left the sync loop. */
   readonly onSynced: (watcher: Watcher) => void;
 }
 
@@ -61,8 +61,8 @@ export class WatchSync {
   }
 
   /**
-   * Looks up the previous versions of changes, for watchers that want them. A compacted version is left out
-   * even if an earlier lookup found it, so that a response does not depend on other watchers.
+   * Looks up the previous versions of changes for prevKv watchers. A compacted version is omitted even if an
+   * earlier lookup found it, so that a response does not depend on other watchers.
    */
   findPrevious(changes: readonly Change[]): void {
     const { store } = this.#options;
@@ -119,7 +119,7 @@ export class WatchSync {
     }
   }
 
-  /** The watchers that wait longest; they go to the end of the queue. */
+  /** Returns the longest-waiting watchers and moves them to the back of the queue. */
   #takeRound(): Watcher[] {
     const taken: Watcher[] = [];
     const count = Math.min(ROUND_WATCHERS, this.#unsynced.size);
@@ -131,7 +131,7 @@ export class WatchSync {
     return taken;
   }
 
-  /** True if there is history to send; otherwise blocks, cancels or finishes the watcher. */
+  /** Returns true if there is history to send. Otherwise blocks or cancels the watcher, or marks it as synced. */
   #isReady(watcher: Watcher): boolean {
     const { store } = this.#options;
     if (!watcher.isUnsynced) return false;
@@ -150,11 +150,11 @@ export class WatchSync {
     return true;
   }
 
-  /** Catches up as far as one slice allows. Synchronous, so that nothing is written meanwhile. */
+  /** Catches up as far as one time slice allows. It is synchronous, so no writes can interleave. */
   #catchUpFromWindow(watchers: readonly Watcher[]): void {
     const slicer = new TurnSlicer(this.#options.clock);
     const cohorts = new Cohorts();
-    // Sorted, because watchers with the same id share encoded bytes if they are served one after the other.
+    // Sort by ID, because watchers with the same ID share encoded bytes if they are served consecutively.
     for (const watcher of watchers.toSorted((a, b) => a.id - b.id)) {
       cohorts.add(watcher);
     }
@@ -164,7 +164,7 @@ export class WatchSync {
     }
   }
 
-  /** Collects changes from the window; returns the revision up to which they are complete. */
+  /** Collects changes from the window and returns the revision up to which they are complete. */
   #collect(cohorts: Cohorts, slicer: TurnSlicer): number {
     const { window, store } = this.#options;
     let collected = 0;
@@ -186,7 +186,7 @@ export class WatchSync {
 
   async #catchUpFromHistory(watchers: readonly Watcher[]): Promise<void> {
     const { store, clock } = this.#options;
-    // Earlier reads of the round took time, and these watchers may have changed state.
+    // Earlier reads in this round took time, so these watchers may have changed state.
     const ready = watchers.filter((watcher) => this.#isReady(watcher));
     const first = ready[0];
     if (first === undefined) return;
@@ -201,16 +201,17 @@ export class WatchSync {
         this.#deliver([watcher], accepted, throughRevision);
         await slicer.pause();
       }
-      // A watcher that could not take the whole batch must not get the next, even if its stream has room again.
+      // A watcher that did not accept the whole batch must not get the next, even if its stream has capacity
+      // again.
       left = left.filter((watcher) => watcher.nextRevision > throughRevision);
       if (left.length === 0) return;
     }
   }
 
   /**
-   * `changes` are all changes that these watchers, a cohort, want up to `throughRevision`. Each watcher gets
-   * what its stream takes before the slice is over, and at least one of them gets something. A damaged change
-   * cancels the watchers that reach it.
+   * Delivers `changes`, which are all of the cohort's changes up to `throughRevision`. Each watcher gets as
+   * much as its stream accepts before the slice expires, and at least one watcher makes progress. A corrupt
+   * change cancels the watchers that reach it.
    */
   #deliver(
     watchers: readonly Watcher[],
@@ -239,16 +240,16 @@ export class WatchSync {
     }
   }
 
-  /** Cancels a watcher that got everything below `reached`, and whose next change is damaged. */
+  /** Cancels a watcher that has received everything below `reached` and whose next change is corrupt. */
   #endAt(watcher: Watcher, damaged: Change, reached: number): void {
     const isNext = watcher.isUnsynced && watcher.nextRevision >= reached;
-    // A watcher whose stream is full reaches the damaged change again later.
+    // A watcher whose stream is full will reach the corrupt change again later.
     if (isNext && !watcher.stream.isPaused) {
       watcher.stream.sendDamaged(watcher, damaged.damageFor(watcher.withPrevious)!);
     }
   }
 
-  /** Sends one response, unless the watcher missed an earlier one; those end below `reached`. */
+  /** Sends one response, unless the watcher missed an earlier one. Earlier responses end below `reached`. */
   #send(watcher: Watcher, changes: readonly Change[], reached: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
     if (watcher.stream.isPaused) {
@@ -260,7 +261,7 @@ export class WatchSync {
     watcher.stream.sendEvents(watcher, this.#options.store.currentRevision, changes);
   }
 
-  /** Moves the watcher past `throughRevision` if it got everything below `reached`. */
+  /** Advances the watcher past `throughRevision` if it has received everything below `reached`. */
   #advance(watcher: Watcher, reached: number, throughRevision: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < reached) return;
     watcher.advanceTo(throughRevision + 1);
@@ -279,12 +280,12 @@ export class WatchSync {
   }
 }
 
-/** Where the changes of a revision begin. */
+/** Returns the index of the first change of a revision. */
 function firstOf(main: number, changes: readonly Change[]): number {
   return changes.findIndex((change) => change.main === main);
 }
 
-/** The end of a response that begins at `start`: whole revisions, at least one. */
+/** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */
 function responseEnd(changes: readonly Change[], start: number, withPrevious: boolean): number {
   let revisions = 0;
   let bytes = 0;

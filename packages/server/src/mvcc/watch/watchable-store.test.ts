@@ -5,7 +5,7 @@ import { hastyClock } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 import { WatchCreateError } from "./watch-stream.ts";
 
-test("a watcher from now on gets each change of its range once, deletes too", async () => {
+test("a watcher from the current revision receives each put and delete in its range once", async () => {
   const w = await TestWatch.open();
   w.t.put("a", "0");
   const client = w.client();
@@ -26,7 +26,7 @@ test("a watcher from now on gets each change of its range once, deletes too", as
   });
 });
 
-test("ids: the server counts up, a taken one is refused, a cancelled one is not picked again", async () => {
+test("watch IDs are assigned in sequence, duplicates are rejected, and canceled IDs are not reused", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   assert.equal(client.watch("a", "", { watchId: 1 }), 1);
@@ -39,7 +39,7 @@ test("ids: the server counts up, a taken one is refused, a cancelled one is not 
   assert.equal(w.watchable.counts.watchers, 3);
 });
 
-test("ranges that cannot be watched, with etcd's words", async () => {
+test("invalid ranges are rejected with etcd's messages", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   assert.throws(() => client.watch("b", "a"), { message: "mvcc: watcher range is empty" });
@@ -52,7 +52,7 @@ test("ranges that cannot be watched, with etcd's words", async () => {
   assert.deepEqual(client.described(), ["PUT x=1@2"]);
 });
 
-test("a watcher is told its id before any event", async () => {
+test("a watcher receives its ID before any event", async () => {
   const w = await TestWatch.open();
   w.t.put("a", "1");
   const client = w.client();
@@ -76,7 +76,7 @@ test("a watcher is told its id before any event", async () => {
 });
 
 for (const windowBytesMax of [0, 1000, 1_000_000]) {
-  test(`a watcher from the past catches up and goes on, window of ${windowBytesMax} bytes`, async () => {
+  test(`a watcher from an old revision catches up and continues, with a window of ${windowBytesMax} bytes`, async () => {
     const w = await TestWatch.open({ windowBytesMax });
     for (let i = 0; i < 30; i++) {
       w.t.put(`k${i % 3}`, String(i));
@@ -106,7 +106,7 @@ for (const windowBytesMax of [0, 1000, 1_000_000]) {
   });
 }
 
-test("a watcher from the future gets nothing from before its revision", async () => {
+test("a watcher from a future revision receives no earlier events", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   client.watch("a", "", { startRevision: 4 });
@@ -116,7 +116,7 @@ test("a watcher from the future gets nothing from before its revision", async ()
   assert.deepEqual(client.described(), ["PUT a=3@4"]);
 });
 
-test("a watch id that a double cannot hold is refused, and not rounded to another", async () => {
+test("a watch ID that does not fit in a double is rejected rather than rounded", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   for (const watchId of [2 ** 53, -(2 ** 62)]) {
@@ -125,7 +125,7 @@ test("a watch id that a double cannot hold is refused, and not rounded to anothe
   assert.equal(client.watch("a", "", { watchId: 2 ** 53 - 1 }), 2 ** 53 - 1);
 });
 
-test("previous versions come with changes, but not with creations", async () => {
+test("events include the previous version, except for creations", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   client.watch("a", "", { prevKv: true });
@@ -143,7 +143,7 @@ test("previous versions come with changes, but not with creations", async () => 
   assert.deepEqual(client.described(plain), ["PUT a=1@2", "PUT a=2@3", "DELETE a@4", "PUT a=3@5"]);
 });
 
-test("a previous version that is compacted is gone, also where another watcher got it before", async () => {
+test("a compacted previous version is omitted even if another watcher received it earlier", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   client.watch("a", "", { prevKv: true });
@@ -157,7 +157,7 @@ test("a previous version that is compacted is gone, also where another watcher g
   assert.deepEqual(client.described(late), ["PUT a=2@3", "PUT a=3@4<-2"]);
 });
 
-test("filters drop events, and a response that would be empty is not sent", async () => {
+test("filters drop events, and empty responses are not sent", async () => {
   const w = await TestWatch.open();
   const client = w.client();
   const noPut = client.watch("a", "", { filters: [0] });
@@ -191,7 +191,7 @@ test("the changes of one revision are in one response", async () => {
   }
 });
 
-test("fragments: all but the last are marked, no event is lost", async () => {
+test("all fragments but the last are marked, and no event is lost", async () => {
   const w = await TestWatch.open({ fragmentBytes: 1000 });
   const client = w.client();
   client.watch("a", "z", { fragment: true });
@@ -207,7 +207,7 @@ test("fragments: all but the last are marked, no event is lost", async () => {
   assert.equal(client.events().length, 101);
 });
 
-test("a full stream gets no event until it resumes, then all it missed", async () => {
+test("a full stream receives no events until it resumes, and then all that it missed", async () => {
   for (const windowBytesMax of [0, 1e6]) {
     const w = await TestWatch.open({ windowBytesMax });
     const client = w.client(2);
@@ -227,7 +227,7 @@ test("a full stream gets no event until it resumes, then all it missed", async (
   }
 });
 
-test("a watcher behind the compaction is cancelled with it, as soon as its stream has room", async () => {
+test("a watcher below the compact revision is canceled as soon as its stream has capacity", async () => {
   // etcd #17529: events were lost when a compaction passed a starved watcher.
   const w = await TestWatch.open();
   const client = w.client(1);
@@ -256,7 +256,7 @@ test("a watcher behind the compaction is cancelled with it, as soon as its strea
   assert.equal(client.stream.cancel(0), false);
 });
 
-test("a start below the compaction is cancelled; one at it is served, with a deletion at it", async () => {
+test("a watch from below the compact revision is canceled; one from that revision sees a delete at it", async () => {
   // etcd #18089: a compaction at a delete dropped it for a watch from that revision.
   // etcd #19179: the same after a restart.
   const w = await TestWatch.open({ windowBytesMax: 0 });
@@ -280,8 +280,8 @@ test("a start below the compaction is cancelled; one at it is served, with a del
   }
 });
 
-test("progress on request: once all watchers are synced, in order behind the events", async () => {
-  // etcd #15220: a notice overtook events on another queue.
+test("a requested progress notification is sent once all watchers are synced, after their events", async () => {
+  // etcd #15220: a progress notification overtook events on another queue.
   const w = await TestWatch.open({ windowBytesMax: 0 });
   for (let i = 0; i < 20; i++) {
     w.t.put("a", String(i));
@@ -300,8 +300,8 @@ test("progress on request: once all watchers are synced, in order behind the eve
   assert.equal(client.responses.length, 3);
 });
 
-test("no progress for a stream without watchers, nor for one that begins in the future", async () => {
-  // etcd #20221: a notice below the start revision.
+test("no progress notification is sent without watchers, or with a watcher from a future revision", async () => {
+  // etcd #20221: a progress notification was below the start revision.
   const w = await TestWatch.open();
   const client = w.client();
   client.stream.requestProgress();
@@ -316,7 +316,7 @@ test("no progress for a stream without watchers, nor for one that begins in the 
   assert.equal(client.responses.at(-1)?.header?.revision, 5);
 });
 
-test("a full stream gets its progress after the events that wait", async () => {
+test("a full stream receives its progress notification after the pending events", async () => {
   const w = await TestWatch.open();
   const client = w.client(1);
   client.watch("a");
@@ -337,7 +337,7 @@ test("a full stream gets its progress after the events that wait", async () => {
   );
 });
 
-test("periodic progress goes to watchers that asked for it and had no event since", async () => {
+test("periodic progress notifications go to idle watchers that requested them", async () => {
   let nowMs = 0;
   const clock = { ...nodeClock, monotonicMs: () => nowMs };
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
@@ -364,7 +364,7 @@ test("periodic progress goes to watchers that asked for it and had no event sinc
   );
 });
 
-test("a stream that is closed does not wait for its next progress notice", async () => {
+test("a closed stream is removed from the progress queue immediately", async () => {
   let nowMs = 0;
   const clock = { ...nodeClock, monotonicMs: () => nowMs };
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
@@ -377,7 +377,7 @@ test("a stream that is closed does not wait for its next progress notice", async
   assert.deepEqual([gone.responses.length, stays.responses.length], [0, 1]);
 });
 
-test("the periodic progress of many watchers takes several turns", async () => {
+test("periodic progress notifications for many watchers span several event-loop iterations", async () => {
   let nowMs = 0;
   const clock = { ...nodeClock, monotonicMs: () => nowMs };
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
@@ -394,7 +394,7 @@ test("the periodic progress of many watchers takes several turns", async () => {
   assert.equal(client.responses.length, 1200);
 });
 
-test("a restore sets no watcher back, be it synced, in the future or blocked", async () => {
+test("a restore never rewinds a synced, future or blocked watcher", async () => {
   // etcd #15271, #20221: after a snapshot watchers saw old events again.
   const w = await TestWatch.open({ windowBytesMax: 0 });
   const other = await TestWatch.open();
@@ -449,7 +449,7 @@ test("a restore sets no watcher back, be it synced, in the future or blocked", a
   ]);
 });
 
-test("a restore to a store that compacted what a watcher needs cancels it", async () => {
+test("a restore cancels a watcher whose next revision is compacted in the new store", async () => {
   const w = await TestWatch.open();
   const other = await TestWatch.open();
   const client = w.client();
@@ -464,7 +464,7 @@ test("a restore to a store that compacted what a watcher needs cancels it", asyn
   assert.equal(client.responses.at(-1)?.compactRevision, 6);
 });
 
-test("a closed stream gets nothing more and leaves no watcher behind", async () => {
+test("a closed stream receives nothing more and leaks no watchers", async () => {
   const w = await TestWatch.open();
   w.t.put("a", "0");
   const client = w.client(1);
@@ -482,7 +482,7 @@ test("a closed stream gets nothing more and leaves no watcher behind", async () 
   assert.throws(() => client.watch("a"), WatchCreateError);
 });
 
-test("watchers of the same id on different streams share the bytes of a response", async () => {
+test("watchers with the same ID on different streams share the encoded response", async () => {
   const w = await TestWatch.open();
   const seen: (Uint8Array | undefined)[] = [];
   for (let i = 0; i < 3; i++) {
@@ -509,7 +509,7 @@ test("watchers of the same id on different streams share the bytes of a response
   assert.ok(seen[0] !== undefined && seen.every((bytes) => bytes === seen[0]));
 });
 
-test("a slow client reads a long history whole, although it stops and resumes in mid-batch", async () => {
+test("a slow client receives a complete long history despite pausing and resuming mid-batch", async () => {
   const w = await TestWatch.open({ windowBytesMax: 0, clock: hastyClock() });
   const value = "v".repeat(4000);
   for (let i = 0; i < 1500; i++) {

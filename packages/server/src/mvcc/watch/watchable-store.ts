@@ -1,10 +1,11 @@
 /**
- * Delivers the store's changes to watchers: each revision once, in order and complete.
+ * Delivers the store's changes to watchers. Each revision is delivered exactly once, in order and complete.
  *
- * A synced watcher gets changes in the turn of their write. The time to find the watchers of a change depends
- * on how many want it, not on how many there are. A watcher whose stream is full keeps only its next revision,
- * and catches up from history when the stream resumes, like a watcher that starts in the past. If the history
- * it needs was compacted, it is cancelled with that reason; nothing is ever skipped.
+ * A synced watcher receives changes synchronously with the write. The cost of finding the watchers of a
+ * change depends on the number of matches, not on the total number of watchers. A watcher whose stream is
+ * full retains only its next revision and catches up from history when the stream resumes, like a watcher
+ * that starts at an old revision. If that history has been compacted, the watcher is canceled with that
+ * reason. Events are never skipped.
  */
 import type { Clock, Random } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -23,7 +24,10 @@ import { WatcherGroup } from "./watcher-group.ts";
 
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 const PROGRESS_INTERVAL_MS = 10 * 60 * 1000;
-/** A revision that more watchers want goes through the sync loop in slices, as if the watchers were behind. */
+/**
+ * A revision with more matching watchers is delivered in time slices by the sync loop, as if they were
+ * unsynced.
+ */
 const LIVE_WATCHERS_MAX = 2000;
 
 export interface WatchableOptions {
@@ -31,21 +35,21 @@ export interface WatchableOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly headerFields: () => HeaderFields;
-  /** Responses of watchers that allow fragments are cut at this size. */
+  /** Responses to watchers that allow fragmentation are split at this size. */
   readonly fragmentBytes: number;
-  /** Background work failed. The process must end. */
+  /** Called when background work fails. The process must exit. */
   readonly onFatal: (error: Error) => void;
   readonly progressIntervalMs?: number;
-  /** Bytes of recent changes kept in memory for watchers that fall behind a little. */
+  /** Bytes of recent changes kept in memory for slightly lagging watchers. */
   readonly windowBytesMax?: number;
-  /** Cost of a response in milliseconds; see `Pace`. */
+  /** Cost of a response in milliseconds; see `WatchThrottle`. */
   readonly responseMs?: number;
 }
 
 export interface WatchCounts {
   readonly streams: number;
   readonly watchers: number;
-  /** Watchers that are behind. */
+  /** Number of unsynced watchers. */
   readonly slowWatchers: number;
 }
 
@@ -53,7 +57,7 @@ export class WatchableStore {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
   readonly pace: Pace;
-  /** Events sent since the start; the streams count them. */
+  /** Events sent since startup. Incremented by the streams. */
   eventsTotal = 0;
   readonly #options: WatchableOptions;
   readonly #store: Store;
@@ -62,11 +66,11 @@ export class WatchableStore {
   readonly #sync: WatchSync;
   readonly #reaper: Reaper;
   readonly #streams = new Set<WatchStream>();
-  /** Streams, by the time of their next periodic progress notices. */
+  /** Streams, ordered by when their next periodic progress notifications are due. */
   readonly #progress = new DueQueue<WatchStream>();
   #watchers = 0;
   #previousWanted = 0;
-  /** Synced watchers were sent everything up to here. */
+  /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
 
   constructor(options: WatchableOptions) {
@@ -123,13 +127,13 @@ export class WatchableStore {
     const nowMs = this.#options.clock.monotonicMs();
     const queue = this.#progress;
     for (let due = queue.takeDue(nowMs); due !== undefined; due = queue.takeDue(nowMs)) {
-      assert(!due.isClosed, "a closed stream is due for a progress notice");
+      assert(!due.isClosed, "a closed stream is due for a progress notification");
       this.#scheduleProgress(due);
       if (due.wantsProgress) due.notifyProgress();
     }
   }
 
-  /** For streams: begins to serve a watcher. */
+  /** Called by streams to register a watcher. */
   addWatcher(watcher: Watcher): void {
     this.#watchers++;
     this.#countPrevious(watcher, 1);
@@ -142,7 +146,7 @@ export class WatchableStore {
     }
   }
 
-  /** For streams: stops serving a watcher. */
+  /** Called by streams to unregister a watcher. */
   removeWatcher(watcher: Watcher): void {
     this.#watchers--;
     this.#countPrevious(watcher, -1);
@@ -162,22 +166,23 @@ export class WatchableStore {
     watcher.moveTo("closed");
   }
 
-  /** For streams: calls back in a later turn. */
+  /** Called by streams to run a callback in a later event-loop iteration. */
   defer(callback: () => void): void {
     this.#options.clock.defer(callback);
   }
 
-  /** For streams: goes on with the watchers of a stream that has room again. */
+  /** Called by a stream that has capacity again, to resume its blocked watchers. */
   unblock(watchers: Line<Watcher>): void {
     for (let watcher = watchers.shift(); watcher !== undefined; watcher = watchers.shift()) {
       this.#sync.add(watcher);
     }
   }
 
-  /** For streams: removes a closed stream. Its watchers get nothing more, and are removed in slices. */
+  /** Called by a closed stream. Its watchers receive no more events and are removed in time slices. */
   removeStream(stream: WatchStream): void {
     this.#streams.delete(stream);
-    // Otherwise the queue would keep the stream, its call and its connection until its next notice is due.
+    // Otherwise the queue would retain the stream, its call and its connection until the next notification is
+    // due.
     if (stream.progressDue !== undefined) this.#progress.delete(stream.progressDue);
     this.#reaper.take(stream.watchers[Symbol.iterator]());
   }
@@ -229,10 +234,10 @@ export class WatchableStore {
     }
   }
 
-  /** `changes` are all that the watcher wants of the revision; undefined leaves them to the sync loop. */
+  /** `changes` are the watcher's changes at this revision. If undefined, the sync loop delivers them. */
   #deliver(watcher: Watcher, revision: number, changes: readonly Change[] | undefined): void {
     const { stream } = watcher;
-    // An earlier delivery may have ended the stream.
+    // An earlier delivery may have closed the stream.
     if (watcher.state !== "synced" || stream.isClosed) return;
     if (!stream.takesLive(revision)) {
       this.#fallBehind(watcher, revision);
@@ -267,8 +272,8 @@ export class WatchableStore {
   }
 
   /**
-   * The store's content was replaced. Every watcher keeps its position. Synced watchers have seen all that the
-   * old store had, and the new one may be ahead.
+   * Handles a restore of the store. Every watcher keeps its position. Synced watchers have seen everything in
+   * the old store, but the new one may be ahead.
    */
   #restored(): void {
     for (const { watchers } of this.#streams) {

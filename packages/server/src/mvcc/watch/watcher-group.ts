@@ -2,10 +2,10 @@ import { Line } from "../../lib/line.ts";
 import { RangeMap } from "./range-map.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** Most keys have one watcher, which is stored alone because a `Line` takes more memory than a watcher. */
+/** Most keys have one watcher, which is stored directly because a `FifoQueue` uses more memory than a watcher. */
 type Watchers = Watcher | Line<Watcher>;
 
-/** Finds the watchers of a key, in time that depends on how many it finds. */
+/** Finds the watchers of a key in time proportional to the number of matches. */
 export class WatcherGroup {
   readonly #ranges = new RangeMap<Watchers>();
   #size = 0;
@@ -35,7 +35,7 @@ export class WatcherGroup {
     this.#ranges.delete(watcher);
   }
 
-  /** Visits the watchers of a key, in a fixed order. The group must not change meanwhile. */
+  /** Visits the watchers of a key in a deterministic order. The group must not change meanwhile. */
   visit(key: string, visit: (watcher: Watcher) => void): void {
     this.#ranges.visit(key, (watchers) => {
       if (watchers instanceof Line) {

@@ -6,12 +6,12 @@ import type { WatchStream } from "./watch-stream.ts";
 /**
  * The states of a watcher.
  *
- *     synced    has been sent everything up to the store's revision; gets changes as they happen
- *     unsynced  is behind; the sync loop reads history for it
- *     blocked   is behind and its stream takes no more for now, being full or at rest; goes on when it does
- *     closed    cancelled, or not yet added
+ *     synced    has been sent all events up to the store's revision; receives changes as they happen
+ *     unsynced  is lagging; the sync loop reads history for it
+ *     blocked   is lagging and its stream is full or throttled; resumes when the stream does
+ *     closed    canceled, or not yet added
  *
- *     create ─→ synced ⇄ unsynced ⇄ blocked        a change that the stream cannot take: synced → blocked
+ *     create ─→ synced ⇄ unsynced ⇄ blocked        a change that the stream cannot accept: synced → blocked
  */
 export type WatcherState = "synced" | "unsynced" | "blocked" | "closed";
 
@@ -20,25 +20,25 @@ export interface WatcherFilters {
   readonly noDelete: boolean;
 }
 
-/** One watcher of a stream. Kept small: there may be a hundred thousand. */
+/** A single watcher on a stream. It is kept small, because there may be 100,000 of them. */
 export class Watcher implements WatchedRange, InLine {
   readonly stream: WatchStream;
   readonly id: number;
   readonly start: string;
   readonly end: string | undefined;
   readonly isPoint: boolean;
-  /** As asked for; 0 for "from now on". */
+  /** The requested start revision; 0 to watch only future changes. */
   readonly startRevision: number;
   readonly withPrevious: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
   readonly filters: WatcherFilters | undefined;
-  /** Everything below it was sent or is not wanted. Never decreases. */
+  /** All events below this revision have been sent or filtered out. Never decreases. */
   nextRevision: number;
   #state: WatcherState = "closed";
-  /** Whether something was sent since the last progress notification was due. */
+  /** True if an event was sent since the last progress notification was due. */
   wasActive = false;
-  /** The watcher's place in the `Line` that holds it. */
+  /** The watcher's position in the `FifoQueue` that holds it. */
   place = 0;
 
   constructor(stream: WatchStream, id: number, spec: WatcherSpec) {
@@ -59,18 +59,18 @@ export class Watcher implements WatchedRange, InLine {
     return this.#state;
   }
 
-  /** True if the sync loop may serve the watcher. A watcher of a closed stream only waits for its removal. */
+  /** True if the sync loop may serve the watcher. A watcher on a closed stream is only waiting to be removed. */
   get isUnsynced(): boolean {
     return this.#state === "unsynced" && !this.stream.isClosed;
   }
 
-  /** Changes the state alone. The caller moves the watcher between the collections of the two states. */
+  /** Changes only the state. The caller moves the watcher between the corresponding collections. */
   moveTo(state: WatcherState): void {
     this.stream.behind += Number(isBehind(state)) - Number(isBehind(this.#state));
     this.#state = state;
   }
 
-  /** Whether the watcher wants a change of its range. */
+  /** True if the watcher should receive a change to a key in its range. */
   accepts(change: Change): boolean {
     if (change.main < this.nextRevision) return false;
     if (this.filters === undefined) return true;
