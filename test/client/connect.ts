@@ -1,4 +1,5 @@
-import { type Client, type ClientOptions, createClient } from "@kvorum/client";
+import { after } from "node:test";
+import { allKeys, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 
 /** A test, or with `after` of node:test all tests of a file. */
@@ -12,6 +13,32 @@ export async function startCluster(context: Scope, options: ClusterOptions): Pro
   context.after(() => cluster.dispose());
   await cluster.startAll();
   return cluster;
+}
+
+/**
+ * One cluster for all tests of a file that neither stop members nor change their configuration. The returned
+ * function starts it on first use, and otherwise removes the keys and leases of the previous test.
+ */
+export function sharedCluster(options: ClusterOptions): () => Promise<Cluster> {
+  let cluster: Cluster | undefined;
+  after(() => cluster?.dispose());
+  return async () => {
+    if (cluster === undefined) cluster = await Cluster.start(options);
+    else await reset(cluster);
+    return cluster;
+  };
+}
+
+async function reset(cluster: Cluster): Promise<void> {
+  const client = createClient({ endpoints: cluster.endpoints.split(",") });
+  try {
+    const { leases } = await client.lease.leases();
+    // A lease may expire between the two requests.
+    await Promise.allSettled(leases.map(({ ID }) => client.lease.revoke(ID)));
+    await client.kv.deleteRange(allKeys());
+  } finally {
+    client.close();
+  }
 }
 
 /** A client of all members, closed at the end of the test. */

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { type EtcdError, EtcdErrors, type EtcdStatus, type KeyValue } from "@kvorum/proto";
 import { type Client, Election, prefixRange, Session } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
-import { connect, startCluster, text } from "./connect.ts";
+import { connect, sharedCluster, startCluster, text } from "./connect.ts";
 import { untilKnown } from "./until-known.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
@@ -24,9 +24,11 @@ async function nextValue(leaders: AsyncGenerator<KeyValue, void, void>): Promise
   return text(value?.value);
 }
 
+const singleMember = sharedCluster({ size: 1 });
+
 describe("elections", () => {
   test("the first candidate leads, changes its value and resigns; the next one leads", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const [a, sessionA] = await candidate(client);
     const [b] = await candidate(client);
     assert.equal(await a.leader(), undefined);
@@ -47,7 +49,7 @@ describe("elections", () => {
   });
 
   test("a leader that campaigns again stays the leader, with the new value", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const [a] = await candidate(client);
     await a.campaign("one");
     const before = a.createRevision;
@@ -56,7 +58,7 @@ describe("elections", () => {
   });
 
   test("a leader continues after a restart with the same lease", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const [a, session] = await candidate(client);
     await a.campaign("a");
     const { createRevision = 0 } = a;
@@ -69,7 +71,7 @@ describe("elections", () => {
   });
 
   test("a candidate that gives up or loses its session leaves the election", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const [a] = await candidate(client);
     const [b, sessionB] = await candidate(client, 2);
     await a.campaign("a");
@@ -86,7 +88,7 @@ describe("elections", () => {
   });
 
   test("observers see every leader, even one whose key is older than the last leader's value", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const [a] = await candidate(client);
     const [b] = await candidate(client);
     const stop = new AbortController();

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
-import { bytes, connect, startCluster, text } from "./connect.ts";
+import { bytes, connect, sharedCluster, startCluster, text } from "./connect.ts";
+
+const singleMember = sharedCluster({ size: 1 });
 
 describe("leases", () => {
   test("a lease is granted, listed, queried and revoked with its keys", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const { ID, TTL, error } = await client.lease.grant({ TTL: 60 });
     assert.deepEqual([TTL, error], [60, ""]);
     await client.kv.put({ key: bytes("k"), lease: ID });
@@ -22,7 +24,7 @@ describe("leases", () => {
   });
 
   test("errors have etcd's codes and texts", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     await client.lease.grant({ TTL: 60, ID: 7n });
     const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
     await assert.rejects(client.lease.grant({ TTL: 60, ID: 7n }), is(EtcdErrors.leaseExists));
@@ -32,7 +34,7 @@ describe("leases", () => {
   });
 
   test("a lease that is kept alive outlives its time to live, and its loss is reported", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const { ID } = await client.lease.grant({ TTL: 2 });
     await client.kv.put({ key: bytes("k"), lease: ID });
     const started = performance.now();
@@ -52,7 +54,7 @@ describe("leases", () => {
   });
 
   test("a lease that is not kept alive expires with its keys", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const { ID } = await client.lease.grant({ TTL: 2 });
     const watcher = client.watch({ key: bytes("k") });
     await watcher.next();

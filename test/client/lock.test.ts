@@ -4,7 +4,7 @@ import { type EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import { type Client, Mutex, prefixRange, putOp, type Session } from "@kvorum/client";
 import type { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { connect, startCluster, text } from "./connect.ts";
+import { connect, sharedCluster, startCluster, text } from "./connect.ts";
 import { untilKnown } from "./until-known.ts";
 
 const is = (entry: EtcdStatus) => (error: EtcdError) => error.is(entry);
@@ -19,9 +19,11 @@ function waiters(client: Client, count: number): Promise<boolean> {
   return waitFor(isSo, `${count} keys of the lock`);
 }
 
+const singleMember = sharedCluster({ size: 1 });
+
 describe("locks", () => {
   test("one session holds the lock, the others get it in the order of their arrival", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const mutexes = await Promise.all(
       [1, 2, 3].map(async () => new Mutex(await openSession(client), "lock")),
     );
@@ -46,7 +48,7 @@ describe("locks", () => {
   });
 
   test("the key is the name, a slash and the lease in hex; ownership is a condition", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const session = await openSession(client);
     const mutex = new Mutex(session, "lock");
     await mutex.lock();
@@ -62,7 +64,7 @@ describe("locks", () => {
   });
 
   test("a session that gives up waiting leaves no key behind, and may try again", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const holder = new Mutex(await openSession(client), "lock");
     const other = new Mutex(await openSession(client), "lock");
     await holder.lock();
@@ -82,7 +84,7 @@ describe("locks", () => {
   });
 
   test("a lost session loses its place, and its owner is told", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const holder = new Mutex(await openSession(client), "lock");
     const session = await openSession(client, 2);
     await holder.lock();
@@ -94,7 +96,7 @@ describe("locks", () => {
   });
 
   test("a lock survives the compaction of all earlier revisions", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const holder = new Mutex(await openSession(client), "lock");
     const other = new Mutex(await openSession(client), "lock");
     await holder.lock();
@@ -107,7 +109,7 @@ describe("locks", () => {
   });
 
   test("withLock excludes calls of the same process, too, and always releases the lock", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     let inside = 0;
     const results = await Promise.all(
       [1, 2, 3].map((i) =>

@@ -8,11 +8,13 @@ import {
   Health,
   HealthCheckResponse_ServingStatus,
 } from "@kvorum/proto";
-import { bytes, connect, startCluster } from "./connect.ts";
+import { bytes, connect, sharedCluster, startCluster } from "./connect.ts";
+
+const threeMembers = sharedCluster({ size: 3 });
 
 describe("maintenance", () => {
   test("status describes the member that receives the call", async (t) => {
-    const cluster = await startCluster(t, { size: 3 });
+    const cluster = await threeMembers();
     const client = connect(t, cluster);
     const answers = await Promise.all(
       cluster.members.map((member) => client.maintenance.status(member.endpoint)),
@@ -29,7 +31,7 @@ describe("maintenance", () => {
   });
 
   test("all members have the same hash at one revision", async (t) => {
-    const cluster = await startCluster(t, { size: 3 });
+    const cluster = await threeMembers();
     const client = connect(t, cluster);
     let revision = 0;
     for (let i = 0; i < 20; i++) {
@@ -95,7 +97,7 @@ describe("maintenance", () => {
   });
 
   test("leadership can be moved, by the leader alone", async (t) => {
-    const cluster = await startCluster(t, { size: 3 });
+    const cluster = await threeMembers();
     const client = connect(t, cluster);
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);

@@ -14,11 +14,13 @@ import {
   toText,
   txnOp,
 } from "@kvorum/client";
-import { connect, startCluster, text } from "./connect.ts";
+import { connect, sharedCluster, startCluster, text } from "./connect.ts";
+
+const singleMember = sharedCluster({ size: 1 });
 
 describe("namespaces", () => {
   test("keys are named without the prefix, and others are not seen", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const space = client.namespace("app/");
     await client.kv.put({ key: "a", value: "outside" });
     await client.kv.put({ key: "app0", value: "after" });
@@ -78,7 +80,7 @@ describe("namespaces", () => {
   });
 
   test("an empty key is refused, as without a namespace", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     for (const view of [client, client.namespace("app/")]) {
       const isEmptyKey = (error: EtcdError): boolean => error.is(EtcdErrors.emptyKey);
       await assert.rejects(view.kv.put({ value: "v" }), isEmptyKey);
@@ -87,7 +89,7 @@ describe("namespaces", () => {
   });
 
   test("transactions within transactions stay inside, namespaces within namespaces too", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const space = client.namespace("app/").namespace("x/");
     await client.kv.put({ key: "k", value: "outside" });
     const inner = space
@@ -112,7 +114,7 @@ describe("namespaces", () => {
   });
 
   test("watches see the namespace only", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const space = client.namespace("app/");
     const { header } = await client.kv.put({ key: "app0", value: "after" });
     const watcher = space.watch({
@@ -131,7 +133,7 @@ describe("namespaces", () => {
   });
 
   test("a lease lists only the namespace's keys, and the namespace has locks of its own", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const space = client.namespace("app/");
     const session = await space.session({ ttlSeconds: 20 });
     const other = await client.session({ ttlSeconds: 20 });

@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Event_EventType, type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { Session } from "@kvorum/client";
-import { connect, startCluster } from "./connect.ts";
+import { connect, sharedCluster, startCluster } from "./connect.ts";
+
+const singleMember = sharedCluster({ size: 1 });
 
 describe("sessions", () => {
   test("the keys of a session are gone when it is closed", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const session = await client.session({ ttlSeconds: 20 });
     await client.kv.put({ key: "here", lease: session.leaseId });
     assert.equal(session.isAlive, true);
@@ -17,7 +19,7 @@ describe("sessions", () => {
   });
 
   test("a lease that is revoked under a session is reported once, with the reason", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const session = await client.session({ ttlSeconds: 2 });
     const reasons: EtcdError[] = [];
     session.onLost((reason) => reasons.push(reason));
@@ -30,7 +32,7 @@ describe("sessions", () => {
   });
 
   test("an orphan's lease lives on, and another session may take it over", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const first = await client.session({ ttlSeconds: 20 });
     await client.kv.put({ key: "here", lease: first.leaseId });
     await first.orphan();

@@ -10,7 +10,7 @@ import {
   toText,
 } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
-import { connect, startCluster } from "./connect.ts";
+import { connect, sharedCluster, startCluster } from "./connect.ts";
 
 const LEVELS = [
   "serializableSnapshot",
@@ -44,9 +44,11 @@ async function interfere(
   return attempts;
 }
 
+const singleMember = sharedCluster({ size: 1 });
+
 describe("transactions in memory", () => {
   test("read, write and delete; see their own writes; return a value", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     await client.kv.put({ key: "a", value: "1" });
     const { value, response } = await client.stm(async (transaction) => {
       const before = await transaction.getAll(["a", "b"]);
@@ -62,7 +64,7 @@ describe("transactions in memory", () => {
   });
 
   test("a transaction that throws writes nothing", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const failing = client.stm((transaction) => {
       transaction.put("a", "1");
       return Promise.reject(new Error("no"));
@@ -79,7 +81,7 @@ describe("transactions in memory", () => {
   ];
   for (const [isolation, afterRead, afterWrite] of conflicts) {
     test(`${isolation}: what is a conflict`, async (t) => {
-      const client = connect(t, await startCluster(t, { size: 1 }));
+      const client = connect(t, await singleMember());
       await client.kv.put({ key: "read", value: "0" });
       const change = (key: string) => () => client.kv.put({ key, value: "changed" });
       const write = async (transaction: StmTransaction, attempt: number): Promise<void> => {
@@ -97,7 +99,7 @@ describe("transactions in memory", () => {
   for (const isolation of LEVELS) {
     const isPinned = isolation.startsWith("serializable");
     test(`${isolation}: what reads see`, async (t) => {
-      const client = connect(t, await startCluster(t, { size: 1 }));
+      const client = connect(t, await singleMember());
       const seen: string[][] = [];
       const change = async (): Promise<void> => {
         await client.kv.put({ key: "other", value: "new" });
@@ -128,7 +130,7 @@ describe("transactions in memory", () => {
   }
 
   test("a compaction of the revision it reads at causes another attempt", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     await client.kv.put({ key: "read", value: "0" });
     const compact = async (): Promise<void> => {
       const { header } = await client.kv.put({ key: "other", value: "1" });
@@ -141,7 +143,7 @@ describe("transactions in memory", () => {
   });
 
   test("prefetched keys need no further request; attempts, time and signal are limits", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     await client.kv.put({ key: "a", value: "1" });
     const options = { prefetch: ["a", "b"], attemptsMax: 2 };
     const { value } = await client.stm((transaction) => transaction.getAll(["b", "a"]), options);

@@ -8,7 +8,7 @@ import {
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
 import { type Client, WatchCompactedError, type Watcher } from "@kvorum/client";
-import { bytes, connect, startCluster, text } from "./connect.ts";
+import { bytes, connect, sharedCluster, startCluster, text } from "./connect.ts";
 
 function describeEvent(event: Event): string {
   const kind = event.type === Event_EventType.PUT ? "PUT" : "DELETE";
@@ -39,9 +39,11 @@ async function put(client: Client, key: string, value: string): Promise<number> 
 
 const everything = { key: bytes("\0"), rangeEnd: bytes("\0") };
 
+const singleMember = sharedCluster({ size: 1 });
+
 describe("watch", () => {
   test("reports puts and deletes, with the previous versions", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("k"), prevKv: true });
     await created(watcher);
     await put(client, "other", "0");
@@ -57,7 +59,7 @@ describe("watch", () => {
   });
 
   test("starts in the past, and filters", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const first = await put(client, "k", "1");
     await client.kv.deleteRange({ key: bytes("k") });
     await put(client, "k", "2");
@@ -69,7 +71,7 @@ describe("watch", () => {
   });
 
   test("a start that is compacted is reported with the lowest revision left", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const first = await put(client, "k", "1");
     await put(client, "k", "2");
     const last = await put(client, "k", "3");
@@ -85,13 +87,13 @@ describe("watch", () => {
   });
 
   test("an empty range is refused with etcd's reason", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("b"), rangeEnd: bytes("a") });
     await assert.rejects(watcher.next(), /^EtcdError: mvcc: watcher range is empty$/);
   });
 
   test("progress on request tells the revision reached", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const watcher = client.watch({ key: bytes("k") });
     await created(watcher);
     const revision = await put(client, "other", "1");
@@ -101,7 +103,7 @@ describe("watch", () => {
   });
 
   test("fragments of a large revision come as one response", async (t) => {
-    const client = connect(t, await startCluster(t, { size: 1 }));
+    const client = connect(t, await singleMember());
     const value = "v".repeat(1_200_000);
     for (let i = 0; i < 4; i++) {
       await put(client, `k/${i}`, value);
