@@ -10,7 +10,7 @@
  * start with # are comments.
  */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 
@@ -28,8 +28,8 @@ export interface ScriptCommand {
   expected: string;
 }
 
-/** Vectors of etcd's raft. They are beside the checkout, where they are available at all. */
-const VECTORS = join(import.meta.dirname, "../../../../../../shared/raft-testdata");
+/** A checkout of etcd-io/raft, whose test vectors stay outside this repository. */
+const VECTORS = process.env["KVORUM_RAFT_VECTORS"];
 
 /**
  * One test per script of a folder of vectors. `start` begins a script and returns the handler of
@@ -41,13 +41,13 @@ export function testScripts(
   start: () => (command: ScriptCommand) => string,
   normalize: (output: string) => string = (output) => output,
 ): void {
-  const path = join(VECTORS, folder);
-  if (!existsSync(path)) {
+  if (!VECTORS) {
     test(title, (t: TestContext) => {
-      t.skip(`no vectors in ${path}`);
+      t.skip("KVORUM_RAFT_VECTORS is not set; see CONTRIBUTING.md");
     });
     return;
   }
+  const path = join(VECTORS, folder);
   for (const file of readdirSync(path).sort()) {
     test(`${title}: ${file}`, () => {
       runScript(join(path, file), start(), normalize);

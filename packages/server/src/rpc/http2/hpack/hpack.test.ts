@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -201,14 +201,16 @@ interface Story {
   readonly cases: readonly { wire: string; headers: Record<string, string>[] }[];
 }
 
-const corpus = join(import.meta.dirname, "../../../../../../../shared/hpack-test-case");
-const skip = existsSync(corpus) ? false : "the hpack-test-case corpus is not beside the repository";
+const corpus = process.env["KVORUM_HPACK_VECTORS"] ?? "";
+const skip = corpus === "" && "KVORUM_HPACK_VECTORS is not set; see CONTRIBUTING.md";
 
 test("every story of hpack-test-case", { skip }, () => {
   let cases = 0;
   for (const encoder of readdirSync(corpus, { withFileTypes: true })) {
-    if (!encoder.isDirectory()) continue;
+    // raw-data holds the headers without an encoding.
+    if (!encoder.isDirectory() || encoder.name === "raw-data") continue;
     for (const file of readdirSync(join(corpus, encoder.name))) {
+      if (!/^story_\d+\.json$/.test(file)) continue;
       const text = readFileSync(join(corpus, encoder.name, file), "utf8");
       const decoder = new HpackDecoder(4096);
       for (const { wire, headers } of (JSON.parse(text) as Story).cases) {
