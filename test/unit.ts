@@ -3,7 +3,7 @@
  * process per file would cost a second each. These tests keep no global state, so they can share one.
  *
  * `*.slow.test.ts` files take seconds: long searches for a counterexample, simulations, crashes at every
- * write. `pnpm test` runs them with `--slow`. `pnpm test:unit` runs them only when a part of their path is
+ * write. `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only when a part of their path is
  * given.
  *
  * Usage: `pnpm test:unit [--slow] [part-of-a-path …]`.
@@ -29,8 +29,9 @@ function testFiles(folder: string): string[] {
 
 const files = [
   ...["proto", "client", "server", "ctl"].flatMap((name) => testFiles(`packages/${name}/src`)),
-  join(root, "test/tidy.test.ts"),
-  join(root, "test/compatibility.test.ts"),
+  ...readdirSync(join(root, "test"))
+    .filter((name) => name.endsWith(".test.ts"))
+    .map((name) => join(root, "test", name)),
 ].filter((file) => {
   if (wanted.length > 0) return wanted.some((part) => file.includes(part));
   return file.includes(".slow.test.") === wantsSlow;

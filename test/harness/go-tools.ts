@@ -97,6 +97,11 @@ async function newestSource(module: string): Promise<number> {
  * compile is an error. Several processes may call this at the same time.
  */
 export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise<GoTools<T>> {
+  if (process.env["KVORUM_TEST_CORE"] !== undefined) {
+    throw new Error(
+      "`pnpm test` builds no Go programs: add this suite to THIRD_PARTY in test/suites.ts",
+    );
+  }
   for (const tool of tools) {
     const module = moduleOf(tool);
     const target = targetOf(tool);

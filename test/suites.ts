@@ -1,0 +1,111 @@
+/**
+ * Assigns each suite to a tier. `core` (`pnpm test`) needs only Node.js and npm, and takes about five minutes.
+ * `extended` (`pnpm test:extended`) has the rest of what CI runs. `long` runs only on request.
+ */
+import { readdirSync } from "node:fs";
+import { join, relative } from "node:path";
+import type { Suite } from "./harness/suite-process.ts";
+
+export type Tier = "core" | "extended" | "long";
+
+const root = join(import.meta.dirname, "..");
+const SIMULATION_SEEDS = 30;
+
+/** Suites that build or install other software: etcd, Go and Python clients, earlier releases, kube-apiserver. */
+const THIRD_PARTY = [
+  "backup/",
+  "conformance/",
+  "deploy/",
+  "diff/",
+  "package/",
+  "soak/",
+  "upgrade/",
+  "v2/",
+  "-go.test",
+  "ctl/concurrency.",
+  "ctl/hostile-names.",
+  "ctl/keyspace.",
+  "ctl/offline.",
+  "ctl/proxy.",
+  "damage/leftovers.",
+  "e2e/auth.",
+  "e2e/bad-requests.",
+  "e2e/concurrency-services.",
+  "e2e/etcdctl.",
+  "e2e/metrics.",
+  "e2e/snapshot.",
+  "e2e/tls.",
+];
+
+/** Randomized searches and fault injection that take 20 seconds or more each. */
+const STRESS = [
+  "unit, slow",
+  "ctl/bulk-model.",
+  "ctl/doctor-data.",
+  "damage/damage.",
+  "e2e/overload.",
+  "e2e/small-disk.",
+  "harness/left-open.",
+];
+
+/** The longest suites start first, so that none of them runs alone at the end. */
+const LONGEST = [
+  "unit",
+  "soak/",
+  "ctl/bulk",
+  "upgrade/",
+  "e2e/auth.",
+  "e2e/overload.",
+  "ctl/doctor",
+  "e2e/kvorumctl",
+  "e2e/kill",
+  "golden/",
+  "client/session.",
+  "simulation",
+  "e2e/replace",
+  "e2e/res",
+];
+
+export const UNIT: Suite = { name: "unit", script: ["test/unit.ts"] };
+const SLOW_UNIT: Suite = { name: "unit, slow", script: ["test/unit.ts", "--slow"] };
+const SIMULATION: Suite = {
+  name: "simulation",
+  script: ["test/sim/main.ts", "--seeds", String(SIMULATION_SEEDS)],
+  plain: true,
+};
+
+const fileSuite = (file: string): Suite => ({ name: file, script: ["test/suite.ts", file] });
+
+/** Suites for every Node.js release: member startup and shutdown, TLS clients. */
+export const ON_EVERY_NODE: readonly Suite[] = [
+  "test/e2e/launcher.test.ts",
+  "test/e2e/clean-stop.test.ts",
+  "test/client/tls-address.test.ts",
+].map(fileSuite);
+
+/** Suites for the newest release, where deprecations appear first. */
+export const ON_NEWEST_NODE: readonly Suite[] = [
+  "test/e2e/tls.test.ts",
+  "test/e2e/snapshot.test.ts",
+  "test/ctl/snapshot.test.ts",
+].map(fileSuite);
+
+export function tierOf({ name }: Suite): Tier {
+  if (name.includes(".long.test.")) return "long";
+  return [...THIRD_PARTY, ...STRESS].some((part) => name.includes(part)) ? "extended" : "core";
+}
+
+function rank({ name }: Suite): number {
+  const index = LONGEST.findIndex((part) => name.includes(part));
+  return index < 0 ? LONGEST.length : index;
+}
+
+/** All suites, in start order. unit.ts runs the tests beside the code and those directly in `test/`. */
+export function allSuites(): Suite[] {
+  const files = readdirSync(join(root, "test"), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && entry.name.endsWith(".test.ts"))
+    .filter((entry) => entry.parentPath !== join(root, "test"))
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .sort();
+  return [UNIT, SLOW_UNIT, SIMULATION, ...files.map(fileSuite)].sort((a, b) => rank(a) - rank(b));
+}
