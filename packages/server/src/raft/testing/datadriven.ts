@@ -10,7 +10,7 @@
  * are comments.
  */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 
@@ -28,8 +28,8 @@ export interface ScriptCommand {
   expected: string;
 }
 
-/** The test vectors of etcd's raft. If available, they are in a directory next to the checkout. */
-const VECTORS = join(import.meta.dirname, "../../../../../../shared/raft-testdata");
+/** A checkout of etcd-io/raft, whose test vectors stay outside this repository. */
+const VECTORS = process.env["KVORUM_RAFT_VECTORS"];
 
 /**
  * Registers one test per script in a directory of vectors. `start` is called for each script and returns its
@@ -41,13 +41,13 @@ export function testScripts(
   start: () => (command: ScriptCommand) => string,
   normalize: (output: string) => string = (output) => output,
 ): void {
-  const path = join(VECTORS, folder);
-  if (!existsSync(path)) {
+  if (!VECTORS) {
     test(title, (t: TestContext) => {
-      t.skip(`no vectors in ${path}`);
+      t.skip("KVORUM_RAFT_VECTORS is not set; see CONTRIBUTING.md");
     });
     return;
   }
+  const path = join(VECTORS, folder);
   for (const file of readdirSync(path).sort()) {
     test(`${title}: ${file}`, () => {
       runScript(join(path, file), start(), normalize);
