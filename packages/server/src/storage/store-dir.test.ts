@@ -69,7 +69,7 @@ test("a new data directory gets private directories and an empty store", async (
   await again.close();
 });
 
-test("a start that fails after STORE names its clone leaves the clone", async () => {
+test("a startup that fails after STORE points to its clone keeps the clone", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   const first = await openAccepted(optionsOn(memory));
   await fill(first, "kept", 1);
@@ -87,7 +87,7 @@ test("a start that fails after STORE names its clone leaves the clone", async ()
   await again.close();
 });
 
-test("a staged store takes the place of the live one, and the old files go", async () => {
+test("a staged store replaces the live one, and the old files are removed", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const store = await openAccepted(optionsOn(fs));
   await fill(store, "old", 1);
@@ -105,7 +105,7 @@ test("a staged store takes the place of the live one, and the old files go", asy
   await again.close();
 });
 
-test("a discarded store leaves nothing behind", async () => {
+test("a discarded store leaves no files", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const store = await openAccepted(optionsOn(fs));
   const staged = await store.stageStore();
@@ -116,7 +116,7 @@ test("a discarded store leaves nothing behind", async () => {
   await store.close();
 });
 
-test("whenever a swap is cut off by a crash, the old store or the new one is there, whole", async () => {
+test("a crash at any point of a swap leaves either the old or the new store intact", async () => {
   const outcomes = new Set<string>();
   for (let n = 0; n < 40; n++) {
     for (let seed = 0; seed < 3; seed++) {
@@ -157,7 +157,7 @@ test("whenever a swap is cut off by a crash, the old store or the new one is the
   assert.deepEqual([...outcomes].sort(), ["new", "old"]);
 });
 
-test("a creation cut off by a crash can be repeated", async () => {
+test("creation can be retried after a crash", async () => {
   for (let n = 0; n < 14; n++) {
     const memory = new MemoryFileSystem({ clock: nodeClock });
     let seen = 0;
@@ -179,7 +179,7 @@ test("a creation cut off by a crash can be repeated", async () => {
   }
 });
 
-test("others' access to the data directory, or to what is inside, is a warning", async () => {
+test("loose permissions on the data directory or its contents cause a warning", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   const lines: string[] = [];
   await memory.mkdir("/data", 0o755);
@@ -194,7 +194,7 @@ test("others' access to the data directory, or to what is inside, is a warning",
   assert.match(lines.join(""), /member has mode 750/);
 });
 
-test("a pointer to nowhere is corruption", async () => {
+test("a dangling pointer is reported as corruption", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await (await openStoreDir(optionsOn(fs))).close();
   await fs.remove("/data/node1/member/store-0000000000000001");
@@ -204,7 +204,7 @@ test("a pointer to nowhere is corruption", async () => {
   await assert.rejects(openStoreDir(optionsOn(fs)), { name: "CorruptionError" });
 });
 
-test("a data directory of a build that kept its records elsewhere is refused by name", async () => {
+test("a data directory in the legacy record format is rejected with a specific error", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const options = optionsOn(fs);
   const store = await openStoreDir(options);
@@ -233,13 +233,13 @@ const opener = `
   process.stdout.write(await opening.then(() => "opened", ({ code, message }) => code + " " + message));
 `;
 
-/** Opens the directory in another process, and resolves to the outcome. */
+/** Opens the directory in another process and resolves to the outcome. */
 async function openElsewhere(dataDir: string): Promise<string> {
   const args = [...process.execArgv, "--input-type=module", "--eval", opener, dataDir];
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
 
-test("on the real disk: one process at a time, private modes, swap and reopen", async (t) => {
+test("on a real disk: exclusive locking, private modes, swap and reopen", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-store-"));
   const env = createNodeEnv({ logLevel: "fatal" });
   const engines = classicLevels({ clock: env.clock, fs: env.fs });
@@ -260,7 +260,7 @@ test("on the real disk: one process at a time, private modes, swap and reopen", 
   const staged = await store.stageStore();
   await fill(staged, "new", 2);
   await staged.activate();
-  // Files that another process is writing look damaged at times.
+  // Files that another process is writing can look corrupt.
   const current = join(store.directory, "CURRENT");
   await rename(current, `${current}.away`);
   assert.match(await openElsewhere(options.dataDir), /^engine\/locked /);
@@ -271,7 +271,7 @@ test("on the real disk: one process at a time, private modes, swap and reopen", 
   assert.equal(nameIn(store), "new");
 });
 
-test("a data directory of etcd's is refused, with what to do, and left as it is", async () => {
+test("an etcd data directory is rejected with migration advice and left unchanged", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   for (const path of ["/data", "/data/node1", "/data/node1/member", "/data/node1/member/snap"]) {
     await fs.mkdir(path, 0o700);
@@ -284,7 +284,7 @@ test("a data directory of etcd's is refused, with what to do, and left as it is"
   assert.deepEqual(await fs.readdir("/data/node1/member"), ["snap"]);
 });
 
-/** All files, with what they hold. */
+/** Returns all files and their contents. */
 async function contentOf(fs: FileSystem, directory: string): Promise<Record<string, string>> {
   const content: Record<string, string> = {};
   for (const name of await fs.readdir(directory)) {
@@ -296,7 +296,7 @@ async function contentOf(fs: FileSystem, directory: string): Promise<Record<stri
   return content;
 }
 
-test("a start that is refused leaves everything as it was, whatever it has written meanwhile", async () => {
+test("a rejected startup leaves all files unchanged, even if it wrote to the store", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const first = await openAccepted(optionsOn(fs));
   await fill(first, "first", 1);
@@ -315,7 +315,7 @@ test("a start that is refused leaves everything as it was, whatever it has writt
   await again.close();
 });
 
-test("without the pointer a directory with content is refused, with the line that mends it", async () => {
+test("a non-empty directory without a pointer is rejected, and the error explains the repair", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   const store = await openAccepted(optionsOn(fs));
   await fill(store, "first", 1);
@@ -334,7 +334,7 @@ test("without the pointer a directory with content is refused, with the line tha
   await again.close();
 });
 
-test("a log without any store is the rest of a member, not the beginning of one", async () => {
+test("a WAL without a store is treated as a corrupt member, not as a new one", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });
   for (const path of ["/data", "/data/node1", "/data/node1/member", "/data/node1/member/wal"]) {
     await fs.mkdir(path, 0o700);
@@ -346,7 +346,7 @@ test("a log without any store is the rest of a member, not the beginning of one"
   assert.deepEqual(await fs.readdir("/data/node1/member"), ["wal"]);
 });
 
-test("without hard links, the checked store itself is opened", async () => {
+test("without hard links, the verified store is opened directly", async () => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-no-links-"));
   const env = createNodeEnv({ logLevel: "fatal" });
   const link = (): Promise<void> =>

@@ -10,8 +10,8 @@ import { sealValue } from "./checked-value.ts";
 import { type EngineFill, JoinedBatch, ListBatch } from "./engine.ts";
 
 /**
- * Writes the initial content of a new store in a backend's form, to an engine that is being filled. Keys must
- * rise within a bucket. The store has no checkpoint yet.
+ * Bulk-loads the initial contents of a new store into an engine, in the backend's format. Keys must increase
+ * within each bucket. The store has no checkpoint yet.
  */
 export class StoreFill {
   readonly #engine: EngineFill;
@@ -29,7 +29,7 @@ export class StoreFill {
     this.#pending.others.put(stored, sealValue(stored, value));
   }
 
-  /** Adds a record to bucket key-value. */
+  /** Appends a record to the key-value bucket. */
   append(record: EntrySlice): void {
     if (this.#records.add(record)) {
       const { key } = record;
@@ -37,20 +37,17 @@ export class StoreFill {
     }
   }
 
-  /** Adds an entry to the last page of bucket key-meta; false if there is none with room. */
+  /** Appends an entry to the last key-meta page. Returns false if there is no page or it is full. */
   tryExtendMeta(entry: Uint8Array): boolean {
     return this.#pending.meta.tryExtend(entry);
   }
 
-  /** Adds an entry to bucket key-meta, to a new page if need be. */
+  /** Appends an entry to the key-meta bucket, starting a new page if necessary. */
   packMeta(key: Uint8Array, entry: Uint8Array): void {
     this.#pending.meta.pack(key, entry);
   }
 
-  /**
-   * Passes all collected entries to the engine, also in pages that are not full. Rejects when an earlier write
-   * has failed.
-   */
+  /** Passes all buffered entries to the engine, including partial pages. Rejects if an earlier write failed. */
   async flush(): Promise<void> {
     const { blocks, meta, others } = this.#pending;
     await this.#engine.write(new JoinedBatch([meta, others, this.#records, blocks]));
@@ -62,7 +59,7 @@ export class StoreFill {
 }
 
 class Pending {
-  /** The keys of the blocks of records. */
+  /** The directory of the record blocks. */
   readonly blocks: PackedPages;
   readonly meta: PackedPages;
   readonly others = new ListBatch();

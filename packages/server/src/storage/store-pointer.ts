@@ -1,4 +1,4 @@
-/** The file `STORE`, which names the directory of the live engine. */
+/** The `STORE` file, which points to the directory of the live engine. */
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -7,7 +7,7 @@ import { Mutex } from "../lib/mutex.ts";
 
 export const POINTER = "STORE";
 
-/** The number in the name of the live store. Undefined in a directory that has never held a store. */
+/** Returns the live store's number, or undefined if the directory has never held a store. */
 export async function readPointer(fs: FileSystem, memberDir: string): Promise<number | undefined> {
   const path = `${memberDir}/${POINTER}`;
   if ((await tryStat(fs, path)) === undefined) {
@@ -20,7 +20,8 @@ export async function readPointer(fs: FileSystem, memberDir: string): Promise<nu
     number === undefined ||
     (await tryStat(fs, `${memberDir}/${storeName(number)}`)) === undefined
   ) {
-    const reason = number === undefined ? "it names no store" : `${storeName(number)} is missing`;
+    const reason =
+      number === undefined ? "it does not contain a store name" : `${storeName(number)} is missing`;
     throw new CorruptionError(path, 0, reason + remedy(await storesIn(fs, memberDir)));
   }
   return number;
@@ -30,20 +31,20 @@ export function writePointer(fs: FileSystem, memberDir: string, number: number):
   return replaceFile(fs, memberDir, POINTER, Buffer.from(`${storeName(number)}\n`));
 }
 
-/** Where a store is. Its engine moves to another directory when the disk was full. */
+/** Tracks a store's directory number, which changes when its engine is relocated after a full disk. */
 export interface Place {
   number: number;
   standing: Standing;
 }
 
-/** A staged store is being filled beside the live one. It either replaces that one or is discarded. */
+/** A staged store is being loaded next to the live one. It will either replace the live store or be discarded. */
 export type Standing = "staged" | "live" | "replaced";
 
-/** Keeps `STORE` in step with the live store, which can be replaced and moved at the same time. */
+/** Keeps `STORE` in sync with the live store, which can be replaced and relocated concurrently. */
 export class LivePointer {
   readonly #fs: FileSystem;
   readonly #memberDir: string;
-  /** The number that `STORE` names. */
+  /** The number that `STORE` points to. */
   #named: number;
   #live: Place | undefined;
   readonly #mutex = new Mutex();
@@ -54,7 +55,7 @@ export class LivePointer {
     this.#named = named;
   }
 
-  /** The store there is the live one from now on. */
+  /** Makes this store the live one. */
   pointTo(place: Place): Promise<void> {
     return this.#mutex.run(async () => {
       await this.#name(place.number);
@@ -64,7 +65,7 @@ export class LivePointer {
     });
   }
 
-  /** The store at this place has moved, be it the live one or not. */
+  /** Records that a store, live or not, has been relocated. */
   moved(place: Place, number: number): Promise<void> {
     return this.#mutex.run(async () => {
       if (this.#live === place) await this.#name(number);
@@ -83,7 +84,10 @@ export function storeName(number: number): string {
   return `store-${number.toString(16).padStart(16, "0")}`;
 }
 
-/** Creates a directory for a store, with this number or a higher one. No other process uses it, even if one starts now. */
+/**
+ * Creates a store directory numbered `lowest` or higher. It is exclusive, even against a concurrently
+ * starting process.
+ */
 export async function createStore(
   fs: FileSystem,
   memberDir: string,
@@ -105,7 +109,7 @@ export function parseStoreName(name: string): number | undefined {
   return Number.isSafeInteger(number) ? number : undefined;
 }
 
-/** The pointer is written before anything is put into a store, and before there is a log. */
+/** Throws if there is any data. The pointer is written before any store contents and before the log. */
 async function refuseContent(fs: FileSystem, memberDir: string): Promise<void> {
   const stores = await storesIn(fs, memberDir);
   const hasLog =
@@ -117,7 +121,7 @@ async function refuseContent(fs: FileSystem, memberDir: string): Promise<void> {
   }
 }
 
-/** The names of stores that are not empty. */
+/** Returns the names of the non-empty stores. */
 async function storesIn(fs: FileSystem, memberDir: string): Promise<string[]> {
   const stores: string[] = [];
   for (const name of await fs.readdir(memberDir)) {
@@ -129,9 +133,9 @@ async function storesIn(fs: FileSystem, memberDir: string): Promise<string[]> {
 
 function remedy(stores: readonly string[]): string {
   if (stores.length === 0) {
-    return ", and no store is there: restore a snapshot, or let the member join anew";
+    return ", and no store exists: restore a snapshot, or let the member rejoin the cluster";
   }
   return stores.length === 1
-    ? `; to mend it, put the line ${stores[0]!} into it`
-    : `; one of ${stores.join(", ")} is the member's: save all, then put the line with its name into the file`;
+    ? `; to repair it, write the line ${stores[0]!} to it`
+    : `; one of ${stores.join(", ")} is the member's store: back them all up, then write its name to the file`;
 }

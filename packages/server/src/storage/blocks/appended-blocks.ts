@@ -1,7 +1,7 @@
 /**
- * Records with rising keys, laid out as the engine's blocks in a few large buffers. Hundreds of thousands may
- * wait for a checkpoint, and as separate objects they would keep the garbage collector busy. Checksums are
- * computed when the blocks are read for the engine.
+ * Records with increasing keys, laid out as engine blocks in a few large buffers. Hundreds of thousands may
+ * be waiting for a checkpoint, and separate objects would put pressure on the garbage collector. Checksums
+ * are computed when the blocks are passed to the engine.
  */
 import { assert } from "../../lib/assert.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
@@ -19,12 +19,12 @@ import {
   writeRecord,
 } from "./record-block.ts";
 
-/** A longer record has a slab of its own. */
+/** A larger record gets its own slab. */
 const SLAB_BYTES = 64 * 1024;
-/** Kept for the next checkpoint: 16 MiB. */
+/** Up to 16 MiB is pooled for the next checkpoint. */
 const POOLED_SLABS_MAX = 256;
 
-/** A pool for the blocks and pages that wait for a store's checkpoints. */
+/** Creates a pool for the blocks and pages that are waiting for a store's checkpoints. */
 export function blockSlabs(): SlabPool {
   return new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
 }
@@ -32,13 +32,13 @@ export function blockSlabs(): SlabPool {
 export class AppendedBlocks implements EngineBatch {
   readonly #pool: SlabPool;
   readonly #slabs: Buffer[] = [];
-  /** By record: number of the slab × SLAB_BYTES + offset in it. */
+  /** Per record: slab index × SLAB_BYTES + offset in the slab. */
   readonly #starts: number[] = [];
-  /** By block: the number of its first record. */
+  /** Per block: the index of its first record. */
   readonly #blocks: number[] = [];
   /** Used bytes of the last slab. */
   #used = 0;
-  /** Where in the last slab the open block begins. */
+  /** Offset of the open block in the last slab. */
   #blockStart = 0;
 
   constructor(pool: SlabPool) {
@@ -50,10 +50,10 @@ export class AppendedBlocks implements EngineBatch {
     return this.#blocks.length;
   }
 
-  /** `key` must be above all others. Copies key and value. True if the record began a block. */
+  /** Copies a record whose key must be greater than all others. Returns true if it started a new block. */
   add(key: Uint8Array, value: Uint8Array): boolean {
     const records = this.#starts.length;
-    assert(records === 0 || this.#compare(records - 1, key) < 0, "appended keys must rise");
+    assert(records === 0 || this.#compare(records - 1, key) < 0, "appended keys must increase");
     const beginsBlock = this.#begin(key.length + value.length);
     this.#used = writeRecord(this.#slabs.at(-1)!, this.#used, key, value);
     return beginsBlock;
@@ -63,19 +63,19 @@ export class AppendedBlocks implements EngineBatch {
     return this.#recordOf(key) !== undefined;
   }
 
-  /** A copy of the value of `key`; undefined if it is not here. */
+  /** Returns a copy of the value of `key`, or undefined if it is absent. */
   find(key: Uint8Array): Uint8Array | undefined {
     const record = this.#recordOf(key);
     return record === undefined ? undefined : recordValue(this.#slab(record), this.#offset(record));
   }
 
-  /** The block's key in the engine. Nothing may be added any more. */
+  /** Returns the block's engine key. No records may be added afterward. */
   keyAt(block: number): Uint8Array {
     const first = this.#blocks[block]!;
     return engineKey(buckets.keyValue, recordKey(this.#slab(first), this.#offset(first)));
   }
 
-  /** The block, with its checksums. Nothing may be added any more. */
+  /** Returns the block with its checksums. No records may be added afterward. */
   valueAt(block: number): Uint8Array {
     const first = this.#blocks[block]!;
     const last = (this.#blocks[block + 1] ?? this.#starts.length) - 1;
@@ -86,17 +86,17 @@ export class AppendedBlocks implements EngineBatch {
     return slab.subarray(start, end);
   }
 
-  /** Gives the memory back; neither this object nor any of its blocks may be used any more. */
+  /** Releases the memory. Neither this object nor its blocks may be used afterward. */
   release(): void {
     this.#pool.giveAll(this.#slabs);
   }
 
-  /** Number of the record of `key`. */
+  /** Returns the index of the record with this key. */
   #recordOf(key: Uint8Array): number | undefined {
     let low = 0;
     let high = this.#starts.length;
     if (high === 0 || this.#compare(0, key) > 0) {
-      // Most lookups are for older records, because compactions delete them by the hundred thousand.
+      // A fast path: most lookups are for older records, because compactions delete them in large numbers.
       return undefined;
     }
     while (low < high) {
@@ -112,7 +112,7 @@ export class AppendedBlocks implements EngineBatch {
     return undefined;
   }
 
-  /** Makes room for a record; true if it begins a block. */
+  /** Reserves space for a record. Returns true if it starts a new block. */
   #begin(contentBytes: number): boolean {
     const bytes = RECORD_OVERHEAD_BYTES + contentBytes;
     const beginsBlock = this.size === 0 || this.#used + bytes - this.#blockStart > BLOCK_BYTES;
@@ -123,7 +123,7 @@ export class AppendedBlocks implements EngineBatch {
 
   #beginBlock(firstBytes: number): void {
     const slab = this.#slabs.at(-1);
-    // A block stays within its slab.
+    // A block never spans slabs.
     if (slab === undefined || this.#used + Math.max(firstBytes, BLOCK_BYTES) > slab.length) {
       this.#slabs.push(this.#pool.take(firstBytes));
       this.#used = 0;

@@ -1,27 +1,27 @@
 /**
- * Holds the keys of the blocks in the engine. They are kept in memory, and in pages of bucket `keyValueBlocks`,
- * so that a start need not walk the blocks themselves:
+ * The keys of all record blocks in the engine. They are held in memory and persisted as pages in the
+ * `keyValueBlocks` bucket, so that startup does not have to scan the blocks:
  *
- *     page     u8 key bytes · key …              under the first block's key, or one below it
+ *     page     u8 key bytes · key …              stored under the first block's key, or a lower one
  *
- * A page is written with its blocks, and rewritten when some of them are removed.
+ * A page is written together with its blocks and rewritten when some of them are removed.
  */
 import { asBuffer, bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 
-/** Pages are joined up to this many blocks. */
+/** Pages are merged up to this many blocks. */
 const PAGE_BLOCKS_MAX = 400;
 
 interface Page {
   readonly key: string;
-  /** In order. */
+  /** Sorted. */
   readonly blocks: string[];
 }
 
-/** The new content of a page, or undefined to remove it. A later change of a page replaces an earlier one. */
+/** The new contents of a page, or undefined to delete it. The last change to a page wins. */
 export type PageChange = readonly [key: Uint8Array, page: Uint8Array | undefined];
 
-/** The entry of a block in its page. */
+/** Encodes a block's directory entry. */
 export function directoryEntry(key: Uint8Array): Uint8Array {
   const entry = Buffer.allocUnsafe(1 + key.length);
   entry[0] = key.length;
@@ -31,17 +31,17 @@ export function directoryEntry(key: Uint8Array): Uint8Array {
 
 export class BlockDirectory {
   #pages: Page[] = [];
-  /** The block found last, and all blocks of its page, because deletions go from one block to the next. */
+  /** Caches the last lookup and its page's blocks, because deletes proceed sequentially through the blocks. */
   #lastFound = { blocks: [] as readonly string[], at: -1 };
 
-  /** Adds a page read from the engine; pages come in order. */
+  /** Adds a page read from the engine. Pages must arrive in order. */
   load(key: Uint8Array, bytes: Uint8Array): void {
     const page = asBuffer(bytes);
     const blocks: string[] = [];
     for (let at = 0; at < bytes.length; ) {
       const end = at + 1 + bytes[at]!;
       if (end === at + 1 || end > bytes.length) {
-        throw new CorruptionError("bucket keyValueBlocks", bytesToKey(key), "impossible key");
+        throw new CorruptionError("bucket keyValueBlocks", bytesToKey(key), "invalid key");
       }
       blocks.push(page.toString("latin1", at + 1, end));
       at = end;
@@ -49,7 +49,7 @@ export class BlockDirectory {
     this.#pages.push({ key: bytesToKey(key), blocks });
   }
 
-  /** Adds a block above all others, in a page of its own or in the last one. */
+  /** Appends a block with a key above all others, to a new page or to the last one. */
   add(key: Uint8Array, beginsPage: boolean): void {
     const block = bytesToKey(key);
     if (beginsPage) {
@@ -59,17 +59,17 @@ export class BlockDirectory {
     }
   }
 
-  /** The highest block; empty if there is none. */
+  /** The highest block key; empty if there is none. */
   get last(): string {
     return this.#pages.at(-1)?.blocks.at(-1) ?? "";
   }
 
-  /** The key of the one block that can hold `key`; undefined if none can. */
+  /** Returns the key of the only block that can contain `key`, if any. */
   blockOf(key: Uint8Array): string | undefined {
     return this.blockOfText(bytesToKey(key));
   }
 
-  /** Like `blockOf`, of a key as latin1 text. */
+  /** Like `blockOf`, for a latin1 string key. */
   blockOfText(wanted: string): string | undefined {
     const last = this.#lastFound;
     const found = last.blocks[last.at];
@@ -81,7 +81,7 @@ export class BlockDirectory {
     return blocks[at];
   }
 
-  /** Takes blocks out. A page that shrinks is joined with the one before it, if it fits there. */
+  /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
   remove(gone: ReadonlySet<string>): PageChange[] {
     const shrunk = new Set([...gone].map((block) => this.#pageOf(block)));
     const changes: PageChange[] = [];
@@ -117,7 +117,7 @@ function change(key: string, blocks: readonly string[]): PageChange {
   return [keyToBytes(key), entries.length === 0 ? undefined : Buffer.concat(entries)];
 }
 
-/** How many of `length` ascending items are within a bound; these are the first ones. */
+/** Binary search for the length of the prefix of items that satisfy `isWithin`. */
 function countUpTo(length: number, isWithin: (at: number) => boolean): number {
   let low = 0;
   let high = length;

@@ -47,7 +47,7 @@ function checkpoint(backend: Backend): Promise<void> {
   return backend.checkpoint(() => ({ index: 1, term: 1, confState: new Uint8Array(0) }));
 }
 
-/** Engine keys of a bucket. */
+/** Returns the engine keys of a bucket. */
 async function keysOf(engine: Engine, bucket: number): Promise<Uint8Array[]> {
   const range = { gte: Uint8Array.of(bucket), lt: Uint8Array.of(bucket + 1) };
   const keys: Uint8Array[] = [];
@@ -69,7 +69,7 @@ async function numbersIn(backend: Backend): Promise<number[]> {
   return numbers;
 }
 
-test("many records share an entry of the engine, and each is found, also after a restart", async () => {
+test("many records share one engine entry, and each can be read before and after a restart", async () => {
   const { memory, backend } = await setUp();
   append(backend, 0, 300);
   await checkpoint(backend);
@@ -91,7 +91,7 @@ test("many records share an entry of the engine, and each is found, also after a
   await again.backend.close();
 });
 
-test("deleting leaves the other records of a block, and nothing of an empty one", async () => {
+test("a delete preserves the other records of a block and removes an empty block", async () => {
   const { memory, engine, backend } = await setUp();
   append(backend, 0, 20_000);
   await checkpoint(backend);
@@ -118,7 +118,7 @@ test("deleting leaves the other records of a block, and nothing of an empty one"
   await again.backend.close();
 });
 
-test("scattered deletions count for the blocks that a checkpoint will write again", async () => {
+test("pending bytes of scattered deletes include the blocks that a checkpoint will rewrite", async () => {
   const { backend } = await setUp();
   append(backend, 0, 2000);
   await checkpoint(backend);
@@ -143,7 +143,7 @@ test("a record deleted before its checkpoint never reaches the engine", async ()
   await backend.close();
 });
 
-test("a block of which nothing is left before its checkpoint is not in the directory", async () => {
+test("a block emptied before its checkpoint is not in the directory", async () => {
   const { engine, backend } = await setUp();
   append(backend, 0, 1000);
   await checkpoint(backend);
@@ -170,7 +170,7 @@ test("a block of which nothing is left before its checkpoint is not in the direc
   await backend.close();
 });
 
-test("a walk up to a bound ends within a block", async () => {
+test("a bounded scan can end in the middle of a block", async () => {
   const { backend } = await setUp();
   append(backend, 0, 100);
   await checkpoint(backend);
@@ -188,7 +188,7 @@ test("a walk up to a bound ends within a block", async () => {
   await backend.close();
 });
 
-/** Changes a bit of the one block. */
+/** Flips a bit in the only block. */
 async function damage(engine: Engine, at: number): Promise<void> {
   const [key] = await keysOf(engine, keyValue);
   const block = Uint8Array.from(engine.get(key!)!);
@@ -198,7 +198,7 @@ async function damage(engine: Engine, at: number): Promise<void> {
   await engine.write(batch);
 }
 
-test("a changed bit anywhere in a block costs the record that has it, and no other", async () => {
+test("a bit flip anywhere in a block corrupts only the record that contains it", async () => {
   const { engine, backend } = await setUp();
   append(backend, 0, 5);
   await checkpoint(backend);
@@ -220,9 +220,9 @@ test("a changed bit anywhere in a block costs the record that has it, and no oth
   await backend.close();
 });
 
-test("rewriting a block with a damaged record keeps the others intact, and that one damaged", async () => {
+test("rewriting a block leaves a corrupt record corrupt and the others intact", async () => {
   const recordBytes = 17 + 250 + 10;
-  // Bytes of record 2: in the lengths of key and value, the key, the value, and the checksum.
+  // Offsets in record 2: the key length, value length, key, value and checksum.
   for (const place of [0, 3, 8, 100, recordBytes - 1]) {
     const { engine, backend } = await setUp();
     append(backend, 0, 5);
@@ -237,7 +237,7 @@ test("rewriting a block with a damaged record keeps the others intact, and that 
     assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${place}`);
     for (const number of [0, 3, 4]) backend.delete(keyValue, keyAt(number));
     await checkpoint(backend);
-    // A record whose key is damaged cannot be matched with a deletion.
+    // A record with a corrupt key cannot be matched by a delete.
     const isNamed = place !== 0 && place !== 8;
     assert.equal((await keysOf(engine, keyValue)).length, isNamed ? 0 : 1, `byte ${place}`);
     await backend.close();

@@ -1,6 +1,6 @@
 /**
- * The records of bucket key-value in the engine, by blocks (see `record-block.ts`): how to find the
- * block of a record, and what deleting records changes.
+ * Manages the blocks that hold the key-value bucket's records in the engine (see `record-block.ts`). It
+ * locates a record's block and computes the writes needed to delete records.
  */
 import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
@@ -16,27 +16,30 @@ import { findInBlock, withoutRecords } from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
-/** Blocks that are rewritten in one turn: a fraction of a millisecond, unless their records are long. */
+/**
+ * Blocks rewritten per event-loop iteration. This takes a fraction of a millisecond unless the records are
+ * large.
+ */
 const BLOCKS_PER_READ = 16;
-/** Records whose blocks are looked up in one turn: about a millisecond. */
+/** Block lookups per event-loop iteration, about a millisecond of work. */
 const KEYS_PER_TURN = 4096;
 
 const NO_BLOCK = Buffer.alloc(0);
-/** A view is closed after this many checkpoints, because it keeps deleted data on disk. */
+/** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
 const VIEW_CHECKPOINTS_MAX = 16;
 
 interface Rewriting {
   readonly batch: ListBatch;
   readonly emptied: Set<string>;
   readonly rests: SlabArena;
-  /** The current state. Blocks may have been rewritten since the view for reads was taken. */
+  /** The current state. Blocks may have been rewritten since the shared read view was taken. */
   readonly snapshot: EngineSnapshot;
 }
 
 export class BlockStore {
   readonly #engine: Engine;
   readonly #directory = new BlockDirectory();
-  /** The highest block that is durable. */
+  /** The highest durable block. */
   #durable = "";
   #view: BlockView | undefined = undefined;
   /** Checkpoints since the view was taken. */
@@ -46,7 +49,7 @@ export class BlockStore {
     this.#engine = engine;
   }
 
-  /** Reads the directory; damaged pages of it are written anew. Throws `CorruptionError`. */
+  /** Loads the block directory and repairs any corrupt pages in it. Throws `CorruptionError`. */
   static async open(engine: Engine): Promise<BlockStore> {
     const store = new BlockStore(engine);
     const iterator = iterateBucket(engine, keyValueBlocks, { damagedAsEmpty: true });
@@ -70,17 +73,17 @@ export class BlockStore {
     }
   }
 
-  /** Notes a new block, above all others, which the next checkpoint writes. */
+  /** Registers a new highest block, which the next checkpoint will write. */
   added(key: Uint8Array, beginsPage: boolean): void {
     this.#directory.add(key, beginsPage);
   }
 
-  /** The highest block so far, durable or not. */
+  /** The highest block so far, whether durable or not. */
   get last(): string {
     return this.#directory.last;
   }
 
-  /** To be called when a checkpoint is durable; it has all blocks up to `last`. */
+  /** Call this when a checkpoint that includes all blocks up to `last` is durable. */
   async written(last: string): Promise<void> {
     this.#durable = last;
     if (this.#view !== undefined && ++this.#viewCheckpoints === VIEW_CHECKPOINTS_MAX) {
@@ -88,19 +91,19 @@ export class BlockStore {
     }
   }
 
-  /** Lets go of the view that reads share, because the engine keeps deleted data for it. Later reads take another. */
+  /** Releases the shared read view, which pins deleted data in the engine. Later reads take a new one. */
   async retireView(): Promise<void> {
     const view = this.#view;
     this.#view = undefined;
     await view?.retire();
   }
 
-  /** Names the one block that can hold the record, whose key is latin1 text; undefined if none can. */
+  /** Returns the key of the only block that can contain the latin1 string `key`, if any. */
   blockOfText(key: string): string | undefined {
     return this.#directory.blockOfText(key);
   }
 
-  /** A copy of a record's value; undefined also if it is damaged. Synchronous. */
+  /** Synchronously returns a copy of a record's value, or undefined if it is missing or corrupt. */
   get(key: Uint8Array): Uint8Array | undefined {
     const blockKey = this.#directory.blockOf(key);
     if (blockKey === undefined) return undefined;
@@ -110,8 +113,8 @@ export class BlockStore {
   }
 
   /**
-   * Like `get`, for many records, but returns views of the blocks. Each block is read only once. With `memory`,
-   * some blocks are read into it.
+   * Like `get`, for many records, but returns views into the blocks. Each block is read once. If `memory` is
+   * given, some blocks are read into it.
    */
   async getMany(
     keys: readonly Uint8Array[],
@@ -133,8 +136,8 @@ export class BlockStore {
         if (block !== undefined) values[at] ??= findInBlock(block, key);
       });
     if (memory !== undefined && this.#engine.getFormer !== undefined) {
-      // A record never changes, so that a former state of its block will do. If it is damaged there, or is not
-      // in the block any more, the current state is asked.
+      // Records are immutable, so a stale version of the block is sufficient. Records that are corrupt or
+      // missing there are read from the current state.
       find(await this.#engine.getFormer(names.map(blockKeyOf), memory));
     }
     const missing = new Set(wanted.filter((place, at) => place >= 0 && values[at] === undefined));
@@ -147,9 +150,10 @@ export class BlockStore {
   }
 
   /**
-   * The changes that delete records: blocks rewritten without them, and a directory without the blocks that
-   * have become empty, now or before they were written. One call at a time. The batch must be written, after
-   * the directory pages that it changes. The rest of each block is allotted in `rests`.
+   * Returns the writes that delete records: blocks rewritten without them, and directory pages without the
+   * blocks that are now empty or were emptied before being written. Calls must not overlap. The batch must be
+   * written, and must come after the directory pages that it modifies. Rewritten blocks are allocated in
+   * `arena`.
    */
   async dropping(
     keys: ReadonlySet<string>,
@@ -186,7 +190,7 @@ export class BlockStore {
         seen.add(blockKey);
         found.push(blockKey);
       }
-      // The engine's reads give the event loop its turns.
+      // The engine reads yield to the event loop.
       if (++count % KEYS_PER_TURN === 0) {
         await this.#rewrite(found, keys, rewriting);
         found = [];
@@ -195,7 +199,7 @@ export class BlockStore {
     await this.#rewrite(found, keys, rewriting);
   }
 
-  /** Adds the rewritten blocks to the batch, and notes those that have become empty. */
+  /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
   async #rewrite(
     blockKeys: readonly string[],
     dropped: ReadonlySet<string>,

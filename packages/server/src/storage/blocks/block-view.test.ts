@@ -13,11 +13,11 @@ const { keyValue } = buckets;
 
 interface Fixture {
   readonly backend: Backend;
-  /** Views that were taken of the engine. */
+  /** Number of engine snapshots taken. */
   taken: number;
-  /** Views that are still open, with the engine's own views behind them. */
+  /** The open snapshots, mapped to the underlying engine snapshots. */
   readonly open: Map<EngineSnapshot, EngineSnapshot>;
-  /** Reads without a view. */
+  /** Number of reads without a snapshot. */
   viewless: number;
 }
 
@@ -77,7 +77,7 @@ async function assertThere(backend: Backend, numbers: readonly number[]): Promis
   }
 }
 
-test("reads share a view, also across checkpoints, as long as it has what they ask for", async () => {
+test("reads share a view across checkpoints as long as it contains the requested blocks", async () => {
   const t = await setUp();
   await append(t.backend, 0, 100);
   for (let round = 1; round <= 10; round++) {
@@ -90,7 +90,7 @@ test("reads share a view, also across checkpoints, as long as it has what they a
   await t.backend.close();
 });
 
-test("a view goes after some checkpoints, and not while somebody reads", async () => {
+test("a view is closed after several checkpoints, but not during a read", async () => {
   const t = await setUp();
   await append(t.backend, 0, 100);
   await assertThere(t.backend, [7]);
@@ -104,7 +104,7 @@ test("a view goes after some checkpoints, and not while somebody reads", async (
   await t.backend.close();
 });
 
-test("records that one checkpoint deleted do not come back with those that the next deletes", async () => {
+test("records deleted by one checkpoint do not reappear when the next rewrites their block", async () => {
   const t = await setUp();
   await append(t.backend, 0, 100);
   await assertThere(t.backend, [0, 1, 2]);

@@ -2,31 +2,31 @@ import type { Engine, EngineSnapshot } from "../engine.ts";
 import { readBlocks } from "./read-blocks.ts";
 
 /**
- * A view of the engine that reads of blocks share. LevelDB takes a lock to create a view, and each read without
- * a view creates one. It holds the same lock while it deletes files and while it records the result of a
- * compaction, which would block the event loop.
+ * An engine snapshot shared by block reads. A read without a snapshot creates one, which takes LevelDB's
+ * lock. LevelDB holds that lock while it deletes files and records compaction results, so taking it could
+ * block the event loop.
  */
 export class BlockView {
   readonly #engine: Engine;
   readonly #snapshot: EngineSnapshot;
-  /** The highest block that the view has. */
+  /** The highest block in the view. */
   readonly #last: string;
   #readers = 0;
   #isRetired = false;
 
-  /** Takes the view now. `last` is the highest durable block; blocks are always written in order. */
+  /** Takes the snapshot. `last` is the highest durable block; blocks are always written in order. */
   constructor(engine: Engine, last: string) {
     this.#engine = engine;
     this.#snapshot = engine.snapshot();
     this.#last = last;
   }
 
-  /** True if the view has the block. Records may have been deleted from the block since the view was taken. */
+  /** True if the view contains the block. Records may have been deleted from it since the view was taken. */
   has(block: string): boolean {
     return block <= this.#last;
   }
 
-  /** Undefined for a block that cannot be read. Must not be called after `retire`. */
+  /** Returns undefined for unreadable blocks. Must not be called after `retire`. */
   async read(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     this.#readers++;
     try {
@@ -37,7 +37,7 @@ export class BlockView {
     }
   }
 
-  /** Closes the view as soon as no read uses it. */
+  /** Closes the view once no read is using it. */
   async retire(): Promise<void> {
     this.#isRetired = true;
     await this.#closeIfUnused();

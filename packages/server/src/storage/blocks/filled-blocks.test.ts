@@ -4,7 +4,7 @@ import { EntrySlice } from "../../lib/entry-slice.ts";
 import { AppendedBlocks, blockSlabs } from "./appended-blocks.ts";
 import { FilledBlocks } from "./filled-blocks.ts";
 
-/** Records with rising keys, one after the other in one buffer, as in a page of a snapshot file. */
+/** Builds records with increasing keys in one buffer, as in a page of a snapshot file. */
 function pageOf(first: number, valueLengths: readonly number[]): EntrySlice[] {
   const records = valueLengths.map((length, at) => {
     const key = Buffer.alloc(8);
@@ -20,7 +20,7 @@ function pageOf(first: number, valueLengths: readonly number[]): EntrySlice[] {
   });
 }
 
-test("a store that is filled has the blocks that a store in use would write", () => {
+test("bulk loading produces the same blocks as normal appends", () => {
   const filled = new FilledBlocks();
   for (const valueLength of [0, 5, 300, 3900, 4032, 70_000, 600_000]) {
     const appended = new AppendedBlocks(blockSlabs());

@@ -1,11 +1,11 @@
 /**
- * The blocks of records of a store that is being filled. Each record gets its checksum at once, because nothing deletes
- * or reads it before the engine has it.
+ * Builds the record blocks of a store that is being bulk-loaded. Each record is checksummed immediately,
+ * because it is neither read nor deleted before it reaches the engine.
  *
- *     slab     staged · blocks …      staged: the source's memory, from which records are moved into blocks
+ *     slab     staged · blocks …      staged: a copy of the source buffer, from which records are moved into blocks
  *
- * To copy a record from other memory, JavaScript needs a view of it, which takes several times as long as the copy. A
- * move within one memory needs none.
+ * Copying a record from another buffer requires a view, which takes several times as long to create as the
+ * copy itself. Copying within one buffer needs no view.
  */
 import type { EntrySlice } from "../../lib/entry-slice.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
@@ -15,13 +15,13 @@ import type { EngineBatch } from "../engine.ts";
 import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, sealRecord, writeHeader } from "./record-block.ts";
 
 const SLAB_BYTES = 512 * 1024;
-/** The source is mostly a page of a snapshot file. */
+/** The source buffer is usually a page of a snapshot file. */
 const STAGED_BYTES = 16 * 1024;
-/** For the blocks of 2 MiB of records. */
+/** Enough for the blocks of 2 MiB of records. */
 const POOLED_SLABS_MAX = 5;
 
 interface Block {
-  /** In the engine. */
+  /** The engine key. */
   readonly key: Uint8Array;
   readonly slab: Buffer;
   readonly start: number;
@@ -33,7 +33,7 @@ export class FilledBlocks implements EngineBatch {
   readonly #slabs: Buffer[] = [];
   #blocks: Block[] = [];
   #last: Block | undefined = undefined;
-  /** The last slab has a copy of this memory. */
+  /** The source buffer that is currently staged in the last slab. */
   #staged: Buffer | undefined = undefined;
 
   /** Number of blocks. */
@@ -42,8 +42,8 @@ export class FilledBlocks implements EngineBatch {
   }
 
   /**
-   * Copies a record that is above all others. True if it began a block. The memory around the record must not change
-   * before the last record in it has been added.
+   * Copies a record whose key must be greater than all others. Returns true if it started a new block. The
+   * record's source buffer must not change until all of its records have been added.
    */
   add(record: EntrySlice): boolean {
     const bytes = RECORD_OVERHEAD_BYTES + record.end - record.start;
@@ -65,14 +65,14 @@ export class FilledBlocks implements EngineBatch {
     return slab.subarray(start, end);
   }
 
-  /** Forgets all blocks; their memory is used again. */
+  /** Discards all blocks and recycles their memory. */
   clear(): void {
     this.#pool.giveAll(this.#slabs);
     this.#blocks = [];
     this.#last = undefined;
   }
 
-  /** A block lies within one slab. */
+  /** Starts a new block. A block never spans slabs. */
   #begin({ key }: EntrySlice, firstBytes: number): Block {
     const bytes = Math.max(firstBytes, BLOCK_BYTES);
     const last = this.#last;

@@ -7,7 +7,7 @@ import { entryBatches } from "../entry-batches.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 
-/** Writes damaged pages of `keyValueBlocks` anew, from the keys of the blocks between a page and the next. */
+/** Rebuilds each corrupt `keyValueBlocks` page from the keys of the blocks between it and the next page. */
 export async function mendDirectory(engine: Engine): Promise<void> {
   const pages: { readonly key: Uint8Array; readonly isDamaged: boolean }[] = [];
   for await (const entries of entryBatches(

@@ -1,6 +1,6 @@
 /**
- * Packs entries with rising keys into pages. The pages have the engine's form and lie in a few large buffers,
- * because hundreds of thousands of entries may wait for a checkpoint.
+ * Packs entries with increasing keys into pages. Each page is one engine record, stored in the engine's
+ * format in a few large buffers, because hundreds of thousands of entries may be waiting for a checkpoint.
  *
  *     slab   [bucket key value crc] [bucket key value crc] …      the crc is added by `valueAt`
  */
@@ -18,11 +18,11 @@ const BUCKET_BYTES = 1;
 export class PackedPages implements EngineBatch {
   readonly #bucket: number;
   readonly #pool: SlabPool;
-  /** A record longer than the pool's slabs has a slab of its own. */
+  /** A record larger than the pool's slabs gets its own slab. */
   readonly #slabs: Buffer[] = [];
   /** Used bytes of the last slab. */
   #used = 0;
-  /** By record: number of the slab × bytes of a slab + offset in it. */
+  /** Per record: slab index × slab size + offset in the slab. */
   readonly #starts: number[] = [];
   readonly #keyLengths: number[] = [];
   readonly #valueLengths: number[] = [];
@@ -36,7 +36,10 @@ export class PackedPages implements EngineBatch {
     return this.#starts.length;
   }
 
-  /** Adds an entry to the last record; true if it had no room and a new one was begun under `key`. */
+  /**
+   * Appends an entry to the last record, or starts a new record under `key` and returns true if it does not
+   * fit.
+   */
   pack(key: Uint8Array, entry: Uint8Array): boolean {
     if (this.tryExtend(entry)) return false;
     assert(this.#isNext(key), "packed entries must come in order");
@@ -45,7 +48,7 @@ export class PackedPages implements EngineBatch {
     return true;
   }
 
-  /** Adds an entry to the last record; false if there is none with room. */
+  /** Appends an entry to the last record. Returns false if there is no record or the entry does not fit. */
   tryExtend(entry: Uint8Array): boolean {
     const last = this.size - 1;
     const slab = this.#slabs.at(-1);
@@ -58,7 +61,7 @@ export class PackedPages implements EngineBatch {
     return true;
   }
 
-  /** A copy of the value of `key`; undefined if it is not here. */
+  /** Returns a copy of the value of `key`, or undefined if it is absent. */
   find(key: Uint8Array): Uint8Array | undefined {
     let low = 0;
     let high = this.size;
@@ -75,13 +78,13 @@ export class PackedPages implements EngineBatch {
     return undefined;
   }
 
-  /** The record's key as the engine has it. Nothing may be added any more. */
+  /** Returns the record's engine key. No entries may be added afterward. */
   keyAt(record: number): Uint8Array {
     const start = this.#offset(record);
     return this.#slab(record).subarray(start, start + BUCKET_BYTES + this.#keyLengths[record]!);
   }
 
-  /** The record's value with its checksum. Nothing may be added any more. */
+  /** Returns the record's value with its checksum. No entries may be added afterward. */
   valueAt(record: number): Uint8Array {
     const slab = this.#slab(record);
     const start = this.#offset(record);
@@ -91,12 +94,12 @@ export class PackedPages implements EngineBatch {
     return slab.subarray(valueStart, valueEnd + CHECKSUM_BYTES);
   }
 
-  /** Gives the memory back; neither this object nor any of its records may be used any more. */
+  /** Releases the memory. Neither this object nor its records may be used afterward. */
   release(): void {
     this.#pool.giveAll(this.#slabs);
   }
 
-  /** Makes room for a record and writes its key; returns where the value goes in the last slab. */
+  /** Reserves space for a record and writes its key. Returns the value's offset in the last slab. */
   #begin(key: Uint8Array, valueBytes: number): number {
     const bytes = BUCKET_BYTES + key.length + valueBytes + CHECKSUM_BYTES;
     let slab = this.#slabs.at(-1);

@@ -8,13 +8,13 @@ import { withoutRecords } from "./record-block.ts";
 
 const DELETED: PendingChange = { value: undefined };
 
-/** The changes of bucket key-value that no checkpoint holds yet. */
+/** The changes to the key-value bucket that have not been checkpointed yet. */
 export class PendingBlocks {
   readonly #appended: AppendedBlocks;
-  /** The rests of blocks from which records were deleted. */
+  /** Holds the blocks that were rewritten without their deleted records. */
   readonly #rests: SlabArena;
   readonly #deleted = new Set<string>();
-  /** Deleted records that were appended here; those in `#deleted` are in the engine. */
+  /** Deleted records that are still pending. The records in `#deleted` are already in the engine. */
   readonly #deletedHere = new Set<string>();
   readonly #emptied = new Set<string>();
 
@@ -23,25 +23,25 @@ export class PendingBlocks {
     this.#rests = new SlabArena(pool);
   }
 
-  /** Adds a record above all others; true if it began a block. Copies both. */
+  /** Copies a record whose key must be greater than all others. Returns true if it started a new block. */
   append(key: Uint8Array, value: Uint8Array): boolean {
     return this.#appended.add(key, value);
   }
 
-  /** `text`: the key as latin1 text. */
+  /** `text` is the key as a latin1 string. */
   delete(key: Uint8Array, text: string): void {
     const isHere = this.#appended.has(key);
     (isHere ? this.#deletedHere : this.#deleted).add(text);
   }
 
-  /** The pending change of `key`; `undefined` if there is none. */
+  /** Returns the pending change to `key`, if any. */
   find(key: Uint8Array): PendingChange | undefined {
     if (this.#isDeleted(key)) return DELETED;
     const value = this.#appended.find(key);
     return value === undefined ? undefined : { value };
   }
 
-  /** The new blocks. Nothing may be added any more. */
+  /** Returns the new blocks. No records may be added afterward. */
   batch(): EngineBatch {
     const appended = this.#appended;
     if (this.#deletedHere.size === 0) return appended;
@@ -63,12 +63,12 @@ export class PendingBlocks {
     return this.#deleted;
   }
 
-  /** Keys of the new blocks that have become empty; complete once `batch` has been called. */
+  /** Keys of the new blocks that have become empty. Complete only after `batch` has been called. */
   get emptied(): ReadonlySet<string> {
     return this.#emptied;
   }
 
-  /** Gives the memory back; neither this object nor its batch may be used any more. */
+  /** Releases the memory. Neither this object nor its batch may be used afterward. */
   release(): void {
     this.#appended.release();
     this.#rests.release();

@@ -1,9 +1,9 @@
 import { type Engine, EngineError, type EngineSnapshot } from "../engine.ts";
 
 /**
- * The values of many existing keys; undefined for a value that the engine cannot read. A single damaged value
- * makes LevelDB fail the whole read, and a flipped bit in a filter hides a key from lookups, but not from
- * iterators. So the missing keys are read again, one by one and with an iterator.
+ * Reads the values of keys that are known to exist, returning undefined for unreadable ones. A single corrupt
+ * value makes LevelDB fail the whole read, and a bit flip in a Bloom filter hides a key from lookups but not
+ * from iterators. Missing keys are therefore retried one at a time with an iterator.
  */
 export async function readBlocks(
   engine: Engine,
@@ -19,7 +19,7 @@ export async function readBlocks(
   return found;
 }
 
-/** Like `readBlocks`, for one key, synchronously and without an iterator. */
+/** Like `readBlocks`, but synchronous, for one key, and without the iterator fallback. */
 export function readBlock(engine: Engine, key: Uint8Array): Uint8Array | undefined {
   try {
     return engine.get(key);

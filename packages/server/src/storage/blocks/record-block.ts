@@ -1,10 +1,10 @@
 /**
- * A block holds neighbouring records of bucket key-value in one value of the engine, because the engine's cost
- * depends on the number of entries. Each record has its own checksum, over the bucket, its lengths, its key and
- * its value.
+ * A block packs adjacent records of the key-value bucket into one engine value, because the engine's cost
+ * grows with the number of entries. Each record has its own checksum, which covers the bucket, the lengths,
+ * the key and the value.
  *
- *     block    record …                         in order of key; the engine's key is the first one's,
- *     record   u16 key bytes · u32 value bytes · key · value · u32 CRC-32C          or one below it
+ *     block    record …          in key order; stored under the first record's key, or a lower one
+ *     record   u16 key bytes · u32 value bytes · key · value · u32 CRC-32C
  */
 import { asBuffer, compareBytes, copyBytes, getUint32, putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -14,17 +14,17 @@ import { buckets } from "../buckets.ts";
 
 const HEADER_BYTES = 6;
 const CHECKSUM_BYTES = 4;
-/** Bytes that a record takes besides its key and its value. */
+/** Bytes per record in addition to its key and value. */
 export const RECORD_OVERHEAD_BYTES: number = HEADER_BYTES + CHECKSUM_BYTES;
 /**
- * A block takes no more records beyond this size; a longer record has a block to itself. With LevelDB's
- * additions a block stays within 4096 bytes, which LevelDB writes at a time.
+ * The block size limit. A larger record gets its own block. With LevelDB's overhead, a block stays within the
+ * 4096 bytes that LevelDB writes at a time.
  */
 export const BLOCK_BYTES = 4032;
 
 const SEED = crc32c(Uint8Array.of(buckets.keyValue));
 
-/** Writes a record without its checksum, and returns where it ends. */
+/** Writes a record without its checksum and returns the end offset. */
 export function writeRecord(
   into: Uint8Array,
   start: number,
@@ -37,7 +37,7 @@ export function writeRecord(
   return start + RECORD_OVERHEAD_BYTES + key.length + value.length;
 }
 
-/** Writes the lengths that a record begins with, and returns where its key goes. */
+/** Writes a record's header and returns the offset of its key. */
 export function writeHeader(
   into: Uint8Array,
   start: number,
@@ -57,7 +57,7 @@ export function sealRecords(bytes: Uint8Array, start: number, end: number): void
   }
 }
 
-/** Writes the checksum of the record at `start`, and returns where the record ends. */
+/** Writes the checksum of the record at `start` and returns the record's end offset. */
 export function sealRecord(bytes: Uint8Array, start: number): number {
   const end = recordEnd(bytes, start);
   const checksumAt = end - CHECKSUM_BYTES;
@@ -70,7 +70,7 @@ export function recordEnd(bytes: Uint8Array, start: number): number {
   return start + RECORD_OVERHEAD_BYTES + keyLengthAt(bytes, start) + valueLength;
 }
 
-/** Order of the record's key and `key`: negative, zero or positive. */
+/** Compares the record's key with `key`. Returns a negative number, zero or a positive number. */
 export function compareRecord(bytes: Uint8Array, start: number, key: Uint8Array): number {
   const keyStart = start + HEADER_BYTES;
   const keyLength = keyLengthAt(bytes, start);
@@ -95,8 +95,8 @@ export function recordValue(bytes: Uint8Array, start: number): Uint8Array {
 }
 
 /**
- * A view of the value of `key`; undefined if the record is missing or damaged. In an intact block only this
- * record is checked.
+ * Returns a view of the value of `key`, or undefined if the record is missing or corrupt. In an intact block,
+ * only that record's checksum is verified.
  */
 export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | undefined {
   for (let at = 0; at + RECORD_OVERHEAD_BYTES <= block.length; at = recordEnd(block, at)) {
@@ -105,7 +105,7 @@ export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | un
       return block.subarray(valueStart, recordEnd(block, at) - CHECKSUM_BYTES);
     }
   }
-  // A damaged length in an earlier record may have led the search past this one.
+  // A corrupt length in an earlier record may have made the search skip this one.
   const reader = new BlockReader(block);
   for (let record = reader.next(); record !== undefined; record = reader.next()) {
     if (compareBytes(record.key, key) === 0) return record.value;
@@ -120,9 +120,9 @@ export function isSoundBlock(block: Uint8Array): boolean {
   return at === block.length;
 }
 
-/** Walks the intact records of a block. */
+/** Iterates over the intact records of a block. */
 export class BlockReader {
-  /** True if damaged records were left out so far. */
+  /** True if any corrupt record has been skipped. */
   hasDamaged = false;
   readonly #bytes: Buffer;
   #at = 0;
@@ -131,7 +131,7 @@ export class BlockReader {
     this.#bytes = asBuffer(block);
   }
 
-  /** The next intact record, as a view of the block; undefined at the end. */
+  /** Returns the next intact record as a view into the block, or undefined at the end. */
   next(): EntrySlice | undefined {
     const bytes = this.#bytes;
     let start = this.#at;
@@ -150,8 +150,8 @@ export class BlockReader {
 }
 
 /**
- * A copy of the block without the records whose keys, as latin1 text, are in `dropped`; allotted in `rests`.
- * The other records keep their checksums, so that damaged ones stay damaged.
+ * Returns a copy of the block, allocated in `arena`, without the records whose latin1 keys are in `dropped`.
+ * The other records keep their checksums, so corrupt ones remain detectably corrupt.
  */
 export function withoutRecords(
   block: Uint8Array,
@@ -159,7 +159,7 @@ export function withoutRecords(
   rests: SlabArena,
 ): Uint8Array {
   const bytes = asBuffer(block);
-  /** Start and end of each run of records that stay. */
+  /** Start and end offsets of each run of surviving records. */
   const kept: number[] = [];
   let keptBytes = 0;
   for (let at = 0; at < bytes.length; ) {
@@ -186,7 +186,7 @@ function keyLengthAt(bytes: Uint8Array, start: number): number {
   return (bytes[start]! << 8) | bytes[start + 1]!;
 }
 
-/** Where the record at `start` ends; 0 if it is damaged or there is none. */
+/** Returns the end offset of the record at `start`, or 0 if it is corrupt or absent. */
 function soundEnd(block: Uint8Array, start: number): number {
   if (start + RECORD_OVERHEAD_BYTES > block.length) return 0;
   const end = recordEnd(block, start);
@@ -195,11 +195,11 @@ function soundEnd(block: Uint8Array, start: number): number {
   return crc32c(block, SEED, start, checksumAt) === getUint32(block, checksumAt) ? end : 0;
 }
 
-/** Where a damaged record ends: at the next sound one, or with the block. */
+/** Returns the end of a corrupt record: the start of the next intact one, or the end of the block. */
 function damagedEnd(block: Uint8Array, start: number): number {
-  // A block of this length has only one record.
+  // A block this large has only one record.
   if (block.length > BLOCK_BYTES) return block.length;
-  // The lengths of a damaged record are mostly right.
+  // The lengths in a corrupt record are usually still correct.
   const end = start + RECORD_OVERHEAD_BYTES > block.length ? 0 : recordEnd(block, start);
   if (end > 0 && (end === block.length || soundEnd(block, end) > 0)) return end;
   let at = start + 1;
@@ -209,7 +209,7 @@ function damagedEnd(block: Uint8Array, start: number): number {
   return at;
 }
 
-/** Compares from the end, where the revisions in a block differ. */
+/** Compares backward, because the revisions in a block differ in their last bytes. */
 function isKey(block: Uint8Array, start: number, key: Uint8Array): boolean {
   let at = keyLengthAt(block, start) - 1;
   if (at !== key.length - 1) return false;

@@ -3,10 +3,10 @@ import type { RecordWalk } from "../backend.ts";
 import type { EngineEntry, EngineIterator } from "../engine.ts";
 import { BlockReader } from "./record-block.ts";
 
-/** The most blocks to read at a time; the engine returns fewer if they are long. */
+/** Maximum blocks per read. The engine returns fewer if they are large. */
 const BLOCKS_PER_READ = 256;
 
-/** Walks bucket key-value, and decodes blocks while the next are read. */
+/** Scans the key-value bucket, prefetching the next blocks while the current ones are decoded. */
 export class EngineRecordWalk implements RecordWalk {
   /** Returns blocks without their keys. */
   readonly #inner: EngineIterator;
@@ -15,7 +15,7 @@ export class EngineRecordWalk implements RecordWalk {
   /** Index of the block after the current one. */
   #next = 0;
   #records = new BlockReader(new Uint8Array(0));
-  /** The read that is under way for the next call. */
+  /** The in-flight prefetch for the next call. */
   #ahead: Promise<readonly EngineEntry[]> | undefined = undefined;
 
   constructor(inner: EngineIterator) {
@@ -32,7 +32,7 @@ export class EngineRecordWalk implements RecordWalk {
     this.#ahead = undefined;
     if (this.#blocks.length === 0) return false;
     this.#ahead = this.#inner.next(BLOCKS_PER_READ);
-    // The next call, if there is one, gets its error.
+    // Any error is reported by the next call, if there is one.
     this.#ahead.catch(() => undefined);
     return true;
   }

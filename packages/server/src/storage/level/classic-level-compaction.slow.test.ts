@@ -1,4 +1,4 @@
-/** LevelDB's compactions beside snapshots, and the rotation of its manifest. */
+/** Tests LevelDB compactions with open snapshots, and manifest rotation. */
 import assert from "node:assert/strict";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -23,7 +23,7 @@ const env = { clock: nodeClock, fs: new NodeFileSystem(), log: silentLog, random
 const engines = classicLevels({ ...env, sharing: NOT_SHARED_FURTHER });
 const keyOf = (at: number): Buffer => Buffer.from(`k${String(at).padStart(8, "0")}`);
 
-/** Puts the keys below `count`, or deletes them if there is no `valueBytes`. */
+/** Puts the keys below `count`, or deletes them if `valueBytes` is undefined. */
 function writeAll(
   engine: Engine,
   count: number,
@@ -41,7 +41,7 @@ for (const [count, valueBytes] of [
   [1500, 16_000],
   [16, 1_400_000],
 ] as const) {
-  test(`values of ${valueBytes} bytes that a snapshot pinned during a compaction are reclaimed by the next`, async (t) => {
+  test(`values of ${valueBytes} bytes pinned by a snapshot during one compaction are reclaimed by the next`, async (t) => {
     const engine = await engines.open(join(root, `pinned-${count}`));
     t.after(() => engine.close());
     await writeAll(engine, count, () => valueBytes);
@@ -55,7 +55,7 @@ for (const [count, valueBytes] of [
   });
 }
 
-test("a slow iterator keeps no second copy of compacted tables, and misses no key", async (t) => {
+test("a slow iterator does not pin compacted tables and misses no keys", async (t) => {
   const engine = await engines.open(join(root, "iterated"));
   t.after(() => engine.close());
   await writeAll(engine, 400, () => 10_000);
@@ -75,10 +75,10 @@ test("a slow iterator keeps no second copy of compacted tables, and misses no ke
 test("a deleted key stays deleted when its tombstone and its value were split between two tables", async (t) => {
   const directory = join(root, "split");
   const engine = await engines.open(directory);
-  // This second handle runs the compactions that LevelDB would choose by itself, behind the engine's back.
+  // A second handle runs the compactions that LevelDB would pick itself, without the engine knowing.
   const db = new ClassicLevel(directory, { multithreading: true });
   t.after(() => db.close().then(() => engine.close()));
-  // Tables with the first key alone occupy levels 2 and 1.
+  // Put tables that contain only the first key in levels 2 and 1.
   for (let level = 2; level > 0; level--) {
     await writeAll(engine, 1, () => 0).then(() => engine.flush());
   }
@@ -100,7 +100,7 @@ test("a deleted key stays deleted when its tombstone and its value were split be
   assert.deepEqual(await db.keys().all(), []);
 });
 
-test("an oversized manifest is replaced while views and writes go on", async () => {
+test("an oversized manifest is replaced while views and writes continue", async () => {
   const dataDir = join(root, "rotation");
   const options = { env, dataDir, engines, room: new DiskRoom({ env, directory: root }) };
   const applied = () => ({ index: 1, term: 1, confState: new Uint8Array(0) });

@@ -1,5 +1,6 @@
 /**
- * The backend must notice damage that LevelDB overlooks: pages lost from its log, bits flipped in its tables.
+ * The backend must detect corruption that LevelDB misses: pages lost from its log and bit flips in its
+ * tables.
  */
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -24,7 +25,7 @@ async function open(directory: string): Promise<Backend> {
   return openBackend(await openEngine(directory));
 }
 
-/** Checkpoint `n` sets every key to a value that names `n`. */
+/** Checkpoint `n` sets every key to a value that contains `n`. */
 async function fill(directory: string, compact: boolean): Promise<void> {
   const backend = await open(directory);
   for (let n = 1; n <= CHECKPOINTS; n++) {
@@ -39,9 +40,9 @@ async function fill(directory: string, compact: boolean): Promise<void> {
 }
 
 /**
- * Reads everything; fails unless it is exactly the state of some checkpoint. The backend does not know how many
- * entries there must be, so that only the owners of the entries can notice a hole in a table. The same holds
- * for damaged records, which read as missing.
+ * Reads everything and fails unless it is exactly the state of some checkpoint. The backend does not know how
+ * many entries to expect, so only bucket owners can detect a hole in a table. The same applies to corrupt
+ * records, which read as missing.
  */
 async function verify(backend: Backend, isTable: boolean): Promise<number | "records are lost"> {
   const index = backend.loadApplied()?.index ?? 0;
@@ -63,7 +64,7 @@ async function verify(backend: Backend, isTable: boolean): Promise<number | "rec
   return index;
 }
 
-/** Opens a damaged copy: either it is exactly a checkpoint, or a typed error says that it is not. */
+/** Opens a corrupted copy. It must either be exactly at a checkpoint or fail with a typed error. */
 async function outcomeOf(directory: string, isTable: boolean): Promise<number | string> {
   let backend: Backend | undefined;
   try {
@@ -99,7 +100,7 @@ async function damageEach(
   return outcomes;
 }
 
-test("a page lost from the engine's log never leaves a hole in what is loaded", async () => {
+test("a page lost from the engine's log never causes a gap in the loaded data", async () => {
   const outcomes = await damageEach(false, /\.log$/, (bytes, round) => {
     const pages = Math.floor(bytes.length / 4096);
     const page = Math.floor((round * pages) / ROUNDS);
@@ -108,7 +109,7 @@ test("a page lost from the engine's log never leaves a hole in what is loaded", 
   assert.ok(outcomes.includes("CorruptionError"), outcomes.join(" "));
 });
 
-test("a flipped bit in the engine's log never leaves a hole in what is loaded", async () => {
+test("a bit flip in the engine's log never causes a gap in the loaded data", async () => {
   const prng = new Prng(3);
   const outcomes = await damageEach(false, /\.log$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
@@ -116,7 +117,7 @@ test("a flipped bit in the engine's log never leaves a hole in what is loaded", 
   assert.ok(outcomes.includes("CorruptionError"), outcomes.join(" "));
 });
 
-test("a flipped bit in a table is never returned as data", async () => {
+test("a bit flip in a table is never returned as data", async () => {
   const prng = new Prng(4);
   const outcomes = await damageEach(true, /\.ldb$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);

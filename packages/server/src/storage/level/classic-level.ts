@@ -1,11 +1,11 @@
 /**
- * The LevelDB engine. LevelDB is used for what it is good at, an ordered table with atomic batches;
- * it is not trusted further: every batch is synced, a failed one ends the use of the database (after one
- * failed append, LevelDB acknowledges writes that the next open will not find), and values carry checksums
- * of their own, because LevelDB does not verify its blocks on read.
+ * The LevelDB engine. LevelDB is trusted only as an ordered table with atomic batches. Every batch is synced.
+ * A failed batch makes the engine reject further writes, because after one failed append LevelDB acknowledges
+ * writes that are lost on the next open. Values carry their own checksums, because LevelDB does not verify
+ * blocks on read.
  *
- * Batches are built with chained batches: ten times cheaper per operation than arrays of operations
- * (0.7 against 9.5 microseconds), and they can be built in slices that leave the event loop free.
+ * Writes use chained batches, which are ten times cheaper per operation than arrays (0.7 vs. 9.5
+ * microseconds) and can be built in slices that yield to the event loop.
  */
 import { ClassicLevel } from "classic-level";
 import type { Iterator as ClassicIterator } from "classic-level";
@@ -45,19 +45,19 @@ import { TableReads } from "./table-reads.ts";
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>;
 type LevelSnapshot = ReturnType<Level["snapshot"]>;
-/** Keys or values that are left out are undefined, although the library's types do not say so. */
+/** Omitted keys or values are undefined, although the library's types do not reflect that. */
 type PartialEntry = readonly [Uint8Array | undefined, Uint8Array | undefined];
 type LevelIterator = ClassicIterator<Level, Uint8Array, Uint8Array>;
 
-/** The limits of one slice of a batch, about a millisecond of work; then the event loop gets a turn. */
+/** Limits for one slice of a batch, about a millisecond of work, before yielding to the event loop. */
 const SLICE_OPERATIONS = 500;
 const SLICE_BYTES = 384 * 1024;
-/** Bytes that an iterator reads ahead in one trip to the thread pool. */
+/** Bytes that an iterator reads ahead per thread pool round trip. */
 const READ_AHEAD_BYTES = 256 * 1024;
 
 /**
- * Interval between looks at the directory. Even under heavy writes a table lives longer than this before it is
- * merged.
+ * Interval between directory scans. Even under heavy write load, a table lives longer than this before it is
+ * compacted.
  */
 const LOOK_MS = 250;
 
@@ -67,34 +67,37 @@ const NOTHING: Uint8Array = new Uint8Array(0);
 
 export interface ClassicLevelOptions {
   readonly clock: Clock;
-  /** Sees the same files as LevelDB itself does; for directory syncs and sizes. */
+  /** Must see the same files as LevelDB. Used for directory syncs and sizes. */
   readonly fs: FileSystem;
-  /** Without it, only the thread that opens a database may use it. */
+  /** If unset, only the thread that opens a database may use it. */
   readonly sharing?: EngineSharing;
-  /** Gets a warning for damage that was mended. */
+  /** Receives a warning when corruption is repaired. */
   readonly log?: Pick<Log, "warn">;
 }
 
-/** Lets other threads of this process open a database that is open here, by a directory of the same name. */
+/** Lets other threads of this process open, by the same directory name, a database that this thread has open. */
 export interface EngineSharing {
-  /** From now on other threads may open it. */
+  /** Allows other threads to open the database. */
   opened(directory: string): void;
-  /** Other threads may not open it any more. Resolves when they have closed theirs. */
+  /** Prevents other threads from opening the database, and resolves once they have closed their handles. */
   closing(directory: string): Promise<void>;
 }
 
-/** For threads that open a database of another thread, and close it before that thread does. */
+/** For threads that open another thread's database and close it before the owner does. */
 export const NOT_SHARED_FURTHER: EngineSharing = {
   opened: () => undefined,
   closing: () => Promise.resolve(),
 };
 
 const MIB = 1024 * 1024;
-/** LevelDB only appends to its manifest. It is oversized at this size, plus several times what its tables need. */
+/**
+ * LevelDB's manifest is append-only. It is oversized beyond this size plus several times what its tables
+ * need.
+ */
 const MANIFEST_BYTES_MAX = 2 * MIB;
 const MANIFEST_BYTES_PER_TABLE = 512;
 
-/** Refuses a database with damaged files (see `level-check.ts`), even if a twin could have them mended. */
+/** Rejects a database with corrupt files (see `check.ts`), even if they could be repaired in a clone. */
 export function classicLevelOpener(options: ClassicLevelOptions): EngineOpener {
   const open = checkedLevelOpener(options);
   return async (directory) => {
@@ -112,23 +115,23 @@ function refusePatched(directory: string, files: readonly LiveFile[]): void {
   }
 }
 
-/** Opens databases whose files have been checked, or that another thread has open. */
+/** Opens databases whose files have been verified, or that another thread has open. */
 export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
   return async (directory) => {
     await keepNoDiary(options.fs, directory);
     const db: Level = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
       keyEncoding: "buffer",
       valueEncoding: "buffer",
-      // LevelDB writes its memory to a table when it reaches this size; it may hold twice as much.
+      // LevelDB flushes its memtable at this size, and may hold twice as much in memory.
       writeBufferSize: 16 * MIB,
       cacheSize: 16 * MIB,
-      // Tables are small, because each is synced as a whole, and a write to the log waits for that sync.
+      // Tables are kept small, because each is synced at once and WAL writes wait for that sync.
       maxFileSize: MIB,
-      // Small tables mean many open files. Each keeps its index in memory, some ten kilobytes.
+      // Small tables mean many open files. Each keeps its index, about ten kilobytes, in memory.
       maxOpenFiles: 8000,
-      // A block of a table takes entries until it reaches this size: one record block, not a second.
+      // A table block is closed once it reaches this size, so it holds one record block rather than two.
       blockSize: 2048,
-      // Reads of blocks that are not cached take half the time, and values rarely compress well.
+      // Without compression, uncached block reads take half the time, and values rarely compress well.
       compression: false,
       multithreading: options.sharing !== undefined,
     });
@@ -143,9 +146,9 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
 }
 
 /**
- * LevelDB logs all that it does in `LOG`, which grows for as long as it runs. It does without the log if it can
- * neither rename an existing `LOG` nor write to it, so a directory takes that name. A database that has a `LOG`
- * already stays as it is.
+ * Disables LevelDB's info log, `LOG`, which grows for as long as the database is open. LevelDB runs without
+ * it if it can neither rename nor write `LOG`, so a directory is created under that name. A database that
+ * already has a `LOG` is left unchanged.
  */
 async function keepNoDiary(fs: FileSystem, directory: string): Promise<void> {
   const [diary, former] = [`${directory}/LOG`, `${directory}/LOG.old`];
@@ -155,13 +158,13 @@ async function keepNoDiary(fs: FileSystem, directory: string): Promise<void> {
   await fs.mkdir(diary, 0o700);
 }
 
-/** Never rejects. An empty file finds room on most disks that are full. */
+/** Creates the ENOSPC marker file, which works on most full disks because it is empty. Never rejects. */
 export async function noteRefusedWrite(fs: FileSystem, directory: string): Promise<void> {
   try {
     const note = `${directory}/${REFUSED_WRITE}`;
     await (await fs.open(note, { access: "read-write", create: "may" })).close();
   } catch {
-    // Without the note, the next start may take the missing write for damage.
+    // Without the marker, the next startup may mistake the missing write for corruption.
   }
 }
 
@@ -174,7 +177,7 @@ const codes: Readonly<Record<string, EngineErrorCode>> = {
   LEVEL_BATCH_NOT_OPEN: "engine/closed",
 };
 
-/** The reason of a failed open is in the cause. */
+/** Converts a LevelDB error. For a failed open, the actual reason is in `cause`. */
 function translate(thrown: unknown, directory: string): EngineError {
   if (thrown instanceof EngineError) return thrown;
   const error = toError(thrown);
@@ -191,7 +194,7 @@ class ClassicLevelSnapshot implements EngineSnapshot {
   readonly inner: LevelSnapshot;
   readonly #onClosed: () => void;
 
-  /** `open` has a promise for as long as the snapshot is open. */
+  /** Keeps a promise in `open` for as long as the snapshot is open. */
   constructor(inner: LevelSnapshot, open: Set<Promise<void>>) {
     const { promise, resolve } = createDeferred<void>();
     this.inner = inner;
@@ -210,7 +213,7 @@ class ClassicLevelSnapshot implements EngineSnapshot {
 class ClassicLevelIterator implements EngineIterator {
   readonly #inner: LevelIterator;
   readonly #directory: string;
-  /** True if keys or values are left out. */
+  /** True if keys or values are omitted. */
   readonly #isPartial: boolean;
 
   constructor(inner: LevelIterator, directory: string, isPartial: boolean) {
@@ -291,8 +294,8 @@ class ClassicLevelEngine implements Engine {
     return this.#writes.run(async () => {
       await this.#write(batch);
       if (this.#clock.monotonicMs() < this.#lookedMs + LOOK_MS) return;
-      // If this fails, new files are not held. The batch is written all the same, and `sizeBytes` reports the
-      // error.
+      // If the scan fails, new files are not held open. The batch is still written, and `sizeBytes` reports
+      // the error.
       await this.#look().catch(() => undefined);
     });
   }
@@ -330,7 +333,7 @@ class ClassicLevelEngine implements Engine {
   }
 
   async flush(): Promise<void> {
-    // Every manual compaction begins with a flush, and no table overlaps this range.
+    // Every manual compaction starts with a flush, and no table overlaps this range.
     await this.#compactRange(LAST_KEY, LAST_KEY);
     await this.#followManifest();
   }
@@ -373,7 +376,7 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  /** Learns of LevelDB's compactions, and repairs the keys that they have split. */
+  /** Detects LevelDB's compactions and repairs the keys that they have split. */
   #followManifest(): Promise<void> {
     return this.#writes.run(async () => {
       if (this.#failure !== undefined) return;
@@ -402,7 +405,7 @@ class ClassicLevelEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    // The next open starts a new manifest. A handle that has only read, such as a backup's, must not write.
+    // The next open starts a new manifest. A read-only handle, such as a backup's, must not write.
     if (this.#lookedMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;
@@ -420,7 +423,7 @@ class ClassicLevelEngine implements Engine {
     this.#lookedMs = this.#clock.monotonicMs();
     const names = await this.#fs.readdir(this.#directory);
     void this.#heldFiles.update(names);
-    // The next look retries a failed read, and the next write reports a failed repair.
+    // The next scan retries a failed read, and the next write reports a failed repair.
     this.#followManifest().catch(() => undefined);
     return names;
   }
@@ -430,7 +433,7 @@ class ClassicLevelEngine implements Engine {
     try {
       const chained = this.#db.batch();
       for (let at = this.#addSlice(chained, batch, 0); at < batch.size; ) {
-        // Large batches mean many long checksums, here and in the write-ahead log.
+        // Large batches need many long checksums, both here and in the write-ahead log.
         useNativeChecksums();
         await new Promise<void>((resolve) => {
           this.#clock.defer(resolve);
@@ -438,7 +441,7 @@ class ClassicLevelEngine implements Engine {
         at = this.#addSlice(chained, batch, at);
       }
       await chained.write({ sync: true });
-      // LevelDB may have switched to a new log file, whose name it does not sync itself.
+      // LevelDB may have switched to a new log file, and it does not sync the directory itself.
       await this.#fs.syncDirectory(this.#directory);
     } catch (error) {
       this.#failure = translate(error, this.#directory);
@@ -447,7 +450,7 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  /** Adds changes from `start` on; returns the position of the next one. */
+  /** Adds one slice of writes starting at `start`, and returns the index of the next write. */
   #addSlice(chained: ReturnType<Level["batch"]>, batch: EngineBatch, start: number): number {
     const end = Math.min(start + SLICE_OPERATIONS, batch.size);
     let at = start;

@@ -1,13 +1,13 @@
 /**
- * A manual compaction rewrites a table of the bottom level only if a table above overlaps it. Garbage gets there with
- * a flushed memtable, or while a snapshot pins it, and would stay for ever. A marker, which is the tombstone of a key that
- * does not exist, creates the overlap.
+ * A manual compaction rewrites a bottom-level table only if a table above overlaps it. Garbage can reach the
+ * bottom level with a flushed memtable or while a snapshot pins it, and would then stay forever. A marker,
+ * which is a tombstone for a nonexistent key, creates the overlap.
  */
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
 import type { TableFile } from "./level-manifest.ts";
 import { isTombstone, userKey } from "./manifest-follower.ts";
 
-/** One marker for each table that overlaps [gte, lt). No other write may run until the batch is written. */
+/** Returns one marker per table that overlaps [gte, lt). No other write may run until the batch is written. */
 export async function compactionMarkers(
   engine: Pick<Engine, "getMany">,
   tables: Iterable<TableFile>,
@@ -30,7 +30,8 @@ export async function compactionMarkers(
   const values = await engine.getMany(keys);
   const markers = new ListBatch();
   for (const [at, key] of keys.entries()) if (values[at] === undefined) markers.delete(key);
-  // No other key fits into a table with the versions of one key, so its current state is written again.
+  // No other key can overlap a table that holds only versions of one key, so rewrite that key's current
+  // state.
   for (const [at, value] of (await engine.getMany(repeated)).entries()) {
     if (value === undefined) markers.delete(repeated[at]!);
     else markers.put(repeated[at]!, value);
@@ -38,7 +39,7 @@ export async function compactionMarkers(
   return markers;
 }
 
-/** Such a table needs no marker: its value is either live, or overlapped by what replaced it. */
+/** Such a table needs no marker, because its value is either live or overlapped by the write that replaced it. */
 export function isSingleValue({ firstKey, lastKey }: TableFile): boolean {
   return Buffer.compare(firstKey, lastKey) === 0 && !isTombstone(firstKey);
 }

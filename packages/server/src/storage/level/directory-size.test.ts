@@ -12,7 +12,7 @@ async function write(fs: FileSystem, name: string, bytes: number): Promise<void>
   await file.close();
 }
 
-test("a store without entries has a size", async () => {
+test("an empty store has a nonzero size", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   await memory.mkdir("store", 0o700);
   await write(memory, "CURRENT", 16);

@@ -1,27 +1,27 @@
 import type { FileSystem } from "../../env/file-system.ts";
 import { errorCode } from "../../lib/error-code.ts";
 
-/** Suffix of tables. A table does not grow once it is complete, but a log does. */
+/** The suffix of table files. Unlike a log, a complete table does not grow. */
 const TABLE_SUFFIX = ".ldb";
 /**
- * Tables and logs hold entries. The manifest does not count, because it grows until the next start whatever is
- * deleted. `CURRENT`, a few bytes long, gives a size to a store without entries, because etcd's is never 0 and
- * clients divide by it.
+ * Tables and logs hold the entries. The manifest is excluded, because it grows until the next startup
+ * regardless of deletes. `CURRENT`, a few bytes long, keeps the size of an empty store above 0, because
+ * etcd's size is never 0 and clients divide by it.
  */
 const COUNTED = /\.(?:ldb|log)$|^CURRENT$/;
 
 interface Table {
   readonly bytes: number;
   /**
-   * True if the table has not grown since the last look. LevelDB writes a table without a break, so it is
-   * complete then.
+   * True if the table has not grown since the last measurement. LevelDB writes a table without pausing, so it
+   * is then complete.
    */
   readonly isWhole: boolean;
 }
 
 /**
- * Measures the space that LevelDB's entries take in its directory. A large store has thousands of tables and is
- * measured every second, so the sizes of complete tables are remembered.
+ * Measures the disk space used by LevelDB's entries. A large store has thousands of tables and is measured
+ * every second, so the sizes of complete tables are cached.
  */
 export class DirectorySize {
   readonly #fs: FileSystem;
@@ -50,7 +50,7 @@ export class DirectorySize {
     return sum;
   }
 
-  /** Files come and go while LevelDB compacts. */
+  /** Returns 0 for a missing file, because LevelDB deletes files while it compacts. */
   async #fileBytes(name: string): Promise<number> {
     try {
       return (await this.#fs.stat(`${this.#directory}/${name}`)).size;

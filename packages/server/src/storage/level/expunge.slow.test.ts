@@ -1,4 +1,4 @@
-/** Overwritten and deleted values leave LevelDB's files. */
+/** Tests that overwritten and deleted values are removed from LevelDB's files. */
 import assert from "node:assert/strict";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,7 +27,7 @@ async function hasSecret(directory: string): Promise<boolean> {
 }
 
 for (const others of [0, 1500]) {
-  test(`a value that a snapshot pinned in the bottom level goes, among ${others} other keys`, async (t) => {
+  test(`a value that a snapshot pinned in the bottom level is removed, with ${others} other keys`, async (t) => {
     const directory = join(root, `pinned-${others}`);
     const engine = await open(directory);
     t.after(() => engine.close());
@@ -49,7 +49,7 @@ for (const others of [0, 1500]) {
   });
 }
 
-test("replaced files are reported for as long as an iterator keeps them", async (t) => {
+test("replaced files are reported for as long as an iterator pins them", async (t) => {
   const directory = join(root, "iterated");
   const engine = await open(directory);
   t.after(() => engine.close());

@@ -1,4 +1,7 @@
-/** Makes sure that deleted and overwritten data is in none of LevelDB's files. Its own compactions do not promise that. */
+/**
+ * Ensures that no LevelDB file contains deleted or overwritten data, which LevelDB's own compactions do not
+ * guarantee.
+ */
 import { EngineError } from "../engine.ts";
 import { isSingleValue } from "./compaction-markers.ts";
 import type { TableFile } from "./level-manifest.ts";
@@ -15,9 +18,9 @@ export interface ExpungeTarget {
 }
 
 /**
- * A manual compaction merges all levels into the one that was the deepest when it began. A background compaction may
- * move garbage below that level meanwhile, and errors are not reported. So a pass counts only if the tree is no deeper
- * afterwards, and all tables were replaced.
+ * A manual compaction merges all levels into the level that was deepest when it started. A concurrent
+ * background compaction may move garbage below that level, and errors are not reported. A pass therefore
+ * succeeds only if the tree is no deeper afterward and all tables were replaced.
  */
 export async function expunge({ tables, tablesAt, flush, compact }: ExpungeTarget): Promise<void> {
   const deepest = (): number => Math.max(1, ...LEVELS.filter((level) => tablesAt(level) > 0));
@@ -28,10 +31,10 @@ export async function expunge({ tables, tablesAt, flush, compact }: ExpungeTarge
     await compact();
     if (deepest() <= depth && !before.some(({ number }) => tables.has(number))) return;
   }
-  throw new EngineError("engine/io", "the storage engine has not rewritten all of its tables");
+  throw new EngineError("engine/io", "the storage engine failed to rewrite all of its tables");
 }
 
-/** The tables that are not live, and all logs but the newest. */
+/** Returns the tables that are not live, and all logs except the newest. */
 export function obsoleteAmong(
   names: readonly string[],
   tables: ReadonlyMap<number, TableFile>,

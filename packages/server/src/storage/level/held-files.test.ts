@@ -36,7 +36,7 @@ async function watched(): Promise<Watched> {
   return fs;
 }
 
-test("tables and logs are open from when they are seen until they are gone", async () => {
+test("tables and logs are held open from discovery until deletion", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   await held.update(["000001.ldb", "000002.log", "CURRENT", "LOG", "MANIFEST-000003"]);
@@ -49,11 +49,11 @@ test("tables and logs are open from when they are seen until they are gone", asy
   assert.equal(fs.opened.size, 0);
 });
 
-test("it holds a fifth of what may be open, a thousand at most", () => {
+test("the limit is a fifth of the open-file limit, and at most 1,000", () => {
   assert.deepEqual([1024, 4096, 20_000, Infinity].map(heldFilesMax), [204, 819, 1000, 1000]);
 });
 
-test("when no more can be opened it gives back all, for good", async () => {
+test("running out of file descriptors closes all files permanently", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   fs.descriptors = 3;
@@ -65,7 +65,7 @@ test("when no more can be opened it gives back all, for good", async () => {
   assert.equal(fs.opened.size, 0);
 });
 
-test("it holds no more than it may, and does without those that cannot be opened", async () => {
+test("the limit is respected, and files that cannot be opened are skipped", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   const names = Array.from({ length: 1005 }, (_none, at) => `${at}.ldb`);
@@ -78,7 +78,7 @@ test("it holds no more than it may, and does without those that cannot be opened
   await held.close();
 });
 
-test("a close waits for an update, and leaves nothing open", async () => {
+test("close waits for a running update and leaves no files open", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   const update = held.update(["1.ldb", "2.ldb", "3.ldb"]);
@@ -87,7 +87,7 @@ test("a close waits for an update, and leaves nothing open", async () => {
   assert.equal(fs.opened.size, 0);
 });
 
-test("a file that is being read stays open until then", async () => {
+test("a file stays open until its reads finish", async () => {
   const fs = await watched();
   const held = new HeldFiles(fs, "store", 1000);
   await held.update(["1.ldb"]);

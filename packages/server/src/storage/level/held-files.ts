@@ -2,44 +2,47 @@ import type { File, FileSystem } from "../../env/file-system.ts";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { errorCode } from "../../lib/error-code.ts";
 
-/** LevelDB's tables, and the logs of entries that are not in a table yet. */
+/** Matches LevelDB's tables and logs. */
 const HELD = /\.(?:ldb|log)$/;
 const FILES_MAX = 1000;
-/** Share of the files that the process may have open. LevelDB takes as many; the rest is for connections. */
+/**
+ * The fraction of the process's open-file limit to use. LevelDB uses as many, and the rest is for
+ * connections.
+ */
 const SHARE = 1 / 5;
 
 const NO_DESCRIPTORS: ReadonlySet<string> = new Set(["EMFILE", "ENFILE"]);
 
 interface Held {
   readonly file: File;
-  /** Reads under way. */
+  /** Number of in-flight reads. */
   reads: number;
-  /** Resolved when the last read ends; set once the file is to be closed. */
+  /** Set once the file is being closed, and resolved when the last read finishes. */
   idle: Deferred<void> | undefined;
 }
 
-/** How many files to hold if the process may have `openFilesMax` open. */
+/** Returns how many files to hold, given the process's open-file limit. */
 export function heldFilesMax(openFilesMax: number): number {
   return Math.min(FILES_MAX, Math.floor(openFilesMax * SHARE));
 }
 
 /**
- * Keeps LevelDB's files open, so that LevelDB can delete them quickly. LevelDB 1.20 deletes files under the
- * lock that every read takes. Freeing the blocks of one table takes a file system up to a millisecond, so the
- * deletions of a compaction would block the event loop for dozens. An open file only loses its name. Its blocks
- * are freed when it is closed here, in a thread that no request waits for.
+ * Keeps LevelDB's files open so that deleting them is fast. LevelDB 1.20 deletes files while holding the lock
+ * that every read takes. Freeing one table's blocks takes the file system up to a millisecond, so the deletes
+ * after a compaction would block the event loop for tens of milliseconds. Deleting an open file only unlinks
+ * it. Its blocks are freed when it is closed here, on a thread that no request waits for.
  *
- * Long reads use the open files, too (`table-reads.ts`).
+ * Large reads also use the open files (`table-reads.ts`).
  *
- * A file that is not held is deleted as usual. When the process has no descriptors left, all files are closed,
- * and none is held any more.
+ * A file that is not held is deleted as usual. If the process runs out of file descriptors, all files are
+ * closed and holding is disabled.
  */
 export class HeldFiles {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #filesMax: number;
   readonly #files = new Map<string, Held>();
-  /** Counts the updates that found another set of files. */
+  /** Incremented whenever the set of held files changes. */
   changes = 0;
   #updating: Promise<void> | undefined = undefined;
   #isClosed = false;
@@ -50,12 +53,12 @@ export class HeldFiles {
     this.#filesMax = filesMax;
   }
 
-  /** The names of the files that can be read from. */
+  /** The names of the held files. */
   get names(): Iterable<string> {
     return this.#files.keys();
   }
 
-  /** Reads from a file, which stays open until then; undefined if it is not held. */
+  /** Runs `read` on a file, keeping it open meanwhile. Resolves to undefined if the file is not held. */
   async read<T>(name: string, read: (file: File) => Promise<T>): Promise<T | undefined> {
     const held = this.#files.get(name);
     if (held === undefined) return undefined;
@@ -68,7 +71,7 @@ export class HeldFiles {
     }
   }
 
-  /** Reads from a file in this turn (see `File.readNow`). Undefined if that is not possible. */
+  /** Reads from a file synchronously (see `File.readNow`). Returns undefined if that is not possible. */
   readNow(name: string, buffer: Uint8Array, position: number): number | undefined {
     return this.#files.get(name)?.file.readNow?.(buffer, position);
   }
@@ -81,7 +84,7 @@ export class HeldFiles {
     return this.#updating;
   }
 
-  /** Closes all; later updates do nothing. */
+  /** Closes all files. Later updates are no-ops. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#updating;
@@ -121,7 +124,7 @@ export class HeldFiles {
         held.idle = createDeferred();
         await held.idle.promise;
       }
-      // Nothing was written through this descriptor, so that an error does not matter.
+      // Nothing was written through this descriptor, so errors can be ignored.
       await held.file.close().catch(() => undefined);
     }
   }

@@ -1,11 +1,11 @@
 /**
- * A block of a LevelDB table: entries, where each begins, and a trailer. Little-endian.
+ * A block of a LevelDB table: entries, restart points and a trailer. Integers are little-endian.
  *
- *     entry    varint 0 (bytes shared with the key before) · varint key bytes · varint value bytes · key · value
- *     ends     u32 place of an entry … · u32 their number
- *     trailer  u8 0 (not compressed) · u32 checksum of all before
+ *     entry     varint 0 (bytes shared with the previous key) · varint key bytes · varint value bytes · key · value
+ *     restarts  u32 offset of an entry … · u32 count
+ *     trailer   u8 0 (uncompressed) · u32 checksum of all preceding bytes
  *
- * A key of LevelDB's is the user's and u8 1 (a value) · u56 sequence number.
+ * A LevelDB internal key is the user key followed by u8 1 (a value) · u56 sequence number.
  */
 import { crc32c } from "../../lib/crc32c.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
@@ -16,7 +16,7 @@ const KEY_TAIL: Uint8Array = Uint8Array.of(1, SEQUENCE, 0, 0, 0, 0, 0, 0);
 
 const PLACE_BYTES = 4;
 const TRAILER_BYTES = 5;
-/** The most bytes that an entry takes besides its key and value, and a block besides its entries. */
+/** Upper bounds on the overhead per entry and per block. */
 const ENTRY_OVERHEAD_BYTES = 1 + 2 * VARINT_BYTES_MAX + KEY_TAIL.length + PLACE_BYTES;
 const BLOCK_OVERHEAD_BYTES = PLACE_BYTES + TRAILER_BYTES;
 
@@ -26,18 +26,18 @@ export function maskedCrc32c(bytes: Uint8Array, start: number, end: number): num
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 }
 
-/** The inverse of the mask of `maskedCrc32c`. */
+/** Reverses the masking of `maskedCrc32c`. */
 export function unmaskedCrc32c(masked: number): number {
   const rotated = (masked - 0xa282ead8) >>> 0;
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-/** The user's key in LevelDB's form. */
+/** Converts a user key to a LevelDB internal key. */
 export function levelKey(key: Uint8Array): Buffer {
   return Buffer.concat([key, KEY_TAIL]);
 }
 
-/** Writes a block into memory that is large enough. */
+/** Builds a block in a buffer, which must be large enough. */
 export class LevelBlock {
   readonly start: number;
   readonly #into: Buffer;
@@ -50,23 +50,23 @@ export class LevelBlock {
     this.#end = start;
   }
 
-  /** The most bytes that a block of `entries` entries takes. */
+  /** Returns an upper bound on the size of a block with `entries` entries. */
   static bytesFor(entries: number, contentBytes: number): number {
     return contentBytes + entries * ENTRY_OVERHEAD_BYTES + BLOCK_OVERHEAD_BYTES;
   }
 
-  /** Bytes of the entries so far. */
+  /** Total size of the entries so far. */
   get bytes(): number {
     return this.#end - this.start;
   }
 
-  /** The highest offset at which the block would end with one more entry. */
+  /** Returns an upper bound on the block's end offset after adding this entry. */
   endWith(key: Uint8Array, value: Uint8Array): number {
     const places = this.#places.length * PLACE_BYTES;
     return this.#end + places + LevelBlock.bytesFor(1, key.length + value.length);
   }
 
-  /** `key` must be above all others. Copies key and value. */
+  /** Copies an entry whose key must be greater than all others. */
   add(key: Uint8Array, value: Uint8Array): void {
     const into = this.#into;
     this.#places.push(this.bytes);
@@ -81,7 +81,7 @@ export class LevelBlock {
     this.#end = at + value.length;
   }
 
-  /** Ends the block; returns where its trailer begins. */
+  /** Finishes the block and returns the offset of its trailer. */
   finish(): number {
     const into = this.#into;
     let at = this.#end;
@@ -94,7 +94,7 @@ export class LevelBlock {
     return at;
   }
 
-  /** Where a block ends whose trailer begins at `trailer`. */
+  /** Returns the end offset of a block, given the offset of its trailer. */
   static endOf(trailer: number): number {
     return trailer + TRAILER_BYTES;
   }

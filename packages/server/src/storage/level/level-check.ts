@@ -1,7 +1,7 @@
 /**
- * Checks the files of a LevelDB database, and writes nothing. LevelDB itself cannot do this: it treats a
- * directory without `CURRENT` as a new database and deletes all tables, silently skips damaged changes in its
- * log, and rewrites its files before anything can check what it found.
+ * Verifies the files of a LevelDB database without writing anything. LevelDB cannot do this itself: it treats
+ * a directory without `CURRENT` as a new database and deletes all tables, silently skips corrupt log records,
+ * and rewrites its files before the result can be checked.
  */
 import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -17,32 +17,32 @@ import { checkTable, type NeedsCheck } from "./level-table-check.ts";
 /** A file that belongs to the database. */
 export interface LiveFile {
   readonly name: string;
-  /** Where a write begins that a crash interrupted. */
+  /** Offset of a write that was torn by a crash. */
   readonly tornAt?: number;
-  /** The bytes that LevelDB must find in place of damaged ones. */
+  /** The corrections to apply before LevelDB opens the file. */
   readonly patches?: readonly Patch[];
 }
 
 const CURRENT = "CURRENT";
 /**
- * Exists if the disk had no room for the last write. LevelDB counts its changes all the same, and may note their number in
- * the manifest. Twins do not get this file.
+ * A marker file that exists if the last write failed with ENOSPC. LevelDB still assigns sequence numbers to
+ * that write and may record them in the manifest. Clones do not include this file.
  */
 export const REFUSED_WRITE = "refused-write.tmp";
 const TABLE = /^(\d+)\.(?:ldb|sst)$/;
 const LOG = /^(\d+)\.log$/;
 const MANIFEST = /^MANIFEST-\d+$/;
-/** A record of the log begins with the number of its first change (u64), and how many there are (u32). */
+/** A log record starts with its first sequence number (u64) and its operation count (u32). */
 const BATCH_HEADER_BYTES = 12;
-/** Above this size of all tables, loading a quicker checksum takes less time than it saves. */
+/** Above this total table size, loading the native checksum implementation pays off. */
 const SMALL_BYTES = 64 * 1024 * 1024;
-/** Node reads files in this many threads. */
+/** The size of Node's file I/O thread pool. */
 const TABLES_AT_ONCE = 4;
 
 /**
- * The files of the database; none if it has never held anything. Throws `CorruptionError` with file and offset
- * if a file is missing or damaged. Records of values are mostly left out (see `needsCheck`).
- * The tables of a database that `isOpen` in this process are only listed, because writes wait for this check.
+ * Returns the files of the database, or none if it has never held data. Throws `CorruptionError`, with file
+ * and offset, if a file is missing or corrupt. Key-value records are usually not verified (see `needsCheck`).
+ * If the database `isOpen` in this process, its tables are only listed, because writes wait for this check.
  */
 export async function checkLevelFiles(
   fs: FileSystem,
@@ -63,7 +63,10 @@ export async function checkLevelFiles(
   return [current, liveFile(manifestName, manifest.patches, manifest.tornAt), ...tables, ...logs];
 }
 
-/** LevelDB names its first manifest in `CURRENT` before anything else is written, and syncs the directory then. */
+/**
+ * Throws if there is any data. LevelDB writes `CURRENT` and syncs the directory before it writes anything
+ * else.
+ */
 async function refuseContent(
   fs: FileSystem,
   directory: string,
@@ -77,11 +80,11 @@ async function refuseContent(
   }
 }
 
-/** The only manifest must be the current one, because LevelDB deletes old manifests. */
+/** A sole manifest must be the current one, because LevelDB deletes old manifests. */
 function remedy(names: readonly string[]): string {
   const [manifest, ...others] = names.filter((name) => MANIFEST.test(name));
   if (manifest === undefined || others.length > 0) return "";
-  return `; if nothing else is, put the line ${manifest} into it`;
+  return `; if everything else is intact, write the line ${manifest} to it`;
 }
 
 async function readCurrent(
@@ -100,10 +103,10 @@ async function readCurrent(
   const line = bytes.toString("latin1");
   const name = line.slice(0, -1);
   if (!line.endsWith("\n") || !MANIFEST.test(name)) {
-    throw new CorruptionError(path, 0, `it names no manifest${remedy(names)}`);
+    throw new CorruptionError(path, 0, `it does not contain a manifest name${remedy(names)}`);
   }
   if (!names.includes(name)) {
-    throw new CorruptionError(path, 0, `it names ${name}, which is missing${remedy(names)}`);
+    throw new CorruptionError(path, 0, `it points to ${name}, which is missing${remedy(names)}`);
   }
   return { name: CURRENT, manifestName: name };
 }
@@ -115,9 +118,9 @@ function differByOneBit(a: Buffer, b: Buffer): boolean {
 }
 
 /**
- * Records of values are checked when they are read, not here. But if the manifest does not list a table, a
- * compaction did not end, perhaps because LevelDB could not read a block. Then all blocks are checked.
- * LevelDB's keys begin with the bucket.
+ * Key-value records are normally verified on read rather than here. But a table that the manifest does not
+ * list indicates an unfinished compaction, possibly because LevelDB could not read a block, so all blocks are
+ * verified in that case. The first byte of each key is its bucket.
  */
 function needsCheck(names: readonly string[], { tables }: Manifest): NeedsCheck {
   const wasCompacting = numbered(names, TABLE).size > tables.size;
@@ -127,14 +130,14 @@ function needsCheck(names: readonly string[], { tables }: Manifest): NeedsCheck 
 interface Database {
   readonly fs: FileSystem;
   readonly directory: string;
-  /** All names in the directory. */
+  /** All file names in the directory. */
   readonly names: readonly string[];
   readonly manifestName: string;
 }
 
-/** The file may be lost, or the manifest may be damaged. */
+/** Either the file was lost or the manifest is corrupt. */
 function missing({ directory, manifestName }: Database, name: string): CorruptionError {
-  const reason = `the file is missing, but ${manifestName} counts on it`;
+  const reason = `the file is missing, but ${manifestName} references it`;
   return new CorruptionError(`${directory}/${name}`, 0, reason);
 }
 
@@ -172,14 +175,14 @@ function nameOf({ number }: TableFile, present: ReadonlyMap<number, string>): st
   return present.get(number) ?? `${String(number).padStart(6, "0")}.ldb`;
 }
 
-/** By the numbers that the names begin with, in order. */
+/** Returns the matching names, keyed and sorted by file number. */
 function numbered(names: readonly string[], pattern: RegExp): ReadonlyMap<number, string> {
   const matches = names.map((name) => pattern.exec(name)).filter((match) => match !== null);
   const entries = matches.map((match): [number, string] => [Number(match[1]), match[0]]);
   return new Map(entries.sort(([a], [b]) => a - b));
 }
 
-/** Checks the logs. Changes are numbered without gaps, so that a missing one is noticed. */
+/** Verifies the logs. Sequence numbers are contiguous, so a missing write is detected. */
 async function checkLogs(
   database: Database,
   { logNumber, lastSequence }: Manifest,
@@ -190,7 +193,7 @@ async function checkLogs(
     throw missing(database, `${String(logNumber).padStart(6, "0")}.log`);
   }
   const files: LiveFile[] = [];
-  /** Where the last log ends. */
+  /** End offset of the last log. */
   let end = 0;
   let next: number | undefined;
   let tornAt: number | undefined;
@@ -198,7 +201,7 @@ async function checkLogs(
     const path = `${directory}/${name}`;
     const bytes = Buffer.from(await readFile(fs, path));
     if (tornAt !== undefined && bytes.length > 0) {
-      throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, tornAt, "its end is missing");
+      throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, tornAt, "it is truncated");
     }
     const expected = next ?? lastSequence + 1;
     const mayFollow = (start: Buffer): boolean => {
@@ -207,14 +210,14 @@ async function checkLogs(
     };
     const patches: Patch[] = [];
     const isHarmless = (record: Buffer): boolean => harmsOnlyRecords(entriesOfBatch(record));
-    // Dropping any other tail loses nothing: the WAL replays the batch, or the start is refused.
+    // Dropping any other tail is safe: either the WAL replays the batch or startup fails.
     const isComplete = (tail: Buffer): boolean =>
       sequenceOf(tail) === (next ?? expected) && tail.at(-1) !== 0;
     const file = { path, bytes, mayFollow, isHarmless, isComplete };
     end = readRecords(file, patches, (record, offset) => {
       const first = sequenceOf(record);
       if (first === undefined || (next === undefined ? first > expected : first !== next)) {
-        throw new CorruptionError(path, offset, "a change before it is missing");
+        throw new CorruptionError(path, offset, "a preceding write is missing");
       }
       next = first + record.readUInt32LE(8);
     });
@@ -224,12 +227,12 @@ async function checkLogs(
   }
   const lacksLast = next !== undefined && next <= lastSequence;
   if (lacksLast && !database.names.includes(REFUSED_WRITE)) {
-    throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, end, "its end is missing");
+    throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, end, "it is truncated");
   }
   return files;
 }
 
-/** The number of the first change in a batch; undefined for bytes that are not a batch. */
+/** Returns a batch's first sequence number, or undefined if the bytes are not a batch. */
 function sequenceOf(record: Buffer): number | undefined {
   if (record.length < BATCH_HEADER_BYTES || record.readUInt16LE(6) !== 0) return undefined;
   return record.readUIntLE(0, 6);
