@@ -29,7 +29,7 @@ const fs = new NodeFileSystem();
 const root = await mkdtemp(join(tmpdir(), "kvorum-check-"));
 after(() => rm(root, { recursive: true }));
 
-/** Some checkpoints in tables, and some in the log. */
+/** Creates a store with some checkpoints in tables and some in the log. */
 async function createStore(): Promise<string> {
   const directory = join(root, "good");
   const backend = await openBackend(await classicLevelOpener({ clock: nodeClock, fs })(directory));
@@ -51,7 +51,7 @@ const names = await readdir(good);
 const nameOf = (ending: RegExp): string => names.find((name) => ending.test(name))!;
 let copies = 0;
 
-/** Damages a copy of the store, and returns what the check says of it. */
+/** Corrupts a copy of the store and returns the result of the check. */
 async function check(damage: (directory: string) => Promise<unknown>): Promise<string> {
   const directory = join(root, `copy${copies++}`);
   await cp(good, directory, { recursive: true });
@@ -75,7 +75,7 @@ function change(name: string, edit: (bytes: Buffer) => Buffer | undefined) {
   };
 }
 
-test("a complete store passes, and any missing file is named", async () => {
+test("a complete store passes, and any missing file is reported by name", async () => {
   const [manifest, log, table] = [nameOf(/^MANIFEST/), nameOf(/log$/), nameOf(/ldb$/)];
   assert.match(await check(async () => undefined), /^[4-9] files$/);
   for (const name of [log, table]) {
@@ -96,13 +96,13 @@ test("a complete store passes, and any missing file is named", async () => {
   );
 });
 
-test("a flipped bit is found everywhere except in records of values", async () => {
+test("a bit flip is detected everywhere except in key-value records", async () => {
   const prng = new Prng(5);
   for (const name of [nameOf(/^MANIFEST/), nameOf(/log$/), "CURRENT"]) {
     for (let round = 0; round < 25; round++) {
       const said = await check(
         change(name, (bytes) => {
-          // The last record could be one that a crash has cut off, if it seems to be longer than the file.
+          // Skip the last record, which looks like a torn write if its length exceeds the file.
           const place = prng.nextInt(Math.ceil(bytes.length * 0.9));
           bytes[place]! ^= 1 << prng.nextInt(8);
           return undefined;
@@ -113,14 +113,14 @@ test("a flipped bit is found everywhere except in records of values", async () =
   }
   const table = nameOf(/ldb$/);
   const size = (await readFile(join(good, table))).length;
-  // From the back: footer, index, filters; from the front: metadata, leases.
+  // At the end are the footer, index and filters; at the start, the metadata and leases.
   for (const place of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
     const said = await check(change(table, (bytes) => void (bytes[place]! ^= 4)));
     assert.match(said, /^\d+\.ldb: mended$/, `at ${place} of ${size}`);
   }
 });
 
-test("a write that a crash interrupted is no damage, but a hole before another write is", async () => {
+test("a torn last write is not corruption, but a hole before another write is", async () => {
   const log = nameOf(/log$/);
   const size = (await readFile(join(good, log))).length;
   const lost = (start: number, end: number) =>
@@ -129,19 +129,19 @@ test("a write that a crash interrupted is no damage, but a hole before another w
   assert.match(await check(lost(size - 3000, size)), / files$/);
   assert.match(await check(lost(size - 3000, size - 1000)), / files$/);
   assert.match(await check(lost(size - 60_000, size - 56_000)), /^\d+\.log: /);
-  // Nothing is behind the last write, but what is in the file has all been written.
+  // No record follows the last write, but all of its bytes were written, so it is not torn.
   assert.match(await check(change(log, (bytes) => void (bytes[size - 2500]! ^= 1))), /^\d+\.log: /);
 });
 
-test("a complete change that is missing in the log is noticed", async () => {
+test("a whole record missing from the log is detected", async () => {
   const log = nameOf(/log$/);
-  // Records of LevelDB's own form, without the second.
+  // Keep the log well-formed but remove its second record.
   const said = await check(
     change(log, (bytes) => {
       const second = 7 + bytes.readUInt16LE(4);
       const third = second + 7 + bytes.readUInt16LE(second + 4);
       assert.ok(third < 32 * 1024);
-      // The rest of the first 32 KiB moves down, so that what follows it stays where it is.
+      // Shift only the rest of the first 32 KiB, so that later data keeps its offset.
       const moved = Buffer.concat([bytes.subarray(0, second), bytes.subarray(third, 32 * 1024)]);
       return Buffer.concat([moved, bytes.subarray(32 * 1024)]);
     }),
@@ -160,7 +160,7 @@ const tornTails = {
 };
 
 for (const [what, tail] of Object.entries(tornTails)) {
-  test(`LevelDB opens with and without a twin after ${what} in manifest and log`, async () => {
+  test(`LevelDB opens with and without a clone after ${what} in manifest and log`, async () => {
     const [directory, twin] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
     await cp(good, directory, { recursive: true });
     await mkdir(twin);
@@ -175,7 +175,7 @@ for (const [what, tail] of Object.entries(tornTails)) {
   });
 }
 
-test("corruption of a manifest record that took effect is refused", async () => {
+test("corruption in a manifest record that has taken effect is rejected", async () => {
   const manifest = nameOf(/^MANIFEST/);
   const size = (await readFile(join(good, manifest))).length;
   const overwrite = (at: number) =>

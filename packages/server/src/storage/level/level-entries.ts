@@ -1,26 +1,26 @@
 /**
- * Decodes LevelDB's entries from bytes that may be damaged. Returns undefined unless all of the bytes are
- * plausible.
+ * Decodes LevelDB entries from possibly corrupt bytes. Returns undefined unless all of the bytes are
+ * well-formed.
  */
 import { VarintReader } from "../../lib/varint.ts";
 import { buckets, originsPrefix } from "../buckets.ts";
 import { isSealed } from "../checked-value.ts";
 import { isSoundBlock } from "../blocks/record-block.ts";
 
-/** An entry of LevelDB's; undefined stands for a deletion. */
+/** A LevelDB entry. An undefined value is a deletion. */
 export interface LevelEntry {
-  /** The engine's key: with the bucket, and without LevelDB's suffix. */
+  /** The engine key, including the bucket and excluding LevelDB's trailer. */
   readonly key: Buffer;
   readonly value: Buffer | undefined;
 }
 
-/** LevelDB's suffix of a key: u8 kind · u56 number of the change. */
+/** The trailer of an internal key: u8 kind · u56 sequence number. */
 const TAIL_BYTES = 8;
 const KIND = { deletion: 0, value: 1 } as const;
 const PLACE_BYTES = 4;
 const BATCH_HEADER_BYTES = 12;
 
-/** The entries of a table's block, whose trailer is left out (see `level-block.ts`). */
+/** Decodes a table block, given without its trailer (see `block-builder.ts`). */
 export function entriesOfBlock(block: Buffer): LevelEntry[] | undefined {
   const places = placesOf(block);
   if (places === undefined) return undefined;
@@ -48,7 +48,7 @@ export function entriesOfBlock(block: Buffer): LevelEntry[] | undefined {
   return place === places.length ? entries : undefined;
 }
 
-/** Where the keys begin that share no bytes with the key before. */
+/** Returns the restart points: the offsets of the keys that share no prefix with the previous key. */
 function placesOf(block: Buffer): number[] | undefined {
   const count = block.length < PLACE_BYTES ? 0 : block.readUInt32LE(block.length - PLACE_BYTES);
   const start = block.length - PLACE_BYTES * (count + 1);
@@ -56,7 +56,7 @@ function placesOf(block: Buffer): number[] | undefined {
   return Array.from({ length: count }, (_none, at) => block.readUInt32LE(start + at * PLACE_BYTES));
 }
 
-/** True if `key` may follow `former`. Entries with the same key are ordered from new to old. */
+/** True if `key` may follow `previous`. Entries with the same user key are ordered newest first. */
 function isAbove(key: Buffer, former: Buffer): boolean {
   if (former.length === 0) return true;
   const order = Buffer.compare(key.subarray(0, -TAIL_BYTES), former.subarray(0, -TAIL_BYTES));
@@ -69,7 +69,7 @@ function entryOf(kind: number, key: Buffer, value: Buffer): LevelEntry | undefin
   return kind === KIND.deletion && value.length === 0 ? { key, value: undefined } : undefined;
 }
 
-/** The entries of a record of the log: u64 number of the first change · u32 changes · of each its kind, key and value. */
+/** Decodes a log record: u64 first sequence number · u32 count · kind, key and value of each operation. */
 export function entriesOfBatch(batch: Buffer): LevelEntry[] | undefined {
   if (batch.length < BATCH_HEADER_BYTES) return undefined;
   const reader = new VarintReader(batch, BATCH_HEADER_BYTES);
@@ -93,7 +93,7 @@ export function entriesOfBatch(batch: Buffer): LevelEntry[] | undefined {
   return entries.length === batch.readUInt32LE(8) ? entries : undefined;
 }
 
-/** Buckets whose damaged entries can be refused to their readers, or written anew from other data. */
+/** The buckets whose corrupt entries can be rebuilt from other data, or fail only their own readers. */
 const REPLACEABLE: ReadonlySet<number> = new Set([
   buckets.keyValue,
   buckets.keyValueBlocks,
@@ -104,7 +104,10 @@ function isOfOrigins(key: Buffer): boolean {
   return key[0] === buckets.meta && key.subarray(1, 1 + originsPrefix.length).equals(originsPrefix);
 }
 
-/** The buckets of the damaged entries; undefined if there are none, or if one is not in `REPLACEABLE`. */
+/**
+ * Returns the buckets with corrupt entries. Undefined if there are none or if any corruption is not
+ * tolerable.
+ */
 export function harmedBuckets(
   entries: readonly LevelEntry[] | undefined,
 ): ReadonlySet<number> | undefined {
@@ -119,7 +122,7 @@ export function harmedBuckets(
   return harmed.size > 0 ? harmed : undefined;
 }
 
-/** True if only records of values are damaged. Their readers notice the damage, so LevelDB may load them. */
+/** True if only key-value records are corrupt. Their readers detect that, so LevelDB may load them. */
 export function harmsOnlyRecords(entries: readonly LevelEntry[] | undefined): boolean {
   const harmed = harmedBuckets(entries);
   return harmed?.size === 1 && harmed.has(buckets.keyValue);

@@ -26,7 +26,7 @@ function batchOf(entries: readonly EngineEntry[]): ListBatch {
   return batch;
 }
 
-/** Fills the directory and opens it. */
+/** Bulk-loads the directory and opens it. */
 async function filled(
   directory: string,
   batches: readonly (readonly EngineEntry[])[],
@@ -50,7 +50,7 @@ async function contentOf(engine: Engine): Promise<EngineEntry[]> {
   return found;
 }
 
-/** Entries of a bucket, of all sizes, some longer than a table. */
+/** Returns entries of all sizes for one bucket, some larger than a table. */
 function randomEntries(prng: Prng, bucket: number, count: number): EngineEntry[] {
   return Array.from({ length: count }, (_none, at) => {
     const name = `${String(at).padStart(6, "0")}${"x".repeat(prng.nextInt(40))}`;
@@ -59,7 +59,7 @@ function randomEntries(prng: Prng, bucket: number, count: number): EngineEntry[]
   });
 }
 
-test("LevelDB finds every entry, opened and after it has rewritten all", async (t) => {
+test("LevelDB finds every entry, both after opening and after a full compaction", async (t) => {
   const prng = new Prng(7);
   const parts = [13, 2, 200].map((bucket) => randomEntries(prng, bucket, 1500));
   const rounds = [0, 500, 1000].map((start) =>
@@ -78,7 +78,7 @@ test("LevelDB finds every entry, opened and after it has rewritten all", async (
   await engine.close();
 });
 
-test("later writes and deletions count, also after a reopen", async (t) => {
+test("later writes and deletes take effect and survive a reopen", async (t) => {
   const directory = await emptyDirectory(t);
   const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.from(text)) as [Buffer, Buffer, Buffer];
   const engine = await filled(directory, [
@@ -100,7 +100,7 @@ test("later writes and deletions count, also after a reopen", async (t) => {
   await again.close();
 });
 
-test("a table is byte for byte what LevelDB would write, but for its filter", async (t) => {
+test("a table is identical to one written by LevelDB, except for the filter", async (t) => {
   const entry: EngineEntry = [Buffer.from("key"), Buffer.alloc(3000, "value")];
   const [ours, theirs] = [await emptyDirectory(t), await emptyDirectory(t)];
   await (await filled(ours, [[entry]])).close();
@@ -119,8 +119,8 @@ async function tableIn(directory: string): Promise<Buffer> {
   return readFile(join(directory, name));
 }
 
-test("a manifest may be longer than what LevelDB reads at a time", async (t) => {
-  // A table for each first byte, and both its keys are in the manifest.
+test("a manifest may span several of LevelDB's log blocks", async (t) => {
+  // There is one table per first byte, and the manifest stores its first and last key.
   const entries = Array.from({ length: 256 }, (_none, first): EngineEntry => {
     const key = Buffer.alloc(300 + first, first);
     return [key, Buffer.from([first])];
@@ -130,13 +130,13 @@ test("a manifest may be longer than what LevelDB reads at a time", async (t) => 
   await engine.close();
 });
 
-test("nothing written is an empty engine", async (t) => {
+test("an empty bulk load produces an empty engine", async (t) => {
   const engine = await filled(await emptyDirectory(t), []);
   assert.deepEqual(await contentOf(engine), []);
   await engine.close();
 });
 
-test("every file is synced before the one that makes them a database is there", async (t) => {
+test("all files are synced before CURRENT is created", async (t) => {
   const directory = await emptyDirectory(t);
   const operations: Operation[] = [];
   const fs = new FaultFileSystem(disk, (operation) => void operations.push(operation));
@@ -152,7 +152,7 @@ test("every file is synced before the one that makes them a database is there", 
   assert.deepEqual(operations.at(-1), { kind: "syncDirectory", path: directory });
 });
 
-test("a table that cannot be written fails the fill, which leaves no database", async (t) => {
+test("a failed table write fails the bulk load and leaves no database", async (t) => {
   const directory = await emptyDirectory(t);
   const fs = new FaultFileSystem(disk, ({ kind, path }) =>
     kind === "sync" && path.endsWith("000003.ldb") ? { kind: "error", code: "EIO" } : undefined,
@@ -167,7 +167,7 @@ test("a table that cannot be written fails the fill, which leaves no database", 
   assert.ok(!(await readdir(directory)).includes("CURRENT"));
 });
 
-test("keys out of order are a broken invariant", async (t) => {
+test("out-of-order keys fail an assertion", async (t) => {
   const fill = new LevelFill(disk, await emptyDirectory(t));
   const one = Buffer.from("a1");
   await assert.rejects(

@@ -1,6 +1,6 @@
 /**
- * Writes the tables of a new LevelDB database from entries in order, and the manifest that names them. LevelDB
- * itself would write each entry to its log, to a table in memory, and to one or two tables on disk.
+ * Bulk-loads a new LevelDB database by writing its tables and manifest directly from sorted entries. LevelDB
+ * itself would write each entry to its log, to a memtable, and to one or two tables on disk.
  */
 import { replaceFile, writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -11,9 +11,9 @@ import type { EngineBatch, EngineFill } from "../engine.ts";
 import { encodeManifest, type TableFile } from "./level-manifest.ts";
 import { LevelTable } from "./level-table.ts";
 
-/** A longer entry has a table of its own. */
+/** A larger entry gets its own table. */
 const TABLE_BYTES = 2 * 1024 * 1024;
-/** Tables that are written at a time. The source of the entries needs a thread of the pool as well. */
+/** Maximum concurrent table writes. The source of the entries also needs a thread from the pool. */
 const WRITES_MAX = 3;
 
 const MANIFEST = "MANIFEST-000001";
@@ -27,14 +27,14 @@ export class LevelFill implements EngineFill {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #pool = new SlabPool(TABLE_BYTES, WRITES_MAX + 1);
-  /** Open tables, by the first byte of their keys. */
+  /** Open tables, keyed by the first byte of their keys. */
   readonly #open = new Map<number, OpenTable>();
   readonly #written: TableFile[] = [];
   readonly #writes: Promise<void>[] = [];
-  /** Number of the last file; the manifest has the first number. */
+  /** The last file number used. The manifest is number 1. */
   #lastNumber = 1;
 
-  /** The directory exists and is empty. */
+  /** The directory must exist and be empty. */
   constructor(fs: FileSystem, directory: string) {
     this.#fs = fs;
     this.#directory = directory;
@@ -45,7 +45,7 @@ export class LevelFill implements EngineFill {
     for (let at = 0; at < batch.size; at++) {
       const key = batch.keyAt(at);
       const value = batch.valueAt(at);
-      assert(value !== undefined, "nothing can be deleted while an engine is being filled");
+      assert(value !== undefined, "a bulk load cannot contain deletes");
       if (this.#open.get(key[0]!)?.table.tryAdd(key, value) !== true) {
         await this.#addToNext(key, value);
       }
@@ -68,18 +68,18 @@ export class LevelFill implements EngineFill {
     await Promise.allSettled(this.#writes);
   }
 
-  /** Ends the full table, if there is one, and adds the entry to a new one. */
+  /** Finishes the full table, if any, and adds the entry to a new one. */
   async #addToNext(key: Uint8Array, value: Uint8Array): Promise<void> {
     const full = this.#open.get(key[0]!);
     if (full !== undefined) await this.#startWrite(full);
     const memory = this.#pool.take(LevelTable.bytesFor(key, value));
     const table = new LevelTable(memory);
-    assert(table.tryAdd(key, value), "an entry does not fit into a table made for it");
+    assert(table.tryAdd(key, value), "an entry does not fit in a table sized for it");
     this.#open.set(key[0]!, { memory, table });
   }
 
   /**
-   * Writes a table in the background; waits while too many are being written. Rejects when one of those has
+   * Writes a table in the background, first waiting if too many writes are in flight. Rejects if one of those
    * failed.
    */
   async #startWrite({ memory, table }: OpenTable): Promise<void> {
@@ -91,7 +91,7 @@ export class LevelFill implements EngineFill {
     this.#written.push({ number, bytes, firstKey, lastKey });
     const name = `${String(number).padStart(6, "0")}.ldb`;
     const writing = this.#writeFile(name, parts).then(() => this.#pool.give(memory));
-    // The code that waits for the write handles its error; until then it must not count as unhandled.
+    // The error is handled when the write is awaited. Until then it must not count as an unhandled rejection.
     writing.catch(() => undefined);
     this.#writes.push(writing);
   }

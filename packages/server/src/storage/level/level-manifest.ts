@@ -1,8 +1,7 @@
 /**
- * LevelDB reads the manifest first: it lists the tables and the numbers that are taken. Its records
- * (`level-records.ts`) are changes, one after the other. Each consists of fields: a varint tag, and the content
- * that belongs to the tag. The manifest written here has one record for everything but the tables, and one for
- * each table.
+ * The manifest lists a LevelDB database's tables and its used file and sequence numbers. Its records
+ * (`log-format.ts`) are version edits, each a series of fields that consist of a varint tag and a value. The
+ * manifest written here has one record for everything except the tables, and one record per table.
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
@@ -10,7 +9,7 @@ import { levelKey, SEQUENCE } from "./level-block.ts";
 import type { Patch } from "./level-mend.ts";
 import { encodeRecords, readRecords } from "./level-records.ts";
 
-/** A table as the manifest knows it. */
+/** A table's metadata in the manifest. */
 export interface TableFile {
   readonly number: number;
   readonly bytes: number;
@@ -18,17 +17,17 @@ export interface TableFile {
   readonly lastKey: Uint8Array;
 }
 
-/** The state after the last change. */
+/** The state after the last edit. */
 export interface Manifest {
-  /** By number. */
+  /** Keyed by file number. */
   readonly tables: ReadonlyMap<number, TableFile>;
-  /** Number of the oldest log whose content is in no table; 0 if there has been none. */
+  /** Number of the oldest log that has not been flushed to a table; 0 if there has never been a log. */
   readonly logNumber: number;
-  /** Number of the last change to a key that the writer of the manifest knew. */
+  /** The last sequence number at the time the manifest was written. */
   readonly lastSequence: number;
   /** Repairs that the manifest needs. */
   readonly patches: readonly Patch[];
-  /** Where an unreadable last record begins. */
+  /** Offset of an unreadable last record. */
   readonly tornAt: number | undefined;
 }
 
@@ -44,11 +43,14 @@ const TAG = {
 } as const;
 const COMPARATOR = Buffer.from("leveldb.BytewiseComparator");
 
-/** Beyond this many bytes LevelDB moves tables from the first level to the next, and ten times as much from there. */
+/**
+ * The size limit of level 1, above which LevelDB moves tables down. Each further level holds ten times as
+ * much.
+ */
 const FIRST_LEVEL_BYTES = 10 * 1024 * 1024;
 const LAST_LEVEL = 6;
 
-/** `nextFileNumber` is above the numbers of all files. The tables must not overlap. */
+/** `nextFileNumber` must exceed all file numbers. The tables must not overlap. */
 export function encodeManifest(tables: readonly TableFile[], nextFileNumber: number): Buffer {
   const level = levelFor(tables.reduce((sum, { bytes }) => sum + bytes, 0));
   const numbers = Buffer.concat([
@@ -67,7 +69,10 @@ export function encodeManifest(tables: readonly TableFile[], nextFileNumber: num
   return encodeRecords([numbers, ...files]);
 }
 
-/** The first level for this many bytes, so that LevelDB need not move tables when it opens the database. */
+/**
+ * Returns the first level that can hold this many bytes, so that LevelDB does not have to move tables on
+ * open.
+ */
 function levelFor(bytes: number): number {
   let level = 1;
   for (let max = FIRST_LEVEL_BYTES; bytes >= max && level < LAST_LEVEL; max *= 10) {
@@ -89,15 +94,15 @@ function withLength(bytes: Uint8Array): Buffer {
 }
 
 /**
- * Throws `CorruptionError`. An unreadable last record is left out. LevelDB deletes files only after the record that
- * replaces them is durable, so nothing is lost if the caller finds all files of the resulting state.
+ * Throws `CorruptionError`. An unreadable last record is ignored. LevelDB deletes files only after the record
+ * that replaces them is durable, so nothing is lost if the caller finds all files of the resulting state.
  */
 export function decodeManifest(path: string, bytes: Buffer): Manifest {
   const tables = new Map<number, TableFile>();
   const numbers = new Map<number, number>();
   const visit = (record: Buffer, offset: number): void => {
     if (!applyChange(record, tables, numbers)) {
-      throw new CorruptionError(path, offset, "a change of the tables is not readable");
+      throw new CorruptionError(path, offset, "malformed version edit");
     }
   };
   const patches: Patch[] = [];
@@ -105,17 +110,17 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
   const logNumber = numbers.get(TAG.logNumber);
   const lastSequence = numbers.get(TAG.lastSequence);
   if (logNumber === undefined || lastSequence === undefined || !numbers.has(TAG.nextFileNumber)) {
-    throw new CorruptionError(path, end, "it ends before it says which files count");
+    throw new CorruptionError(path, end, "it ends before the required file and sequence numbers");
   }
   const tornAt = end < bytes.length ? end : undefined;
-  // A manifest without a log is synced as a whole before use, and never appended to.
+  // A manifest without a log is fully synced before use and never appended to, so it cannot be torn.
   if (tornAt !== undefined && logNumber === 0) {
-    throw new CorruptionError(path, end, "its end is missing");
+    throw new CorruptionError(path, end, "it is truncated");
   }
   return { tables, logNumber, lastSequence, patches, tornAt };
 }
 
-/** Applies a change; false if it is not readable. */
+/** Applies a version edit. Returns false if it is malformed. */
 export function applyChange(
   record: Buffer,
   tables: Map<number, TableFile>,

@@ -1,4 +1,4 @@
-/** Damage in the files of a small store costs at most the records that it lies in. */
+/** Corruption in the files of a small store loses at most the records that it touches. */
 import assert from "node:assert/strict";
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,7 +43,7 @@ async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
   return entries.map((entry) => entry.map((part) => Buffer.from(part).toString("hex")).join());
 }
 
-/** The content of the store's twin, after a compaction that has read all of it. */
+/** Returns the contents of the store's clone, after a compaction that has read all of it. */
 async function contentOfTwin(directory: string): Promise<[records: string[], others: string[]]> {
   const into = `${directory}-twin`;
   await mkdir(into);
@@ -58,7 +58,7 @@ async function contentOfTwin(directory: string): Promise<[records: string[], oth
   return [records, [...meta, ...leases]];
 }
 
-test("garbage in a block costs the records or the page that it lies in, and LevelDB reads the rest", async () => {
+test("garbage in a block loses only the affected records or page, and LevelDB reads the rest", async () => {
   const good = join(root, "garbage");
   const backend = await openBackend(await levels.open(good));
   for (let n = 1; n <= 200; n++) {
@@ -69,7 +69,7 @@ test("garbage in a block costs the records or the page that it lies in, and Leve
   await backend.defragment();
   await backend.close();
   const name = (await readdir(good)).find((each) => each.endsWith(".ldb"))!;
-  // The rest of a compaction that did not end: all blocks are checked then.
+  // A leftover from an unfinished compaction makes the check verify all blocks.
   await writeFile(join(good, "009999.ldb"), "");
   const [records, others] = await contentOfTwin(good);
   const prng = new Prng(5);
@@ -78,7 +78,7 @@ test("garbage in a block costs the records or the page that it lies in, and Leve
     const copy = join(root, `garbage${round}`);
     await cp(good, copy, { recursive: true });
     const bytes = await readFile(join(copy, name));
-    // The index lies in the last 4 KB.
+    // The index is in the last 4 KB.
     const at = prng.nextInt(bytes.length - 4096);
     for (let i = at; i < at + 40; i++) bytes[i] = prng.nextInt(256);
     await writeFile(join(copy, name), bytes);
@@ -94,7 +94,7 @@ test("garbage in a block costs the records or the page that it lies in, and Leve
 });
 
 for (const place of ["table", "log"]) {
-  test(`a flipped bit in a store that is one ${place} harms a few records at most`, async () => {
+  test(`a bit flip in a store that is one ${place} corrupts at most a few records`, async () => {
     const good = join(root, place);
     await createStore(good, place === "table");
     const names = (await readdir(good)).filter((name) => /^(CURRENT|MANIFEST|\d)/.test(name));

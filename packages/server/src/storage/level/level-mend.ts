@@ -1,7 +1,7 @@
 /**
- * Mends damage in LevelDB's own structures, where the right bytes are certain. LevelDB does not verify the
- * checksums of a table, and a damaged key or length can crash the process. This code writes no file: the mended
- * bytes go to the database's twin.
+ * Repairs corruption in LevelDB's own structures where the correct bytes are certain. LevelDB does not verify
+ * table checksums, and a corrupt key or length can crash the process. This module writes no files; the
+ * repaired bytes go to the database's clone.
  */
 import { findFlippedBit } from "../../lib/flipped-bit.ts";
 import { maskedCrc32c, unmaskedCrc32c } from "./level-block.ts";
@@ -12,7 +12,7 @@ import {
   type LevelEntry,
 } from "./level-entries.ts";
 
-/** Bytes that take the place of damaged ones. */
+/** Bytes that replace corrupt ones. */
 export interface Patch {
   readonly offset: number;
   readonly bytes: Uint8Array;
@@ -23,8 +23,8 @@ const CHECKSUM_BYTES = 4;
 const TRAILER_BYTES = 1 + CHECKSUM_BYTES;
 
 /**
- * Mends `bytes[start, end)`, which do not match LevelDB's checksum at `checksumAt`, by flipping the one bit
- * that explains the difference. Returns false, and changes nothing, if there is no such bit.
+ * Repairs `bytes[start, end)`, which do not match the checksum at `checksumAt`, by flipping the single bit
+ * that explains the mismatch. Returns false without changing anything if there is no such bit.
  */
 export function flipBack(bytes: Buffer, start: number, end: number, checksumAt: number): boolean {
   const actual = maskedCrc32c(bytes, start, end);
@@ -41,25 +41,28 @@ export function flipBack(bytes: Buffer, start: number, end: number, checksumAt: 
   return true;
 }
 
-/** Like `flipBack`, for a block of a table with its trailer. */
+/** Like `repairBitFlip`, for a table block including its trailer. */
 export function flipBlockBack(block: Buffer): boolean {
   const checksumAt = block.length - CHECKSUM_BYTES;
   return flipBack(block, 0, checksumAt, checksumAt);
 }
 
-/** Writes the checksum that matches the block's present content. */
+/** Recomputes the block's checksum from its current contents. */
 function sealBlock(block: Buffer): true {
   const checksumAt = block.length - CHECKSUM_BYTES;
   block.writeUInt32LE(maskedCrc32c(block, 0, checksumAt), checksumAt);
   return true;
 }
 
-/** Bytes before the last one of a filter block. They say where the list of the filters' offsets begins. */
+/**
+ * Size of a stored offset. A filter block has one before its last byte, pointing to its array of filter
+ * offsets.
+ */
 const PLACES_BYTES = 4;
-/** The last byte of a filter block, as LevelDB writes it: each filter covers 2 KiB. */
+/** The last byte of a filter block as LevelDB writes it (base lg): each filter covers 2 KiB. */
 const FILTER_STEP = 11;
 
-/** Changes a filter block to say that any key may exist, so that LevelDB always looks into the table. */
+/** Rewrites a filter block to match every key, so that LevelDB always reads the table. */
 export function openFilters(block: Buffer): boolean {
   const stepAt = block.length - TRAILER_BYTES - 1;
   if (stepAt < PLACES_BYTES) return false;
@@ -69,12 +72,12 @@ export function openFilters(block: Buffer): boolean {
   return sealBlock(block);
 }
 
-/** Accepts a block in which only records of values are damaged, because their readers notice that damage. */
+/** Accepts a block in which only key-value records are corrupt, because their readers detect that. */
 export function leaveRecords(block: Buffer): boolean {
   return harmsOnlyRecords(entriesIn(block)) && sealBlock(block);
 }
 
-/** Like `leaveRecords`, but also accepts damaged pages, because their owners write them anew. */
+/** Like `acceptCorruptRecords`, but also accepts corrupt pages, because their owners rebuild them. */
 export function leavePages(block: Buffer): boolean {
   return harmedBuckets(entriesIn(block)) !== undefined && sealBlock(block);
 }
@@ -85,15 +88,15 @@ function entriesIn(block: Buffer): LevelEntry[] | undefined {
   return isPlain ? entriesOfBlock(content) : undefined;
 }
 
-/** The length of numbers in an emptied block. LevelDB reads them like shorter ones. */
+/** The padded varint length used in a cleared block. LevelDB decodes it like a minimal varint. */
 const LONG_VARINT_BYTES = 5;
-/** LevelDB's suffix of a key: a deletion, with the number of the first change. */
+/** An internal key trailer for a deletion with sequence number 1. */
 const DELETION_TAIL = Buffer.from([0, 1, 0, 0, 0, 0, 0, 0]);
 
 /**
- * Replaces a block of records that LevelDB cannot read by a block with a single deletion. The index lists all
- * records, so that reads of the lost ones are refused. `key` is for the deletion; undefined if the block holds
- * other entries.
+ * Replaces an unparsable block of records with a block that holds a single deletion of `key`. The key index
+ * lists all records, so reads of the lost ones fail. `key` is undefined if the block holds other entries, in
+ * which case this returns false.
  */
 export function emptyBlock(block: Buffer, key: Uint8Array | undefined): boolean {
   if (key === undefined) return false;
@@ -106,7 +109,7 @@ export function emptyBlock(block: Buffer, key: Uint8Array | undefined): boolean 
   at = writeLongVarint(block, at, valueBytes);
   block.set(key, at);
   block.set(DELETION_TAIL, at + key.length);
-  // There is one key, which begins at offset 0.
+  // There is one restart point, at offset 0.
   block.writeUInt32LE(1, end + PLACES_BYTES);
   return sealBlock(block);
 }

@@ -1,7 +1,8 @@
 /**
- * The form of LevelDB's log and manifest: records, cut into fragments so that none crosses a 32 KiB boundary.
+ * The format of LevelDB's log and manifest: records split into fragments so that none crosses a 32 KiB
+ * boundary.
  *
- *     fragment  u32 checksum of the rest but the length · u16 bytes · u8 kind · bytes of a record
+ *     fragment  u32 checksum of kind and payload · u16 payload length · u8 kind · payload
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { maskedCrc32c } from "./level-block.ts";
@@ -10,7 +11,7 @@ import { flipBack, type Patch } from "./level-mend.ts";
 export const PAGE_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
 export const KIND = { whole: 1, first: 2, middle: 3, last: 4 } as const;
-/** A crash leaves each sector with its old or its new bytes. */
+/** After a crash, each sector has either its old or its new contents. */
 const SECTOR_BYTES = 512;
 
 export function encodeRecords(records: readonly Buffer[]): Buffer {
@@ -45,28 +46,31 @@ function encodeFragment(kind: number, content: Buffer): Buffer {
 export interface RecordFile {
   readonly path: string;
   readonly bytes: Buffer;
-  /** True if a later record of the file may begin with these bytes. Saves computing checksums. */
+  /** True if a later record in the file could start with these bytes. Avoids computing checksums. */
   readonly mayFollow: (start: Buffer) => boolean;
-  /** True if a record may be read although it does not match its checksum. */
+  /** True if a record may be used despite a checksum mismatch. */
   readonly isHarmless?: (record: Buffer) => boolean;
-  /** True if an unreadable last record, given with the rest of the file, was written in full and must not be dropped. */
+  /**
+   * True if an unreadable last record, passed with the rest of the file, was fully written and must not be
+   * dropped.
+   */
   readonly isComplete?: (tail: Buffer) => boolean;
 }
 
-/** A record, or the part of it that exists. */
+/** A record, or as much of it as exists. */
 interface FoundRecord {
   readonly content: Buffer;
-  /** Where its fragments begin. */
+  /** The offsets of its fragments. */
   readonly places: readonly number[];
   readonly end: number;
-  /** Where a fragment is missing or damaged. */
+  /** Offset of the first missing or corrupt fragment. */
   readonly brokenAt: number | undefined;
 }
 
 /**
- * Passes every record to `visit`, in order, and returns where the last one ends. Any bytes after it are of a
- * write that a crash interrupted. Mends damage in `bytes` where the right bytes are certain, and notes it in
- * `patches`. Throws `CorruptionError` for other damage that no crash explains.
+ * Passes each record to `visit` in order and returns the end offset of the last one. Any later bytes belong
+ * to a torn write. Repairs corruption in `bytes` where the correct bytes are certain, and adds the repairs to
+ * `patches`. Throws `CorruptionError` for other corruption that a crash cannot explain.
  */
 export function readRecords(
   file: RecordFile,
@@ -93,7 +97,7 @@ export function readRecords(
   }
 }
 
-/** No fragment begins in the last bytes of a page. */
+/** Skips the end of a page if it is too short for a fragment header. */
 function skipPadding(at: number): number {
   const room = PAGE_BYTES - (at % PAGE_BYTES);
   return room < HEADER_BYTES ? at + room : at;
@@ -121,7 +125,7 @@ function recordAt(bytes: Buffer, start: number, read: typeof fragmentAt): FoundR
   }
 }
 
-/** The content of a fragment, whether or not its checksum is right. */
+/** Returns a fragment's payload without verifying its checksum. */
 function anyFragmentAt(bytes: Buffer, at: number): Buffer | undefined {
   const start = at + HEADER_BYTES;
   const kind = bytes[at + 6];
@@ -133,7 +137,7 @@ function anyFragmentAt(bytes: Buffer, at: number): Buffer | undefined {
   return end > Math.min(bytes.length, pageEnd) ? undefined : bytes.subarray(start, end);
 }
 
-/** The content of a fragment, if there is one whose checksum is right. */
+/** Returns a fragment's payload if the fragment exists and its checksum matches. */
 function fragmentAt(bytes: Buffer, at: number): Buffer | undefined {
   const content = anyFragmentAt(bytes, at);
   if (content === undefined) return undefined;
@@ -142,8 +146,8 @@ function fragmentAt(bytes: Buffer, at: number): Buffer | undefined {
 }
 
 /**
- * Mends the record whose fragment at `at` is damaged. Patches its headers or that fragment; none if it cannot
- * be mended.
+ * Repairs the record whose fragment at `at` is corrupt. Returns patches for its headers or for that fragment,
+ * or none if it cannot be repaired.
  */
 function mend(file: RecordFile, start: number, at: number): Patch[] {
   const { bytes } = file;
@@ -169,7 +173,7 @@ function mend(file: RecordFile, start: number, at: number): Patch[] {
   return isMended && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
 }
 
-/** Tries to mend the length, which the checksum does not cover. */
+/** Tries to repair a bit flip in the length, which the checksum does not cover. */
 function mendLength(bytes: Buffer, at: number): boolean {
   if (at + HEADER_BYTES > bytes.length) return false;
   const stored = bytes.readUInt16LE(at + 4);
@@ -181,7 +185,10 @@ function mendLength(bytes: Buffer, at: number): boolean {
   return false;
 }
 
-/** A file can grow before its data reaches the disk, so a torn tail may hold arbitrary bytes as well as zeros. */
+/**
+ * Throws unless this is a torn tail. A file can grow before its data is on disk, so the tail may hold any
+ * bytes.
+ */
 function refuseDamage(file: RecordFile, start: number, at: number): void {
   if (isTorn(file, start, at)) return;
   const isComplete = file.isComplete?.(file.bytes.subarray(start + HEADER_BYTES)) === true;
@@ -190,9 +197,8 @@ function refuseDamage(file: RecordFile, start: number, at: number): void {
 }
 
 /**
- * True if a crash explains why the record that begins at `start` is damaged at `at`. It must be the last
- * record, and a part of it must never have reached the disk, so that the file ends too early or has zeros
- * there.
+ * True if a crash explains why the record that starts at `start` is corrupt at `at`. It must be the last
+ * record, and part of it must never have reached the disk, leaving the file truncated or zero-filled there.
  */
 function isTorn(file: RecordFile, start: number, at: number): boolean {
   const { bytes } = file;
@@ -221,7 +227,7 @@ function isZero(bytes: Buffer, start: number, end: number): boolean {
   return true;
 }
 
-/** True if another record follows. LevelDB writes it only after the one before is on disk. */
+/** True if another record follows. LevelDB writes a record only after the previous one is on disk. */
 function hasRecordBehind({ bytes, mayFollow }: RecordFile, from: number): boolean {
   for (let at = from; at + HEADER_BYTES < bytes.length; at++) {
     const kind = bytes[at + 6];

@@ -9,7 +9,7 @@ import { ListBatch } from "../engine.ts";
 import { REFUSED_WRITE } from "./level-check.ts";
 import { classicLevels } from "./level-twin.ts";
 
-test("a successor knows that a write was refused, even if there was no room to note it", async (t) => {
+test("a live clone accounts for a write that failed with ENOSPC, even if the marker could not be written then", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "kvorum-successor-"));
   t.after(() => rm(root, { recursive: true }));
   const [from, into] = [join(root, "from"), join(root, "into")];

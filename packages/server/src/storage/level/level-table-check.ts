@@ -1,7 +1,7 @@
 /**
- * Checks the bytes of a LevelDB table. LevelDB does not verify a table's checksums: a flipped bit in an index
- * or a filter hides entries, and a table that ends too early crashes the process. Damage that can be mended, or
- * left to the readers of a record, becomes a patch (`level-mend.ts`).
+ * Verifies a LevelDB table. LevelDB does not verify table checksums, so a bit flip in an index or a filter
+ * hides entries, and a truncated table crashes the process. Corruption that can be repaired, or left for a
+ * record's readers to detect, produces a patch (`repair.ts`).
  */
 import { readFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
@@ -20,26 +20,26 @@ import {
 } from "./level-mend.ts";
 import { FOOTER_BYTES, MAGIC } from "./level-table.ts";
 
-/** The end of a table; in most tables it holds index, filter and footer. */
+/** Bytes read from the end of a table, which usually cover the index, filter and footer. */
 const TAIL_BYTES = 32 * 1024;
-/** Adjoining blocks are read together up to this size. */
+/** Adjacent blocks are read together up to this size. */
 const RUN_BYTES_MAX = 1024 * 1024;
 const TRAILER_BYTES = 5;
-/** Bytes that LevelDB adds to a key. */
+/** Size of the trailer of an internal key. */
 const LEVEL_BYTES = 8;
 
 interface Handle {
   readonly offset: number;
-  /** Without the trailer. */
+  /** Excludes the trailer. */
   readonly bytes: number;
-  /** Set for a block with only records of values: a key at or above its last key, and below the next block. */
+  /** Set if the block holds only key-value records: a key ≥ its last key and below the next block. */
   readonly recordsKey?: Uint8Array | undefined;
 }
 
-/** True if entries must be checked whose keys begin with a byte from `first` to `last`. */
+/** True if entries whose first key byte is between `first` and `last` must be verified. */
 export type NeedsCheck = (first: number, last: number) => boolean;
 
-/** Ways to mend a block with its trailer; the first that succeeds is used. `recordsKey` is that of `Handle`. */
+/** Repair strategies for a block including its trailer, tried in order. See `Handle` for `recordsKey`. */
 type Mends = readonly ((block: Buffer, recordsKey: Uint8Array | undefined) => boolean)[];
 
 const INDEX_MENDS: Mends = [flipBlockBack];
@@ -47,8 +47,8 @@ const FILTER_MENDS: Mends = [flipBlockBack, openFilters];
 const ENTRY_MENDS: Mends = [leaveRecords, flipBlockBack, leavePages, emptyBlock];
 
 /**
- * Checks the size, the index, the filter, and each block of entries that `needsCheck`. Resolves to the patches
- * that the table needs before LevelDB reads it. Throws `CorruptionError`.
+ * Verifies the size, the index, the filter and each data block selected by `needsCheck`. Resolves to the
+ * patches to apply before LevelDB reads the table. Throws `CorruptionError`.
  */
 export async function checkTable(
   fs: FileSystem,
@@ -79,7 +79,7 @@ class TableReader {
     this.#size = size;
   }
 
-  /** Checks everything but the blocks of entries, and resolves to the blocks that need a check. */
+  /** Verifies everything except the data blocks, and resolves to the data blocks that need verification. */
   async checkIndex(table: TableFile, needsCheck: NeedsCheck): Promise<Handle[]> {
     this.#tail = await this.#readTail();
     const { filters, index } = this.#readFooter();
@@ -95,7 +95,7 @@ class TableReader {
     for (const block of blocks) this.#check(bytes, block.offset - start, block, ENTRY_MENDS);
   }
 
-  /** The footer has no checksum, but the blocks that it names must end directly before it. */
+  /** The footer has no checksum, but the blocks that it references must end directly before it. */
   #readFooter(): Footer {
     const offset = this.#size - FOOTER_BYTES;
     const stored = this.#tail.subarray(-FOOTER_BYTES);
@@ -106,16 +106,16 @@ class TableReader {
       bytes[bit >>> 3]! ^= 1 << (bit & 7);
       const mended = footerIn(bytes, offset);
       if (mended === undefined) continue;
-      this.patches.push({ offset, bytes, reason: "the end of the table is damaged" });
+      this.patches.push({ offset, bytes, reason: "the table footer is corrupt" });
       return mended;
     }
-    return this.#refuse(offset, "the end of the table is damaged");
+    return this.#refuse(offset, "the table footer is corrupt");
   }
 
   async #block(handle: Handle, mends: Mends): Promise<Buffer> {
     const end = endOf(handle);
     if (handle.offset < 0 || handle.bytes < 0 || end > this.#size - FOOTER_BYTES) {
-      this.#refuse(this.#size - FOOTER_BYTES, "it names a block outside of the table");
+      this.#refuse(this.#size - FOOTER_BYTES, "it references a block outside the table");
     }
     const tailStart = this.#size - this.#tail.length;
     const bytes =
@@ -126,7 +126,7 @@ class TableReader {
     return bytes.subarray(0, handle.bytes);
   }
 
-  /** Checks the block at `start` of `bytes`, and mends it there. */
+  /** Verifies the block at offset `start` of `bytes`, and repairs it in place if necessary. */
   #check(bytes: Buffer, start: number, handle: Handle, mends: Mends): void {
     const { offset, bytes: length, recordsKey } = handle;
     const end = start + length + 1;
@@ -138,7 +138,7 @@ class TableReader {
     this.patches.push({ offset, bytes: Buffer.from(block), reason });
   }
 
-  /** Reads one byte more than the table should have, to notice a file that is too long. */
+  /** Reads one byte past the expected size, to detect a file that is too long. */
   async #readTail(): Promise<Buffer> {
     const start = Math.max(0, this.#size - TAIL_BYTES);
     const tail = await this.#read(start, this.#size + 1);
@@ -164,8 +164,8 @@ interface Footer {
 }
 
 /**
- * Finds the index from the footer, which lies at `offset`. Undefined unless the block that names the filters, the
- * index and the footer adjoin.
+ * Parses the footer located at `offset`. Returns undefined unless the metaindex block, the index and the
+ * footer are contiguous.
  */
 export function footerIn(bytes: Buffer, offset: number): Footer | undefined {
   const reader = new VarintReader(bytes);
@@ -182,8 +182,8 @@ type TableKeys = Pick<TableFile, "firstKey" | "lastKey">;
 const NO_KEYS: TableKeys = { firstKey: Uint8Array.of(0), lastKey: Uint8Array.of(0) };
 
 /**
- * The handles in an index that `needsCheck`. Each key of the index is at or above all keys of its block and
- * below the next block; it shares its beginning with the key before.
+ * Returns the handles in an index block that `needsCheck` selects. Each index key is ≥ all keys of its block
+ * and below the next block, and is prefix-compressed against the previous key.
  */
 function handlesIn(index: Buffer, table: TableKeys, needsCheck: NeedsCheck): Handle[] {
   const end = index.length - 4 * (index.readUInt32LE(index.length - 4) + 1);
@@ -197,7 +197,7 @@ function handlesIn(index: Buffer, table: TableKeys, needsCheck: NeedsCheck): Han
     const upTo = shared > 0 ? above : key[0]!;
     reader.at += own;
     const next = reader.at + valueBytes;
-    // The last key of an index may be above all keys of the table, so that the table's own last key is used.
+    // The last index key may be above all keys of the table, so use the table's own last key instead.
     const last = next === end ? table.lastKey : key;
     const lastByte = next === end ? last[0]! : upTo;
     if (needsCheck(above, lastByte)) {

@@ -1,17 +1,17 @@
 /**
- * A table of LevelDB, laid out in memory: blocks of entries in order of key, an empty block where
- * filters would be named, and the index.
+ * Builds a LevelDB table in memory: data blocks in key order, an empty metaindex block (no filters), and the
+ * index.
  *
- *     index    by the last key of each block, its handle
- *     footer   handle of the block of filters · handle of the index · zeros up to 40 bytes · magic
- *     handle   varint offset · varint bytes without the trailer
+ *     index    the last key of each block → its handle
+ *     footer   metaindex handle · index handle · zero padding to 40 bytes · magic
+ *     handle   varint offset · varint size without the trailer
  */
 import { assert } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 import { LevelBlock } from "./level-block.ts";
 
-/** A block takes no more entries beyond this. */
+/** A block is finished once it reaches this size. */
 const BLOCK_BYTES = 2048;
 export const FOOTER_BYTES = 48;
 const HANDLE_BYTES_MAX = 2 * VARINT_BYTES_MAX;
@@ -29,13 +29,13 @@ export class LevelTable {
   #firstKey: Uint8Array | undefined = undefined;
   #lastKey: Uint8Array = new Uint8Array(0);
 
-  /** Writes the entries into `content`, which no other code may use until the table is written. */
+  /** Builds the table in `content`, which must not be reused until the table has been written. */
   constructor(content: Buffer) {
     this.#content = content;
     this.#block = new LevelBlock(content, 0);
   }
 
-  /** Bytes that a table of one entry needs. */
+  /** Returns the buffer size needed for a table with one entry. */
   static bytesFor(key: Uint8Array, value: Uint8Array): number {
     return LevelBlock.bytesFor(1, key.length + value.length);
   }
@@ -49,10 +49,10 @@ export class LevelTable {
     return this.#lastKey;
   }
 
-  /** Adds an entry and copies it. Returns false, and adds nothing, when there is no room. */
+  /** Copies an entry into the table. Returns false if it does not fit. */
   tryAdd(key: Uint8Array, value: Uint8Array): boolean {
     if (this.#block.endWith(key, value) > this.#content.length) return false;
-    assert(compareBytes(this.#lastKey, key) < 0, "the keys of a table must rise");
+    assert(compareBytes(this.#lastKey, key) < 0, "the keys of a table must increase");
     this.#block.add(key, value);
     this.#lastKey = copyBytes(key);
     this.#firstKey ??= this.#lastKey;
@@ -62,13 +62,13 @@ export class LevelTable {
     return true;
   }
 
-  /** The file, in two parts. Nothing may be added any more. */
+  /** Returns the file contents in two parts. No entries may be added afterward. */
   finish(): readonly [Buffer, Buffer] {
     const end = this.#block.bytes > 0 ? this.#endBlock() : this.#block.start;
     return [this.#content.subarray(0, end), this.#tail(end)];
   }
 
-  /** Ends the block; returns where the next one begins. */
+  /** Finishes the block and returns the offset of the next one. */
   #endBlock(): number {
     const { start } = this.#block;
     const trailer = this.#block.finish();
@@ -76,7 +76,7 @@ export class LevelTable {
     return LevelBlock.endOf(trailer);
   }
 
-  /** The part of the file after the blocks, from `offset` on. */
+  /** Builds the part of the file that follows the data blocks and starts at `offset`. */
   #tail(offset: number): Buffer {
     const blocks = this.#blocks;
     const indexed = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);

@@ -1,7 +1,7 @@
 /**
- * Opens a twin of a LevelDB database: a directory with hard links to its files. LevelDB never changes a file
- * that it has not created itself. So its work on the twin (it writes its log into a table, begins a new
- * manifest, compacts, deletes) leaves the first directory as it was.
+ * Opens a clone of a LevelDB database: a directory of hard links to its files. LevelDB never modifies a file
+ * that it did not create, so its work on the clone (flushing the log to a table, starting a new manifest,
+ * compacting and deleting) leaves the original directory unchanged.
  */
 import { ClassicLevel } from "classic-level";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
@@ -34,13 +34,13 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
       throw (await isInUse(fs, from, into)) ? inUse(from) : error;
     }
     const engine = await openJudged(into);
-    // Another process may have used the database until just now.
+    // Another process may have been using the database until the lock was acquired.
     if ((await fs.readdir(from)).join() === names.join()) return engine;
     await engine.close();
     throw inUse(from);
   };
   const openSuccessor: EngineTwinOpener = async (from, into) => {
-    // When the write was refused, there may have been no room for this either.
+    // When the write failed, there may have been no space for the marker either.
     await noteRefusedWrite(fs, from);
     try {
       await addFiles(options, await fs.readdir(from), from, into, true);
@@ -54,8 +54,9 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
 }
 
 /**
- * Opens a database without a twin, and truncates torn tails if LevelDB rejects them. They cannot be truncated earlier:
- * only LevelDB's attempt shows that no other process holds the lock and is still writing them.
+ * Opens a database without cloning it, and truncates torn tails if LevelDB rejects them. They cannot be
+ * truncated earlier, because only LevelDB's open attempt proves that no other process holds the lock and is
+ * still writing.
  */
 async function openInPlace(options: ClassicLevelOptions, directory: string): Promise<Engine> {
   const open = classicLevelOpener(options);
@@ -78,7 +79,7 @@ async function openInPlace(options: ClassicLevelOptions, directory: string): Pro
   return open(directory);
 }
 
-/** Adds all files to the twin that LevelDB needs, and those that are not LevelDB's: an image of the key index. */
+/** Adds the files that LevelDB needs to the clone, plus non-LevelDB files such as the index image. */
 async function addFiles(
   { fs, log }: ClassicLevelOptions,
   names: readonly string[],
@@ -93,7 +94,7 @@ async function addFiles(
   tellOfPatches(log, from, files);
 }
 
-/** Rejects only when all work has ended, so that the caller can remove its results. */
+/** Like `Promise.all`, but rejects only after all work has settled, so that the caller can clean up. */
 async function allDone(work: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(work);
   await Promise.all(work);
@@ -106,13 +107,13 @@ function tellOfPatches(
 ): void {
   for (const { name, tornAt, patches = [] } of files) {
     if (tornAt !== undefined) {
-      log?.warn("ignoring a torn write at the end of a file of the store", {
+      log?.warn("ignoring a torn write at the end of a store file", {
         file: `${directory}/${name}`,
         offset: tornAt,
       });
     }
     for (const { offset, reason } of patches) {
-      log?.warn("a damaged file of the store was mended; readers of lost values are refused", {
+      log?.warn("repaired a corrupt store file; reads of lost values will fail", {
         file: `${directory}/${name}`,
         offset,
         reason,
@@ -123,14 +124,14 @@ function tellOfPatches(
 
 async function createLock(fs: FileSystem, directory: string): Promise<void> {
   const path = `${directory}/${LOCK}`;
-  // Opening and closing the file would release a lock that this process holds.
+  // Opening and closing the file would release any lock that this process holds on it.
   if ((await tryStat(fs, path)) !== undefined) return;
   await (await fs.open(path, { access: "read-write", create: "may" })).close();
 }
 
 /**
- * Links the file into the twin. A torn or damaged file is copied and mended, because some versions of LevelDB
- * fail on it.
+ * Hard-links the file into the clone. A torn or corrupt file is copied and repaired instead, because some
+ * LevelDB versions fail on it.
  */
 async function addFile(
   fs: FileSystem,
@@ -152,20 +153,20 @@ async function addFile(
   }
 }
 
-/** True if another process holds the lock. Files that it is writing can look damaged. */
+/** True if another process holds the lock. Files that it is writing can look corrupt. */
 async function isInUse(fs: FileSystem, from: string, into: string): Promise<boolean> {
   const probe = `${into}/probe`;
   await fs.mkdir(probe, 0o700);
   try {
     await fs.link(`${from}/${LOCK}`, `${probe}/${LOCK}`);
   } catch (error) {
-    // The lock cannot be tested here, so that the damage is reported.
+    // The lock cannot be tested on this file system, so report the corruption.
     if (noLinkCodes.has(errorCode(error))) return false;
     throw error;
   }
   const db = new ClassicLevel(probe, { createIfMissing: false });
   try {
-    // LevelDB locks the directory before it looks for a database, and fails when it finds none.
+    // LevelDB locks the directory before it looks for a database, and then fails because there is none.
     await db.open();
   } catch (error) {
     return errorCode(toError(error).cause) === "LEVEL_LOCKED";

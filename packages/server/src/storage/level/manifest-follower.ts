@@ -1,4 +1,7 @@
-/** Follows the manifest of an open LevelDB database, whose API reveals neither its tables nor their changes. */
+/**
+ * Tails the manifest of an open LevelDB database, because the API exposes neither its tables nor their
+ * changes.
+ */
 import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { applyChange, type TableFile } from "./level-manifest.ts";
@@ -39,7 +42,7 @@ export class ManifestFollower {
     return this.#offset;
   }
 
-  /** Reads the new edits, and resolves to the tables that each has added, in order. One call at a time. */
+  /** Reads the new edits and resolves to the tables that each one added, in order. Calls must not overlap. */
   async advance(): Promise<TableFile[][]> {
     const edits: TableFile[][] = [];
     for (const record of this.#records(await this.#readTail())) {

@@ -1,7 +1,7 @@
 /**
- * A forward iterator over a snapshot that does not hold on to tables. LevelDB keeps every table that existed when an
- * iterator was created, so a backup would keep a second copy of all data that is compacted meanwhile. This one closes
- * its inner iterator after a while, and continues with another after the last key.
+ * A forward iterator over a snapshot that does not pin tables. LevelDB retains every table that existed when
+ * an iterator was created, so a backup would keep a second copy of all data compacted in the meantime. This
+ * iterator periodically closes its inner iterator and reopens it after the last key.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import { Mutex } from "../../lib/mutex.ts";

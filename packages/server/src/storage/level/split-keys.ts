@@ -1,26 +1,27 @@
 /**
- * Works around a defect of LevelDB before 1.22; classic-level bundles 1.20. While a snapshot is open, a compaction keeps
- * several versions of a key, and may end a table between them. A later compaction can move the first table down without
- * the second. The older version then shadows the newer one, or returns for good because its tombstone is dropped.
+ * Works around a bug in LevelDB before 1.22; classic-level bundles 1.20. While a snapshot is open, a
+ * compaction keeps several versions of a key and may split them across two tables. A later compaction can
+ * move the first table down without the second. The older version then shadows the newer one, or reappears
+ * permanently because its tombstone is dropped.
  *
- * The manifest shows every such split. Writing the key's current state again shadows both versions.
+ * Every such split is visible in the manifest. Rewriting the key's current state shadows both versions.
  */
 import { bytesToKey } from "../../lib/bytes.ts";
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
 import type { TableFile } from "./level-manifest.ts";
 import { userKey } from "./manifest-follower.ts";
 
-/** Between this many and twice as many deletions are remembered. */
+/** The number of tracked deletes is between this and twice this. */
 const DELETIONS_PER_GENERATION = 32_768;
 
 export class SplitKeys {
   readonly #engine: Pick<Engine, "iterate">;
   /**
-   * Recently deleted keys, in two generations. After a short-lived snapshot the tombstone can be gone before the split is
-   * noticed, so LevelDB cannot be trusted about these keys.
+   * Recently deleted keys, in two generations. After a short-lived snapshot, the tombstone can be dropped
+   * before the split is detected, so LevelDB cannot be trusted for these keys.
    */
   #deleted = [new Set<string>(), new Set<string>()] as const;
-  /** Split keys that are not repaired yet. */
+  /** Split keys that have not been repaired yet. */
   #splits: Buffer[] = [];
 
   constructor(engine: Pick<Engine, "iterate">) {
@@ -37,7 +38,7 @@ export class SplitKeys {
     for (const keys of this.#deleted) if (keys.size > 0) keys.delete(bytesToKey(key));
   }
 
-  /** Takes the output tables of one compaction, in order. */
+  /** Checks the output tables of one compaction, in order, for split keys. */
   noteTables(tables: readonly TableFile[]): void {
     for (const [at, { firstKey }] of tables.entries()) {
       const before = tables[at - 1]?.lastKey;
@@ -45,7 +46,7 @@ export class SplitKeys {
     }
   }
 
-  /** The batch that repairs all noted splits. No other write may run until it is written. */
+  /** Returns the batch that repairs all detected splits. No other write may run until it is written. */
   async repairs(): Promise<EngineBatch> {
     const batch = new ListBatch();
     for (const key of this.#splits) {
@@ -58,7 +59,10 @@ export class SplitKeys {
     return batch;
   }
 
-  /** An iterator orders versions by sequence number, whereas a lookup takes the one on the highest level. */
+  /**
+   * Uses an iterator, which orders versions by sequence number. A point lookup returns the one on the highest
+   * level.
+   */
   async #newestValue(key: Buffer): Promise<Uint8Array | undefined> {
     const iterator = this.#engine.iterate({ gte: key, lt: Buffer.concat([key, Uint8Array.of(0)]) });
     try {

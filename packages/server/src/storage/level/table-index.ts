@@ -1,6 +1,6 @@
 /**
- * Where the blocks of a LevelDB table lie. The index is searched as it is stored, so that a large store needs no
- * object for each block.
+ * Locates the blocks of a LevelDB table. The index is searched in its encoded form, so that a large store
+ * needs no object per block.
  */
 import { readFully } from "../../env/file-io.ts";
 import type { File } from "../../env/file-system.ts";
@@ -11,26 +11,26 @@ import { entriesOfBlock } from "./level-entries.ts";
 import { FOOTER_BYTES } from "./level-table.ts";
 import { footerIn } from "./level-table-check.ts";
 
-/** The kind and number of a change, which LevelDB adds to its key. */
+/** Size of the trailer of an internal key: kind and sequence number. */
 const KEY_TAIL_BYTES = 8;
 const PLACE_BYTES = 4;
-/** Of a block: its kind and checksum. */
+/** Size of a block trailer: compression type and checksum. */
 export const TRAILER_BYTES = 5;
 
 export interface BlockPlace {
   readonly offset: number;
-  /** Without the trailer. */
+  /** Excludes the trailer. */
   readonly bytes: number;
 }
 
 export class TableIndex {
-  /** The first key that may be wanted. */
+  /** The lowest key that may be looked up. */
   readonly first: Uint8Array;
   readonly #index: Buffer;
   readonly #count: number;
-  /** Number of the entry of the first key. */
+  /** The index entry that covers `first`. */
   #lowest = 0;
-  /** How many bytes that key and the keys of all later entries begin with. */
+  /** Length of the prefix shared by `first` and the keys of all later entries. */
   #common = 0;
 
   private constructor(index: Buffer, first: Uint8Array) {
@@ -46,7 +46,8 @@ export class TableIndex {
   }
 
   /**
-   * Undefined if the table is damaged or has no block that begins with keys from `from` on, "incomplete" if it is still being written.
+   * Resolves to "incomplete" if the table is still being written, and to undefined if it is corrupt or has no
+   * usable block with keys ≥ `from`.
    */
   static async read(file: File, from: Uint8Array): Promise<TableIndex | "incomplete" | undefined> {
     const { size } = await file.stat();
@@ -65,7 +66,7 @@ export class TableIndex {
     return first === undefined ? undefined : new TableIndex(table.#index, copyBytes(first.key));
   }
 
-  /** The one block that may have the key; undefined if all keys are below it. */
+  /** Returns the only block that can contain the key, or undefined if all keys are below it. */
   find(key: Uint8Array): BlockPlace | undefined {
     const entry = this.#entryOf(key);
     if (entry === this.#count) return undefined;
@@ -77,9 +78,9 @@ export class TableIndex {
     return { offset: reader.next(), bytes: reader.next() };
   }
 
-  /** Number of the first entry at or above the key, which is not below the first key. */
+  /** Returns the number of the first entry ≥ `key`, which must not be below `first`. */
   #entryOf(key: Uint8Array): number {
-    // A key between the first and the last one begins with the bytes that those have in common.
+    // Any key between the first and the last one shares their common prefix.
     if (this.#compare(this.#count - 1, key, 0) < 0) return this.#count;
     const from = this.#common;
     let low = this.#lowest;
@@ -96,12 +97,13 @@ export class TableIndex {
   }
 
   /**
-   * Order of an entry's key, which is at or above all keys of its block, and `key`; both agree up to `from`.
+   * Compares an entry's key, an upper bound of its block, with `key`. The first `from` bytes are known to
+   * match.
    */
   #compare(entry: number, key: Uint8Array, from: number): number {
     const at = this.#placeOf(entry);
     const own = this.#index[at + 1]!;
-    // These are numbers of a byte each, unless the key is long.
+    // The three lengths are one byte each, unless the key is long.
     if (own < 128) return compareAt(this.#index, at + 3, own - KEY_TAIL_BYTES, key, from);
     const reader = new VarintReader(this.#index, at + 1);
     const length = reader.next() - KEY_TAIL_BYTES;
@@ -111,12 +113,15 @@ export class TableIndex {
 
   #countCommon(): number {
     const at = this.#placeOf(this.#count - 1);
-    // Past a long key there is nothing to gain.
+    // Skip this optimization for long keys.
     if (this.#index[at + 1]! >= 128) return 0;
     return agreement(this.#index, at + 3, this.#index[at + 1]! - KEY_TAIL_BYTES, this.first, 0);
   }
 
-  /** LevelDB writes each key of an index in full, and the places of all entries behind them. */
+  /**
+   * Returns an entry's offset. In an index block every entry is a restart point, so its key is stored in
+   * full.
+   */
   #placeOf(entry: number): number {
     const places = this.#index.length - PLACE_BYTES * (this.#count + 1);
     return this.#index.readUInt32LE(places + PLACE_BYTES * entry);
@@ -124,8 +129,8 @@ export class TableIndex {
 }
 
 /**
- * Finds the newest value of a key in a block of a table, without its trailer. Undefined if it is not there, is
- * deleted, or the block is damaged.
+ * Finds the newest value of a key in a table block. Returns undefined if the key is absent or deleted, or if
+ * the block is corrupt.
  */
 export function valueInBlock(
   bytes: Buffer,
@@ -133,10 +138,10 @@ export function valueInBlock(
   key: Uint8Array,
 ): Uint8Array | undefined {
   const end = start + length;
-  // Compressed blocks are none of ours.
+  // Kvorum never writes compressed blocks.
   if (end >= bytes.length || bytes[end] !== 0) return undefined;
   const reader = new VarintReader(bytes, start);
-  /** How much of the last key agrees with the wanted one. */
+  /** Length of the common prefix of the previous key and `key`. */
   let agreed = 0;
   const entriesEnd = end - PLACE_BYTES * (bytes.readUInt32LE(end - PLACE_BYTES) + 1);
   while (reader.at < entriesEnd) {
@@ -156,7 +161,7 @@ export function valueInBlock(
   return undefined;
 }
 
-/** How many bytes from `start` on agree with `key` from `at` on. */
+/** Returns the length of the common prefix of `bytes` from `start` and `key` from `at`. */
 function agreement(
   bytes: Uint8Array,
   start: number,
@@ -172,7 +177,7 @@ function agreement(
   return count;
 }
 
-/** Order of `bytes[start, start + length)` and `key`, which agree up to `from`. */
+/** Compares `bytes[start, start + length)` with `key`. The first `from` bytes are known to match. */
 function compareAt(
   bytes: Uint8Array,
   start: number,

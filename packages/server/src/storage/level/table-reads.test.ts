@@ -22,7 +22,7 @@ function valueOf(at: number, version = 0): Uint8Array {
   return Buffer.alloc((at * 97) % 9000, at + version);
 }
 
-/** An engine whose values lie in tables that are open for reading. */
+/** Opens an engine whose values are in tables that are open for reading. */
 async function filled(t: TestContext): Promise<Engine> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-tables-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
@@ -41,7 +41,7 @@ async function filled(t: TestContext): Promise<Engine> {
   return engine;
 }
 
-/** The engine opens new tables when it looks at its directory. */
+/** The engine opens new tables when it scans its directory. */
 async function seeFiles(engine: Engine): Promise<void> {
   const memory = newMemory();
   for (;;) {
@@ -55,10 +55,10 @@ function newMemory(): SlabArena {
   return new SlabArena(new SlabPool(256 * 1024, 16));
 }
 
-test("values are found in tables, in any order; others are left to LevelDB", async (t) => {
+test("values in tables are found in any order; others are left to LevelDB", async (t) => {
   const engine = await filled(t);
   const memory = newMemory();
-  // Neighbours are read in long pieces, the others one by one.
+  // Adjacent keys are read in large chunks, and scattered ones individually.
   const scattered = Array.from({ length: KEYS }, (_none, at) => (at * 7) % KEYS);
   for (const wanted of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
     const values = await engine.getFormer!(wanted.map(keyOf), memory);
@@ -70,7 +70,7 @@ test("values are found in tables, in any order; others are left to LevelDB", asy
   }
 });
 
-test("a value that was written since is found as it was, or as it is", async (t) => {
+test("an overwritten value is returned in either its old or its current version", async (t) => {
   const engine = await filled(t);
   const batch = new ListBatch();
   for (let at = 0; at < KEYS; at += 4) batch.put(keyOf(at), valueOf(at, 1));

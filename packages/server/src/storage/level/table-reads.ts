@@ -1,10 +1,10 @@
 /**
- * Reads neighbouring values from LevelDB's tables in a few large pieces. LevelDB returns each value in memory of
- * its own, so that a long read makes the garbage collector mark the whole heap for every few dozen megabytes.
+ * Reads adjacent values directly from LevelDB's tables in a few large chunks. LevelDB allocates a buffer per
+ * value, so a large read would trigger a full garbage collection every few dozen megabytes.
  *
- * The tables are those that `HeldFiles` has open, some of which may be replaced already. So these reads are for
- * values of which an earlier one will do. Any value that is not found here must be asked of LevelDB: it may be
- * in a log, far from the others, or in a table that this search did not expect.
+ * The tables are those that `HeldFiles` has open, and some may be obsolete, so these reads are only for
+ * values where a stale version is acceptable. The caller must ask LevelDB for any value not found here: it
+ * may be in a log, far from the others, or in a table that the search skipped.
  */
 import type { Clock } from "../../env/env.ts";
 import { readFully } from "../../env/file-io.ts";
@@ -15,23 +15,23 @@ import type { HeldFiles } from "./held-files.ts";
 import { type BlockPlace, TableIndex, TRAILER_BYTES, valueInBlock } from "./table-index.ts";
 
 const TABLE = /\.ldb$/;
-/** New tables that one read gets to know; each costs some fifty microseconds. */
+/** Maximum new table indexes loaded per read. Each takes about 50 microseconds. */
 const NEW_TABLES_MAX = 50;
-/** Memory for the indexes of tables: enough for a gigabyte of short values. */
+/** Memory limit for table indexes, enough for a gigabyte of small values. */
 const INDEX_BYTES_MAX = 8 * 1024 * 1024;
-/** A piece is read at once. */
+/** Maximum size of a single read. */
 const PIECE_BYTES_MAX = 256 * 1024;
-/** A longer piece is read by another thread; handing over a shorter one would cost more than to read it. */
+/** Larger chunks are read on the thread pool. For smaller ones, the handoff would cost more than the read. */
 const NOW_BYTES_MAX = 64 * 1024;
-/** A read that takes longer went to the disk. */
+/** A read that takes longer is assumed to have missed the page cache. */
 const WARM_MS_MAX = 0.2;
-/** So many short pieces are left to LevelDB then, which reads them in other threads. */
+/** After such misses, this many small chunks are left to LevelDB, which reads them on other threads. */
 const COLD_PIECES = 1000;
-/** Bytes between two blocks that are read for nothing rather than in two pieces. */
+/** Two blocks are read as one chunk if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
-/** Tables that overlap are looked into up to this number. */
+/** Maximum number of overlapping tables searched per key. */
 const OVERLAPPING_MAX = 4;
-/** A table that lacks so many more keys than it had is not asked any more. */
+/** A table is skipped once its misses exceed its hits by this much. */
 const MISSES_MAX = 64;
 
 interface Found {
@@ -42,11 +42,11 @@ interface Found {
 interface Table {
   readonly name: string;
   readonly index: TableIndex;
-  /** Keys that were not there, less those that were. */
+  /** Misses minus hits. */
   misses: number;
 }
 
-/** Blocks that are read at once, and the positions of the keys that they may have. */
+/** Blocks that are read together, and the indexes of the keys that they may contain. */
 interface Piece {
   readonly table: Table;
   readonly start: number;
@@ -57,19 +57,19 @@ interface Piece {
 
 export class TableReads {
   readonly #files: HeldFiles;
-  /** The lowest key that is ever asked for. */
+  /** The lowest key that is ever requested. */
   readonly #from: Uint8Array;
-  /** By their first keys. */
+  /** Sorted by first key. */
   #tables: Table[] = [];
-  /** Number of the table behind the one that was found last. */
+  /** Index of the table after the one that was found last. */
   #lastNext = 0;
-  /** Files whose index was read, whether or not it is of use here. */
+  /** The files whose index has been read, whether or not it is usable. */
   #seen = new Set<string>();
-  /** The change of the files up to which all of them were seen. */
+  /** The value of `HeldFiles.changes` at which all files had been seen. */
   #changes = 0;
 
   #wasSlow = false;
-  /** Short pieces that are still left to LevelDB. */
+  /** Number of small chunks still to be left to LevelDB. */
   #cold = 0;
   readonly #clock: Clock;
 
@@ -79,7 +79,7 @@ export class TableReads {
     this.#from = from;
   }
 
-  /** Views of pieces that are allotted in `memory`; undefined for a value that was not found. */
+  /** Returns views into chunks allocated in `memory`, or undefined for values that were not found. */
   async read(keys: readonly Uint8Array[], memory: SlabArena): Promise<(Uint8Array | undefined)[]> {
     const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
     useNativeChecksums();
@@ -113,13 +113,13 @@ export class TableReads {
       return undefined;
     } finally {
       const isSlow = this.#clock.monotonicMs() - begin > WARM_MS_MAX;
-      // A single slow read had to wait for a CPU.
+      // One slow read may only have waited for a CPU, so require two in a row.
       if (isSlow && this.#wasSlow) this.#cold = COLD_PIECES;
       this.#wasSlow = isSlow;
     }
   }
 
-  /** Finds the wanted values in a piece of which `count` bytes were read. */
+  /** Extracts the requested values from a chunk, of which `count` bytes were read. */
   #take(
     { table, start, wanted, places }: Piece,
     bytes: Buffer,
@@ -138,7 +138,7 @@ export class TableReads {
     table.misses = Math.max(0, table.misses);
   }
 
-  /** Pieces of neighbouring blocks, none longer than `PIECE_BYTES_MAX` unless it is a single block. */
+  /** Groups adjacent blocks into chunks of at most `CHUNK_BYTES_MAX`, unless a single block is larger. */
   #piecesOf(keys: readonly Uint8Array[]): Piece[] {
     const order = [...keys.keys()].sort((a, b) => compareBytes(keys[a]!, keys[b]!));
     const pieces: Piece[] = [];
@@ -165,8 +165,8 @@ export class TableReads {
   }
 
   /**
-   * Of tables that overlap, the one with the nearest first key: tables of many neighbouring keys, rather than
-   * those of a few keys from everywhere. Keys are asked for in order.
+   * Among overlapping tables, prefers the one with the nearest first key, which favors dense tables over
+   * sparse ones. Keys are requested in order.
    */
   #find(key: Uint8Array): Found | undefined {
     const tables = this.#tables;
@@ -186,7 +186,7 @@ export class TableReads {
     return undefined;
   }
 
-  /** How many tables begin at or below the key. */
+  /** Returns the number of tables whose first key is ≤ `key`. */
   #countUpTo(key: Uint8Array): number {
     let low = 0;
     let high = this.#tables.length;
@@ -201,7 +201,7 @@ export class TableReads {
     return low;
   }
 
-  /** Forgets tables that are gone, and reads the indexes of some new ones. */
+  /** Drops deleted tables and loads the indexes of some new ones. */
   async #learn(): Promise<void> {
     if (this.#changes === this.#files.changes) return;
     const { changes } = this.#files;
@@ -215,7 +215,7 @@ export class TableReads {
     const isFull = bytes > INDEX_BYTES_MAX;
     if (!isFull) await Promise.all(some.map((name) => this.#learnOf(name)));
     this.#tables.sort((a, b) => compareBytes(a.index.first, b.index.first));
-    // What was missing in one table may have been in one that was not known yet.
+    // Keys that were missing from one table may have been in a table that was not loaded yet.
     for (const table of this.#tables) table.misses = 0;
     if (isFull || some.length === wanted.length) this.#changes = changes;
   }

@@ -1,4 +1,4 @@
-/** The behaviour that every engine must have. */
+/** The conformance suite that every engine must pass. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { bytesToKey, compareBytes } from "../../lib/bytes.ts";
@@ -8,7 +8,7 @@ import type { Engine, EngineEntry, EngineOpener, IterateOptions } from "../engin
 
 export interface EngineSetup {
   readonly open: EngineOpener;
-  /** A directory that exists, is empty and is used by nobody else. */
+  /** An existing empty directory for this test's exclusive use. */
   readonly directory: string;
   cleanUp(): Promise<void>;
 }
@@ -59,7 +59,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
   };
 
   describe(`engine ${name}`, () => {
-    test("a written batch is read back, key by key and together", () =>
+    test("a written batch can be read back with get and getMany", () =>
       withEngine(async (engine) => {
         await engine.write(batchOf({ a: "1", b: "2", c: "" }));
         assert.equal(text(engine.get(bytes("a"))), "1");
@@ -81,13 +81,13 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.deepEqual(await collect(engine), ["k=2"]);
       }));
 
-    test("an empty batch is fine", () =>
+    test("an empty batch is accepted", () =>
       withEngine(async (engine) => {
         await engine.write(new ListBatch());
         assert.deepEqual(await collect(engine), []);
       }));
 
-    test("what is durable is there after a reopen", async () => {
+    test("durable writes survive a reopen", async () => {
       const setup = await setUp();
       const engine = await setup.open(setup.directory);
       await engine.write(batchOf({ a: "1", b: "2" }));
@@ -99,7 +99,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
       await setup.cleanUp();
     });
 
-    test("iteration honours bounds, direction and order of unsigned bytes", () =>
+    test("iteration honors bounds, direction and unsigned byte order", () =>
       withEngine(async (engine) => {
         await engine.write(batchOf({ "\x00": "0", a: "1", aa: "2", b: "3", "\xff": "4" }));
         const all = ["\x00=0", "a=1", "aa=2", "b=3", "\xff=4"];
@@ -117,7 +117,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.deepEqual(values, ["=1", "=2"]);
       }));
 
-    test("bounds are bytes, in no encoding of text, whatever is left out", () =>
+    test("bounds are raw bytes rather than text, also with keysOnly and valuesOnly", () =>
       withEngine(async (engine) => {
         await engine.write(batchOf({ "\xef\xbf": "1", "\xef\xc0": "2", "\xef\xc1": "3" }));
         const range = { gte: bytes("\xef\xc0"), lt: bytes("\xef\xc1") };
@@ -143,7 +143,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.deepEqual(await collect(engine), ["a=2", "c=2"]);
       }));
 
-    test("returned buffers are the caller's, given ones are not kept", () =>
+    test("the caller owns returned buffers, and passed buffers are not retained", () =>
       withEngine(async (engine) => {
         const value = bytes("good");
         const batch = new ListBatch();
@@ -154,7 +154,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.equal(text(engine.get(bytes("k"))), "good");
       }));
 
-    test("a directory is opened only once at a time", () =>
+    test("a directory cannot be opened twice", () =>
       withEngine(async (engine, setup) => {
         await assert.rejects(setup.open(setup.directory), {
           name: "EngineError",
@@ -164,7 +164,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         await engine.write(batchOf({ a: "1" }));
       }));
 
-    test("after close, calls are refused and close is idempotent", () =>
+    test("calls after close are rejected, and close is idempotent", () =>
       withEngine(async (engine) => {
         await engine.close();
         await engine.close();
@@ -173,7 +173,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         await assert.rejects(engine.write(batchOf({ a: "1" })), closed);
       }));
 
-    test("sizes are told, and compaction keeps the content", () =>
+    test("sizes are reported, and compaction preserves the contents", () =>
       withEngine(async (engine) => {
         for (let round = 0; round < 5; round++) {
           await engine.write(batchOf({ big: "x".repeat(100_000), [`k${round}`]: "v" }));
@@ -184,7 +184,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.equal((await collect(engine)).length, 6);
       }));
 
-    test("batches larger than a slice, written at once, arrive whole and in order", () =>
+    test("concurrent batches larger than a slice are applied completely and in order", () =>
       withEngine(async (engine) => {
         const batches = [0, 1, 2].map((round) => {
           const batch = new ListBatch();

@@ -1,6 +1,6 @@
 import type { Engine, EngineBatch, EngineFill, EngineOpener } from "../engine.ts";
 
-/** Fills an engine by opening and writing to it, for engines that must create their files themselves. */
+/** A bulk loader that opens the engine and writes to it, for engines that must create their own files. */
 export class OpenedFill implements EngineFill {
   readonly #opening: Promise<Engine>;
 

@@ -1,11 +1,11 @@
 /**
- * The backend's own records, in bucket `backend`.
+ * The backend's own records, in the `backend` bucket.
  *
- * `applied`: checkpoint number, index, term (u64 each), then the encoded membership.
+ * `applied` holds the checkpoint number, index and term (u64 each), followed by the encoded membership.
  *
- * `c<slot>`, one per checkpoint, in a ring: the checkpoint's number (u64). The engine replays its log
- * at open and may silently skip a damaged batch in the middle of it; a skipped checkpoint leaves a
- * stale slot in the ring, and the store is refused.
+ * `c<slot>` is a ring with one slot per checkpoint that holds the checkpoint's number (u64). The engine
+ * replays its log on open and may silently skip a corrupt batch in the middle. A skipped checkpoint leaves a
+ * stale slot in the ring, so the store is rejected.
  */
 import { getUint64, putUint32, putUint64, tryGetUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -13,13 +13,13 @@ import type { AppliedState } from "../backend.ts";
 
 const PLACE = "bucket backend";
 
-/** Checkpoints that the ring remembers: more than the engine's log holds, except in idle stores. */
+/** Number of checkpoints in the ring. This is more than the engine's log holds, except in idle stores. */
 const RING_SLOTS = 4096;
 
 export const appliedKey: Uint8Array = Buffer.from("applied");
 
 export interface StoredApplied {
-  /** Counts checkpoints from 1. */
+  /** The checkpoint number, starting at 1. */
   readonly checkpoint: number;
   readonly applied: AppliedState;
 }
@@ -38,7 +38,7 @@ export function decodeApplied(bytes: Uint8Array): StoredApplied {
   const index = tryGetUint64(bytes, 8);
   const term = tryGetUint64(bytes, 16);
   if (checkpoint === undefined || index === undefined || term === undefined) {
-    throw new CorruptionError(PLACE, "key applied", "the applied state is not readable");
+    throw new CorruptionError(PLACE, "key applied", "the applied state is malformed");
   }
   return { checkpoint, applied: { index, term, confState: Uint8Array.from(bytes.subarray(24)) } };
 }
@@ -59,7 +59,7 @@ export function ringValue(checkpoint: number): Uint8Array {
   return bytes;
 }
 
-/** Throws `CorruptionError` unless the slots hold exactly the last checkpoints up to `last`. */
+/** Throws `CorruptionError` unless the slots hold all of the most recent checkpoints up to `last`. */
 export function verifyRing(slots: readonly Uint8Array[], last: number): void {
   const numbers = new Set(slots.map((value) => getUint64(value, 0)));
   const first = Math.max(1, last - RING_SLOTS + 1);

@@ -5,21 +5,21 @@ import { engineKey } from "../bucket-iterator.ts";
 import { sealValue } from "../checked-value.ts";
 import { type EngineBatch, ListBatch } from "../engine.ts";
 
-/** A change that was noted: the new value, or `undefined` for a deletion. */
+/** A buffered write: the new value, or `undefined` for a delete. */
 export interface PendingChange {
   readonly value: Uint8Array | undefined;
 }
 
 /**
- * The changes of one bucket that no checkpoint holds yet. Packed entries are in pages, all other changes in a
- * map, which takes precedence.
+ * The changes to one bucket that have not been checkpointed yet. Packed entries are stored in pages, and all
+ * other changes in a map, which takes precedence.
  */
 export class PendingBucket {
   readonly #bucket: number;
   readonly #pages: PackedPages;
   readonly #changes = new Map<string, PendingChange>();
 
-  /** `pool` is for the pages. */
+  /** `pool` provides the memory for the pages. */
   constructor(bucket: number, pool: SlabPool) {
     this.#bucket = bucket;
     this.#pages = new PackedPages(bucket, pool);
@@ -29,12 +29,12 @@ export class PendingBucket {
     this.#changes.set(bytesToKey(key), { value });
   }
 
-  /** Adds an entry to the current record; true if it began a new one, under its own key. */
+  /** Appends an entry to the current page. Returns true if it started a new page under `key`. */
   pack(key: Uint8Array, entry: Uint8Array): boolean {
     return this.#pages.pack(key, entry);
   }
 
-  /** The pending change of `key`; `undefined` if there is none. */
+  /** Returns the pending change to `key`, if any. */
   find(key: Uint8Array): PendingChange | undefined {
     const change = this.#changes.size > 0 ? this.#changes.get(bytesToKey(key)) : undefined;
     if (change !== undefined) return change;
@@ -42,7 +42,7 @@ export class PendingBucket {
     return value === undefined ? undefined : { value };
   }
 
-  /** The changes in the order in which they must be written. Nothing may be added any more. */
+  /** Returns the changes in write order. No changes may be added afterward. */
   batches(): EngineBatch[] {
     const others = new ListBatch();
     for (const [text, { value }] of this.#changes) {
@@ -53,7 +53,7 @@ export class PendingBucket {
     return [this.#pages, others];
   }
 
-  /** Gives the memory back; neither this object nor its batches may be used any more. */
+  /** Releases the memory. Neither this object nor its batches may be used afterward. */
   release(): void {
     this.#pages.release();
   }

@@ -8,21 +8,21 @@ import type { EngineBatch } from "../engine.ts";
 import { PendingBucket } from "./pending-bucket.ts";
 import type { PendingChange } from "./pending-bucket.ts";
 
-/** Rough cost of a change in memory besides its bytes. */
+/** Approximate memory overhead per change. */
 const OVERHEAD_BYTES = 64;
 
 /** The changes of all buckets between two checkpoints. */
 export class PendingChanges {
   readonly #buckets: readonly PendingBucket[];
   readonly #blocks: PendingBlocks;
-  /** Block of the last deleted record; the records of a block are mostly deleted together. */
+  /** The block of the last deleted record. The records of a block are usually deleted together. */
   #lastBlock: string | undefined = undefined;
   /** Approximate memory held. */
   bytes = 0;
-  /** Bytes that appended records and packed entries take in the engine. */
+  /** Size of the appended records and packed entries in the engine. */
   appendedBytes = 0;
 
-  /** `pool` is for records and pages. */
+  /** `pool` provides the memory for records and pages. */
   constructor(pool: SlabPool) {
     this.#buckets = Array.from(
       { length: bucketsEnd },
@@ -38,14 +38,14 @@ export class PendingChanges {
   }
 
   delete(bucket: Bucket, key: Uint8Array): void {
-    assert(bucket !== buckets.keyValue, "a record is deleted from its block");
+    assert(bucket !== buckets.keyValue, "records must be deleted with deleteRecord");
     this.bytes += key.length + OVERHEAD_BYTES;
     this.#buckets[bucket]!.set(key, undefined);
   }
 
   /**
-   * `text` is the key as latin1 text, and `block` identifies the record's block. The rest of a block is
-   * rewritten once, however many of its records are deleted.
+   * `text` is the key as a latin1 string, and `block` identifies the record's block. A block is rewritten
+   * once, no matter how many of its records are deleted.
    */
   deleteRecord(key: Uint8Array, text: string, block: string | undefined): void {
     this.bytes += key.length + OVERHEAD_BYTES + (block === this.#lastBlock ? 0 : BLOCK_BYTES);
@@ -54,7 +54,8 @@ export class PendingChanges {
   }
 
   /**
-   * Adds a record. If it begins a block, calls `onBlock`, which also learns whether the block begins a page.
+   * Appends a record. If it starts a new block, calls `onBlock` and reports whether that also starts a
+   * directory page.
    */
   append(
     key: Uint8Array,
@@ -68,7 +69,7 @@ export class PendingChanges {
     }
   }
 
-  /** True if the entry began a page. */
+  /** Returns true if the entry started a new page. */
   pack(bucket: Bucket, key: Uint8Array, entry: Uint8Array): boolean {
     const beginsPage = this.#buckets[bucket]!.pack(key, entry);
     this.bytes += entry.length + (beginsPage ? key.length + OVERHEAD_BYTES : 0);
@@ -81,8 +82,8 @@ export class PendingChanges {
   }
 
   /**
-   * Every change but `deletedRecords`, by bucket and in the order in which it must be written. Nothing
-   * may be added any more.
+   * Returns all changes except `deletedRecords`, by bucket and in write order. No changes may be added
+   * afterward.
    */
   batches(): EngineBatch[] {
     return [...this.#buckets.flatMap((bucket) => bucket.batches()), this.#blocks.batch()];
@@ -93,12 +94,12 @@ export class PendingChanges {
     return this.#blocks.deleted;
   }
 
-  /** Keys of the new blocks that have become empty; complete once `batches` has been called. */
+  /** Keys of the new blocks that have become empty. Complete only after `batches` has been called. */
   get emptiedBlocks(): ReadonlySet<string> {
     return this.#blocks.emptied;
   }
 
-  /** Gives the memory back; neither this object nor its batches may be used any more. */
+  /** Releases the memory. Neither this object nor its batches may be used afterward. */
   release(): void {
     this.#blocks.release();
     for (const bucket of this.#buckets) bucket.release();
