@@ -1,11 +1,11 @@
 /**
- * The backend over an engine (contract in `backend.ts`).
+ * Implements `Backend` on top of an engine.
  *
  *   put ─→ current changes ──swap──→ frozen changes ──one batch──→ engine
  *   get ─→ current, else frozen, else engine
  *
- * At most one batch is being written; the next one is frozen only when it is durable. The batch contains the
- * applied state at the time of the swap, so that a restart can continue the log from exactly there.
+ * At most one batch is in flight, and the next one is frozen only after it is durable. Each batch includes
+ * the applied state at the time of the swap, so that a restart can resume the log from exactly there.
  */
 import { assert } from "../../lib/assert.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
@@ -34,7 +34,7 @@ import { appliedKey, encodeApplied, ringKey, ringValue } from "./applied-record.
 import type { StoredApplied } from "./applied-record.ts";
 import { PendingChanges } from "./pending-changes.ts";
 
-/** A failed or closed backend refuses a call. */
+/** Thrown by calls to a backend that has failed or is closed. */
 class BackendError extends Error {
   override readonly name = "BackendError";
 }
@@ -48,9 +48,9 @@ export interface BackendParts {
 
 interface CheckpointEnd {
   readonly stored: StoredApplied;
-  /** Applied state and number, the last in the batch. */
+  /** The applied state and the checkpoint number, which come last in the batch. */
   readonly own: EngineBatch;
-  /** The highest block in this checkpoint or before it. */
+  /** The highest block in this checkpoint or an earlier one. */
   readonly lastBlock: string;
 }
 
@@ -60,7 +60,7 @@ export class WriteBehindBackend implements Backend {
   readonly #noteBlock = (key: Uint8Array, beginsPage: boolean): void =>
     this.#blocks.added(key, beginsPage);
   #stored: StoredApplied | undefined;
-  /** Number of the last batch, durable or not. */
+  /** Number of the last batch, whether durable or not. */
   #last: number;
   /** Memory for records that are not in the engine yet. */
   readonly #slabs: SlabPool = blockSlabs();
@@ -68,7 +68,7 @@ export class WriteBehindBackend implements Backend {
   #frozen: PendingChanges | undefined;
   /** The checkpoint being written. */
   #writing: Promise<void> | undefined;
-  /** The checkpoint that follows it, shared by all callers that wait. */
+  /** The next checkpoint, shared by all waiting callers. */
   #waiting: Promise<void> | undefined;
   #writtenBytes = 0;
   #appendedBytes = 0;
@@ -167,7 +167,7 @@ export class WriteBehindBackend implements Backend {
     while (this.#writing !== undefined) await settled(this.#writing);
     let view: FrozenView | undefined;
     await this.#start(applied, () => {
-      // In the turn in which the checkpoint becomes durable, no later write has followed it.
+      // This runs synchronously when the checkpoint becomes durable, so no later write can be in the view.
       view = new EngineView(this.#engine);
     });
     assert(view !== undefined, "a durable checkpoint left no view");
@@ -226,7 +226,7 @@ export class WriteBehindBackend implements Backend {
 
   async reopen(): Promise<void> {
     await this.#engine.reopen?.();
-    // The shared view would keep the former engine open.
+    // The shared view would keep the old engine open.
     await this.#blocks.retireView();
   }
 
@@ -262,8 +262,8 @@ export class WriteBehindBackend implements Backend {
   }
 
   /**
-   * The caller must have seen in the same turn that no checkpoint is being written, because others wait as
-   * well.
+   * The caller must have checked, with no await in between, that no checkpoint is in flight, because other
+   * callers are waiting too.
    */
   #start(applied: AppliedSource, onDurable?: () => void): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -313,7 +313,7 @@ export class WriteBehindBackend implements Backend {
     }
   }
 
-  /** Gives the next batch its number, so that an open can tell if it is missing. */
+  /** Assigns the next batch its number, so that a missing batch is detected on open. */
   #addToRing(batch: ListBatch): number {
     const number = ++this.#last;
     addSealed(batch, buckets.backend, ringKey(number), ringValue(number));
@@ -331,7 +331,7 @@ export class WriteBehindBackend implements Backend {
   }
 }
 
-/** Waits for a checkpoint. Its errors go to the callers that requested it. */
+/** Waits for a checkpoint and ignores its errors, which go to the callers that requested it. */
 function settled(writing: Promise<void>): Promise<void> {
   return writing.catch(() => undefined);
 }
