@@ -35,14 +35,17 @@ const UNIT_NS: ReadonlyMap<string, number> = new Map([
 /** Further digits of a fraction are below a nanosecond, even in weeks. */
 const FRACTION_DIGITS_MAX = 15;
 
-/** The failures are those that Go's error texts tell apart. */
-export type ScannedDuration =
-  | { readonly nanoseconds: number; readonly failure?: undefined }
+/** The failures that Go's error texts distinguish. */
+export type DurationError =
   | { readonly failure: "invalid" | "missingUnit" }
   | { readonly failure: "unknownUnit"; readonly unit: string };
 
+export type ParsedDuration =
+  | { readonly nanoseconds: number; readonly failure?: undefined }
+  | DurationError;
+
 /** Parses a Go duration (`1h30m`, `-1.5s`, `0`) that may also have days of 24 hours and weeks (`1d12h`, `2w`). */
-export function scanDuration(text: string): ScannedDuration {
+export function parseDuration(text: string): ParsedDuration {
   let rest = text.replace(/^[+-]/, "");
   if (rest === "0") return { nanoseconds: 0 };
   let total = 0;
@@ -64,8 +67,8 @@ export function scanDuration(text: string): ScannedDuration {
 
 /** Returns undefined if the text is not a duration. */
 export function parseDurationMs(text: string): number | undefined {
-  const scanned = scanDuration(text);
-  return scanned.failure === undefined ? scanned.nanoseconds / 1e6 : undefined;
+  const parsed = parseDuration(text);
+  return parsed.failure === undefined ? parsed.nanoseconds / 1e6 : undefined;
 }
 
 /**
@@ -73,9 +76,9 @@ export function parseDurationMs(text: string): number | undefined {
  * returned as it is.
  */
 export function toGoDuration(text: string): string {
-  const scanned = scanDuration(text);
-  if (scanned.failure !== undefined || !/[dw]/.test(text)) return text;
-  const { nanoseconds } = scanned;
+  const parsed = parseDuration(text);
+  if (parsed.failure !== undefined || !/[dw]/.test(text)) return text;
+  const { nanoseconds } = parsed;
   const unit = ["h", "m", "s"].find((name) => nanoseconds % (UNIT_NS.get(name) ?? 1) === 0) ?? "ns";
   return `${nanoseconds / (UNIT_NS.get(unit) ?? 1)}${unit}`;
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatDuration, parseDuration } from "./duration.ts";
+import { parseDuration } from "@kvorum/proto";
+import { durationErrorText, formatDuration } from "./duration.ts";
 
 const printed: readonly (readonly [number, string])[] = [
   [0, "0s"],
@@ -33,6 +34,11 @@ for (const [text, nanoseconds] of read) {
   test(`${text} is read`, () => assert.deepEqual(parseDuration(text), { nanoseconds }));
 }
 
+function errorOf(text: string): string | undefined {
+  const parsed = parseDuration(text);
+  return parsed.failure === undefined ? undefined : durationErrorText(text, parsed);
+}
+
 const errors: readonly (readonly [string, string])[] = [
   ["", 'time: invalid duration ""'],
   ["abc", 'time: invalid duration "abc"'],
@@ -44,5 +50,5 @@ const errors: readonly (readonly [string, string])[] = [
 
 for (const [text, error] of errors) {
   test(`"${text}" is refused as Go refuses it`, () =>
-    assert.deepEqual(parseDuration(text), { error }));
+    assert.equal(errorOf(text), error));
 }

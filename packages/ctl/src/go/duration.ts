@@ -1,5 +1,5 @@
 /** Go's durations. Here they are numbers of nanoseconds (exact up to 104 days). */
-import { scanDuration } from "@kvorum/proto";
+import type { DurationError } from "@kvorum/proto";
 import { quote } from "./quote.ts";
 
 const MICROSECOND = 1e3;
@@ -31,21 +31,14 @@ export function formatDuration(nanoseconds: number): string {
   return `${sign}${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
 }
 
-export type ParsedDuration =
-  | { readonly nanoseconds: number; readonly error?: undefined }
-  | { readonly nanoseconds?: undefined; readonly error: string };
-
-/** Parses a duration, with the error texts of Go's time.ParseDuration. */
-export function parseDuration(text: string): ParsedDuration {
-  const scanned = scanDuration(text);
-  switch (scanned.failure) {
-    case undefined:
-      return { nanoseconds: scanned.nanoseconds };
+/** The error text of Go's time.ParseDuration for a text that `parseDuration` rejected. */
+export function durationErrorText(text: string, error: DurationError): string {
+  switch (error.failure) {
     case "invalid":
-      return { error: `time: invalid duration ${quote(text)}` };
+      return `time: invalid duration ${quote(text)}`;
     case "missingUnit":
-      return { error: `time: missing unit in duration ${quote(text)}` };
+      return `time: missing unit in duration ${quote(text)}`;
     case "unknownUnit":
-      return { error: `time: unknown unit ${quote(scanned.unit)} in duration ${quote(text)}` };
+      return `time: unknown unit ${quote(error.unit)} in duration ${quote(text)}`;
   }
 }

@@ -1,5 +1,6 @@
 /** Typed values of flags: parses their text, and gives commands access by name. */
-import { formatDuration, parseDuration } from "../go/duration.ts";
+import { parseDuration } from "@kvorum/proto";
+import { durationErrorText, formatDuration } from "../go/duration.ts";
 import { type Parsed, parseBool, parseInt64, parseUint64, toSafeNumber } from "../go/strconv.ts";
 import type { FlagKind, FlagSpec, FlagValue } from "./command-spec.ts";
 import { inSyntaxOfKind } from "./flag-units.ts";
@@ -58,7 +59,8 @@ export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue>
       return parseUint64(text, 0);
     case "duration": {
       const parsed = parseDuration(text);
-      return parsed.error === undefined ? { value: parsed.nanoseconds } : parsed;
+      if (parsed.failure !== undefined) return { error: durationErrorText(text, parsed) };
+      return { value: parsed.nanoseconds };
     }
   }
 }

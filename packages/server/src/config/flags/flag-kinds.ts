@@ -43,14 +43,7 @@ function parseUint32(text: string): number {
   throw new ValueError(`strconv.ParseUint: parsing ${quote(text)}: ${reason}`);
 }
 
-function parseDuration(text: string): number {
-  const ms = parseDurationMs(text);
-  if (ms === undefined) throw new ValueError("parse error");
-  return ms;
-}
-
-function parseBool(text: string): boolean {
-  const value = parseGoBool(text);
+function orParseError<T>(value: T | undefined): T {
   if (value === undefined) throw new ValueError("parse error");
   return value;
 }
@@ -83,7 +76,7 @@ export function parseFlagValue(
 ): FlagValue {
   switch (kind) {
     case "bool":
-      return parseBool(text);
+      return orParseError(parseGoBool(text));
     case "string":
       return text;
     case "int":
@@ -93,7 +86,7 @@ export function parseFlagValue(
     case "uint32":
       return parseUint32(text);
     case "duration":
-      return parseDuration(text);
+      return orParseError(parseDurationMs(text));
     case "urls":
       return text === "" ? [] : parseUrlList(text);
     case "origins":

@@ -2,7 +2,7 @@
 import { type ClusterSetting, parseSize } from "@kvorum/proto";
 import { parseCompaction } from "../../config/auto-compaction.ts";
 import { parseQuota } from "./setting-values.ts";
-import { parseCount, parseDuration } from "./units.ts";
+import { parseCount, parseNonNegativeMs } from "./units.ts";
 
 export interface SettingRule {
   /** Ends the sentence that refuses other values. */
@@ -30,7 +30,7 @@ export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
   },
   "history-retention": {
     takes: "a time such as 24h or 7d, or 0 to keep nothing",
-    accepts: (text) => parseDuration(text) !== undefined,
+    accepts: (text) => parseNonNegativeMs(text) !== undefined,
   },
   "history-max-bytes": {
     takes: "a size such as 4GiB",

@@ -5,7 +5,7 @@ import {
   type CompactionTexts,
   parseCompaction,
 } from "../../config/auto-compaction.ts";
-import { formatDuration, formatSize, parseCount, parseDuration } from "./units.ts";
+import { formatDuration, formatSize, parseCount, parseNonNegativeMs } from "./units.ts";
 
 export interface SettingValues {
   /** 0: no quota. */
@@ -48,7 +48,7 @@ export function valuesOf(texts: SettingTexts): PartOfSettings {
     quotaBytes: read("quota-backend-bytes", parseQuota),
     txnOpsMax: read("max-txn-ops", parseCount),
     autoCompaction: retention === undefined ? undefined : parseCompaction({ mode, retention }),
-    historyRetentionMs: read("history-retention", parseDuration),
+    historyRetentionMs: read("history-retention", parseNonNegativeMs),
     historyBytesMax: read("history-max-bytes", parseSize),
   };
 }

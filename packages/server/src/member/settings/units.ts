@@ -13,7 +13,7 @@ export function formatSize(bytes: number): string {
 }
 
 /** A duration of 0 or more, in ms. */
-export function parseDuration(text: string): number | undefined {
+export function parseNonNegativeMs(text: string): number | undefined {
   const ms = parseDurationMs(text);
   return ms === undefined || ms < 0 ? undefined : ms;
 }
