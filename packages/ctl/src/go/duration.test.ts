@@ -49,6 +49,5 @@ const errors: readonly (readonly [string, string])[] = [
 ];
 
 for (const [text, error] of errors) {
-  test(`"${text}" is refused as Go refuses it`, () =>
-    assert.equal(errorOf(text), error));
+  test(`"${text}" is refused as Go refuses it`, () => assert.equal(errorOf(text), error));
 }

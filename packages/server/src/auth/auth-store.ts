@@ -13,7 +13,7 @@ import {
   User,
 } from "@kvorum/proto";
 import { compareBytes } from "../lib/bytes.ts";
-import { type KeyRange, toKeyRange } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyRange } from "../mvcc/key-range.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
@@ -116,7 +116,7 @@ export class AuthStore {
   }
 
   /** Throws if the caller may not read, or write, every key of the range. */
-  checkKeys(caller: Caller, right: KeyRight, range: KeyRange): void {
+  checkKeys(caller: Caller, right: KeyRight, range: KeyInterval): void {
     if (this.isRoot(caller) || this.#rightsOf(caller)[right].covers(range)) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type KeyRange, toKeyRange } from "../mvcc/key-range.ts";
+import { type KeyInterval, toKeyRange } from "../mvcc/key-range.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
 const ALPHABET = ["a", "b", "c"] as const;
@@ -9,12 +9,12 @@ const ALPHABET = ["a", "b", "c"] as const;
 const KEYS = ["", ...ALPHABET, ...ALPHABET.flatMap((a) => ALPHABET.map((b) => a + b)), "d"];
 
 const key = fc.constantFrom(...KEYS.slice(1));
-const range: fc.Arbitrary<KeyRange> = fc
+const range: fc.Arbitrary<KeyInterval> = fc
   .tuple(key, fc.oneof(fc.constantFrom("", "\0"), key))
   .map(([start, end]) => toKeyRange(Buffer.from(start), Buffer.from(end)));
 
 /** Keys between those above count too: `points` has one directly after each key. */
-const holds = ({ start, end }: KeyRange, at: string): boolean =>
+const holds = ({ start, end }: KeyInterval, at: string): boolean =>
   start <= at && (end === undefined || at < end);
 const points = KEYS.flatMap((one) => [one, `${one}\0`]);
 

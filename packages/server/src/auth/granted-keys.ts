@@ -1,4 +1,4 @@
-import type { KeyRange } from "../mvcc/key-range.ts";
+import type { KeyInterval } from "../mvcc/key-range.ts";
 
 interface Span {
   readonly start: string;
@@ -11,12 +11,12 @@ export class GrantedKeys {
   /** In order; they neither overlap nor touch. */
   readonly #spans: readonly Span[];
 
-  constructor(ranges: readonly KeyRange[]) {
+  constructor(ranges: readonly KeyInterval[]) {
     this.#spans = merged(ranges);
   }
 
   /** True if every key of the range is granted. An empty range requires the key that it starts at. */
-  covers({ start, end }: KeyRange): boolean {
+  covers({ start, end }: KeyInterval): boolean {
     const span = this.#spanAt(start);
     if (span === undefined) return false;
     if (end !== undefined && end <= start) return reaches(span, `${start}\0`);
@@ -45,7 +45,7 @@ function reaches(span: Span, end: string | undefined): boolean {
   return span.end === undefined || (end !== undefined && end <= span.end);
 }
 
-function merged(ranges: readonly KeyRange[]): Span[] {
+function merged(ranges: readonly KeyInterval[]): Span[] {
   const spans: Span[] = [];
   for (const { start, end } of ranges.toSorted((a, b) => compareKeys(a.start, b.start))) {
     if (end !== undefined && end <= start) continue;

@@ -82,14 +82,4 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The first key after all keys that start with `prefix`; `undefined` if there is none. */
-export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
-  for (let last = prefix.length - 1; last >= 0; last--) {
-    if (prefix[last]! < 255) {
-      const end = Uint8Array.from(prefix.subarray(0, last + 1));
-      end[last]! += 1;
-      return end;
-    }
-  }
-  return undefined;
-}
+export { prefixEnd } from "@kvorum/proto";

@@ -10,7 +10,6 @@ import {
   getUint32,
   getUint64,
   keyToBytes,
-  prefixEnd,
   putBigUint64,
   putUint32,
   putUint64,
@@ -102,14 +101,6 @@ test("numbers that are not safe are refused on the way in and out", () => {
   bytes.fill(255);
   assert.equal(tryGetUint64(bytes, 0), undefined);
   assert.throws(() => getUint64(bytes, 0), { name: "InvariantError" });
-});
-
-test("prefixEnd is the first key behind all keys with the prefix", () => {
-  assert.deepEqual(prefixEnd(Uint8Array.of(1, 2)), Uint8Array.of(1, 3));
-  const prefix = Buffer.from([1, 255]);
-  assert.deepEqual(prefixEnd(prefix), Uint8Array.of(2));
-  assert.deepEqual([...prefix], [1, 255]);
-  assert.equal(prefixEnd(Uint8Array.of(255, 255)), undefined);
 });
 
 /** Adds a number, takes the first item (undefined), or removes the item at a share of the rest. */

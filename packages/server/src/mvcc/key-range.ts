@@ -1,7 +1,7 @@
 import { bytesToKey } from "../lib/bytes.ts";
 
 /** A range of keys, as latin1 strings. It may be empty: `end` ≤ `start`. */
-export interface KeyRange {
+export interface KeyInterval {
   readonly start: string;
   /** Exclusive; undefined for no upper bound. */
   readonly end: string | undefined;
@@ -10,7 +10,7 @@ export interface KeyRange {
 }
 
 /** The range of a request: without `rangeEnd` it is one key, with `\0` every key from `key` on. */
-export function toKeyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
+export function toKeyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyInterval {
   const start = bytesToKey(key);
   if (rangeEnd.length === 0) return { start, end: `${start}\0`, isPoint: true };
   const isUnbounded = rangeEnd.length === 1 && rangeEnd[0] === 0;

@@ -15,7 +15,7 @@ import type { Clock } from "../env/env.ts";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
 import { assert } from "../lib/assert.ts";
 import { DamagedRecordError, UnansweredError } from "./damaged-records.ts";
-import { type KeyRange, toKeyRange } from "./key-range.ts";
+import { type KeyInterval, toKeyRange } from "./key-range.ts";
 import type { Store } from "./store.ts";
 import { TurnSlicer } from "./turn.ts";
 import type { WriteTxn } from "./write-txn.ts";
@@ -38,7 +38,7 @@ export interface LongBounds {
 export class LongDelete {
   readonly #store: Store;
   readonly #request: DeleteRangeRequest;
-  readonly #range: KeyRange;
+  readonly #range: KeyInterval;
   readonly #slicer: TurnSlicer;
   readonly #sliceKeys: number;
   readonly #previous: KeyValue[] = [];

@@ -21,7 +21,7 @@ import type { SlabArena } from "../lib/slab-arena.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyGroup } from "./index/packed-leaf.ts";
-import { type KeyRange, toKeyRange } from "./key-range.ts";
+import { type KeyInterval, toKeyRange } from "./key-range.ts";
 import { LongRecords } from "./long-records.ts";
 import type { RecordCache } from "./record-cache.ts";
 import type { StoreState } from "./store-state.ts";
@@ -29,7 +29,7 @@ import type { StoreState } from "./store-state.ts";
 /** A range request, translated for the index. */
 export interface RangePlan {
   readonly request: RangeRequest;
-  readonly range: KeyRange;
+  readonly range: KeyInterval;
   readonly atRevision: number;
   /** Revision for the response header. */
   readonly currentRevision: number;

@@ -33,7 +33,7 @@ import type { DamagedRecords } from "./damaged-records.ts";
 import { HeldMeta } from "./held-meta.ts";
 import { type IndexImages, saveImage } from "./image.ts";
 import type { KeyIndex } from "./index/key-index.ts";
-import type { KeyRange } from "./key-range.ts";
+import type { KeyInterval } from "./key-range.ts";
 import {
   type CompactionHash,
   hashKeyValues,
@@ -250,7 +250,7 @@ export class Store {
   }
 
   /** The keys of a range that exist now, in order, until `visit` returns false. Synchronous. */
-  visitLive(range: KeyRange, visit: (keyIndex: KeyIndex, key: string) => boolean): void {
+  visitLive(range: KeyInterval, visit: (keyIndex: KeyIndex, key: string) => boolean): void {
     const { index } = this.#state;
     if (range.isPoint) {
       const keyIndex = index.get(range.start);

@@ -16,7 +16,7 @@ import { DamagedRecordError, UnansweredError } from "./damaged-records.ts";
 import type { HeldMeta } from "./held-meta.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "./key-meta.ts";
-import type { KeyRange } from "./key-range.ts";
+import type { KeyInterval } from "./key-range.ts";
 import { planRange } from "./range.ts";
 import { readRangeSync, recordAt } from "./range-reader.ts";
 import { encodeRevision } from "./revision.ts";
@@ -109,7 +109,7 @@ export class WriteTxn {
   }
 
   /** Number of keys deleted. */
-  deleteRange(range: KeyRange): number {
+  deleteRange(range: KeyInterval): number {
     this.#owner.counts.deletes += 1;
     const before = this.changes.length;
     if (range.isPoint) {

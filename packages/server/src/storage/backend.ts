@@ -2,7 +2,7 @@
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
-import type { EngineEntry, KeyRange } from "./engine.ts";
+import type { EngineEntry, KeyBounds } from "./engine.ts";
 
 /** The position in the replicated log that a checkpoint represents. */
 export interface AppliedState {
@@ -38,11 +38,11 @@ export interface RecordWalk {
 }
 
 /** A key range within one bucket. */
-export interface BucketSpan extends KeyRange {
+export interface BucketSpan extends KeyBounds {
   readonly bucket: Bucket;
 }
 
-export interface BucketRange extends KeyRange {
+export interface BucketRange extends KeyBounds {
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
   /** A value that does not match its checksum is returned as an empty one. Not allowed for `keyValue`. */

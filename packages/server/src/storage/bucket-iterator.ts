@@ -3,7 +3,7 @@ import type { BucketIterator, BucketRange, BucketSpan, RecordWalk } from "./back
 import { EngineRecordWalk } from "./blocks/record-walk.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
-import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyRange } from "./engine.ts";
+import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";
 
 /** The engine key of a bucket's key. */
 export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
@@ -14,7 +14,7 @@ export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
 }
 
 /** The engine keys of a span. */
-export function engineRange({ bucket, gte, lt }: BucketSpan): KeyRange {
+export function engineRange({ bucket, gte, lt }: BucketSpan): KeyBounds {
   return {
     gte: gte === undefined ? Uint8Array.of(bucket) : engineKey(bucket, gte),
     lt: lt === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, lt),

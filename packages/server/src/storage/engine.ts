@@ -10,12 +10,12 @@
 import type { SlabArena } from "../lib/slab-arena.ts";
 
 /** A half-open key range. A missing bound is open. */
-export interface KeyRange {
+export interface KeyBounds {
   readonly gte?: Uint8Array | undefined;
   readonly lt?: Uint8Array | undefined;
 }
 
-export interface IterateOptions extends KeyRange {
+export interface IterateOptions extends KeyBounds {
   /** From the last key of the range to the first. */
   readonly reverse?: boolean;
   /** Values are not read; each value of the result is empty. */
@@ -146,7 +146,7 @@ export interface Engine {
   /** Moves buffered writes into tables, and removes the files that only finished reads were using. */
   flush(): Promise<void>;
   /** Drops deleted and overwritten data of a range from disk, unless a snapshot pins it. Default: all keys. */
-  compact(range?: KeyRange): Promise<void>;
+  compact(range?: KeyBounds): Promise<void>;
   /** Resolves when the snapshots that are open now have been closed. */
   snapshotsClosed?(): Promise<void>;
   /**
@@ -159,7 +159,7 @@ export interface Engine {
   /** Bytes that the entries take on disk, garbage included. */
   sizeBytes(): Promise<number>;
   /** Approximate bytes that the flushed entries of a range take on disk, garbage included. */
-  rangeBytes(range: KeyRange): Promise<number>;
+  rangeBytes(range: KeyBounds): Promise<number>;
   /** True if the engine has accumulated much metadata that it only discards when it is opened. */
   readonly needsReopen?: boolean;
   /** Reopens the engine in another directory. Reads and open views go on; writes wait. */

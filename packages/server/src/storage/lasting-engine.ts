@@ -16,7 +16,7 @@ import {
   type EngineIterator,
   type EngineSnapshot,
   type IterateOptions,
-  type KeyRange,
+  type KeyBounds,
 } from "./engine.ts";
 import type { Standing } from "./store-pointer.ts";
 
@@ -169,7 +169,7 @@ export class LastingEngine implements Engine {
     return this.#compactions.run(() => this.#reign.engine.flush());
   }
 
-  compact(range?: KeyRange): Promise<void> {
+  compact(range?: KeyBounds): Promise<void> {
     return this.#compact((engine) => engine.compact(range));
   }
 
@@ -212,7 +212,7 @@ export class LastingEngine implements Engine {
     return this.#reign.engine.sizeBytes();
   }
 
-  rangeBytes(range: KeyRange): Promise<number> {
+  rangeBytes(range: KeyBounds): Promise<number> {
     return this.#reign.engine.rangeBytes(range);
   }
 

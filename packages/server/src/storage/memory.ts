@@ -18,7 +18,7 @@ import type {
   EngineSnapshot,
   EngineTwinOpener,
   IterateOptions,
-  KeyRange,
+  KeyBounds,
 } from "./engine.ts";
 import { decodeJournal, encodeJournalBatch } from "./memory-journal.ts";
 
@@ -248,7 +248,7 @@ class MemoryEngine implements Engine {
     return this.#end;
   }
 
-  async rangeBytes(range: KeyRange): Promise<number> {
+  async rangeBytes(range: KeyBounds): Promise<number> {
     const entries = await this.iterate(range).next(Infinity);
     return entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
   }

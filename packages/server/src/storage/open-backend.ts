@@ -35,8 +35,8 @@ const ASKED_BY_KEY: readonly (readonly [Bucket, BucketRange])[] = [
   [buckets.backend, {}],
   [buckets.meta, { lt: originsPrefix }],
   // Damaged values are left to their reader, who can do without them.
-  [buckets.meta, { gte: originsPrefix, lt: prefixEnd(originsPrefix)!, keysOnly: true }],
-  [buckets.meta, { gte: prefixEnd(originsPrefix)! }],
+  [buckets.meta, { gte: originsPrefix, lt: prefixEnd(originsPrefix), keysOnly: true }],
+  [buckets.meta, { gte: prefixEnd(originsPrefix) }],
   [buckets.cluster, {}],
   [buckets.auth, {}],
 ];

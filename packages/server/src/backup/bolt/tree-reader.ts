@@ -26,7 +26,7 @@ export interface TreeReference {
   readonly offset: number;
 }
 
-interface KeyRange {
+interface SubtreeBounds {
   readonly from: Buffer | undefined;
   readonly to: Buffer | undefined;
 }
@@ -49,7 +49,7 @@ export async function* readTree(
 ): AsyncGenerator<readonly LeafElement[]> {
   const path: Position[] = [];
   let reference: TreeReference | undefined = root;
-  let range: KeyRange = { from: undefined, to: undefined };
+  let range: SubtreeBounds = { from: undefined, to: undefined };
   let batch: LeafElement[] = [];
   while (reference !== undefined) {
     let page = pages.readHeld(reference.page, reference.offset, visitor);
@@ -70,7 +70,7 @@ export async function* readTree(
   if (batch.length > 0) yield batch;
 }
 
-function descend(path: Position[], page: Page, range: KeyRange): void {
+function descend(path: Position[], page: Page, range: SubtreeBounds): void {
   // A copy, because the memory of the page is used again before its last child is read.
   const children = decodeBranch({ ...page, bytes: Buffer.from(page.bytes) });
   assertInRange(page, children, range);
@@ -79,7 +79,7 @@ function descend(path: Position[], page: Page, range: KeyRange): void {
 }
 
 /** Moves on to the next child not walked yet. */
-function nextChild(path: Position[]): [TreeReference | undefined, KeyRange] {
+function nextChild(path: Position[]): [TreeReference | undefined, SubtreeBounds] {
   for (let top = path.at(-1); top !== undefined; path.pop(), top = path.at(-1)) {
     const child = top.children[top.next++];
     if (child !== undefined) {
@@ -94,7 +94,7 @@ function nextChild(path: Position[]): [TreeReference | undefined, KeyRange] {
 function assertInRange(
   page: Page,
   elements: readonly { key: Uint8Array }[],
-  range: KeyRange,
+  range: SubtreeBounds,
 ): void {
   const first = elements[0]?.key;
   const last = elements.at(-1)?.key;

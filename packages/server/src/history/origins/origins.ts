@@ -68,7 +68,7 @@ export class Origins {
   /** To be called before anything is written to the backend. */
   static async load(backend: Backend): Promise<Origins> {
     const firsts: number[] = [];
-    const range = { gte: PREFIX, lt: prefixEnd(PREFIX)!, keysOnly: true };
+    const range = { gte: PREFIX, lt: prefixEnd(PREFIX), keysOnly: true };
     const iterator = backend.iterate(buckets.meta, range);
     try {
       for (;;) {

@@ -31,7 +31,7 @@ import type {
   EngineOpener,
   EngineSnapshot,
   IterateOptions,
-  KeyRange,
+  KeyBounds,
 } from "../engine.ts";
 import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
@@ -335,7 +335,7 @@ class ClassicLevelEngine implements Engine {
     await this.#followManifest();
   }
 
-  async compact({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange = {}): Promise<void> {
+  async compact({ gte = FIRST_KEY, lt = LAST_KEY }: KeyBounds = {}): Promise<void> {
     await this.flush();
     await this.#writes.run(async () => {
       await this.#write(await compactionMarkers(this, this.#manifest.tables.values(), { gte, lt }));
@@ -393,7 +393,7 @@ class ClassicLevelEngine implements Engine {
     return this.#size.measure(names);
   }
 
-  async rangeBytes({ gte = FIRST_KEY, lt = LAST_KEY }: KeyRange): Promise<number> {
+  async rangeBytes({ gte = FIRST_KEY, lt = LAST_KEY }: KeyBounds): Promise<number> {
     try {
       return await this.#db.approximateSize(gte, lt);
     } catch (error) {

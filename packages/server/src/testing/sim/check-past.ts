@@ -5,7 +5,7 @@ import { purgeOf, purgesOf } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
-import { type KeyRange, toKeyRange } from "../../mvcc/key-range.ts";
+import { type KeyInterval, toKeyRange } from "../../mvcc/key-range.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { Shadow } from "./shadow.ts";
 
@@ -19,7 +19,7 @@ export async function checkPast(name: string, api: MemberPort, shadow: Shadow): 
   const step = Math.ceil(store.currentRevision / SAMPLES);
   for (let revision = reach!.revision || 1; revision <= store.currentRevision; revision += step) {
     const found: KeyValue[] = [];
-    const unknown: KeyRange[] = [];
+    const unknown: KeyInterval[] = [];
     const request = { ...ALL_KEYS, revision };
     for await (const part of api.history.rangeAt(RangeAtRequest.create(request))) {
       found.push(...part.kvs);
