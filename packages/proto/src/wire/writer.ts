@@ -10,6 +10,7 @@
  * possible, so the output equals Go's byte for byte.
  */
 import { highHalf, lowHalf, splitBigint } from "./long-bits.ts";
+import { varintLength, writeVarint } from "./varint.ts";
 
 const TWO_POW_32 = 4294967296;
 const TWO_POW_63 = 2 ** 63;
@@ -22,7 +23,7 @@ const SLAB_REST_MIN = 512;
 /** Up to this size, a loop is faster than a call that copies. */
 const LOOP_COPY_BYTES_MAX = 64;
 const SHORT_STRING_LENGTH_MAX = 32;
-const VARINT_BYTES_MAX = 10;
+const VARINT64_BYTES_MAX = 10;
 
 export class BinaryWriter {
   /** Position of the next byte. The difference between two positions is the number of bytes written. */
@@ -87,7 +88,7 @@ export class BinaryWriter {
 
   /** A field's number and wire type, and every other unsigned 32-bit varint. */
   uint32(value: number): void {
-    this.reserve(VARINT_BYTES_MAX);
+    this.reserve(VARINT64_BYTES_MAX);
     this.#uint32(value);
   }
 
@@ -102,7 +103,7 @@ export class BinaryWriter {
 
   /** An int64 from a number. A value outside its range becomes the nearest one within it. */
   int64Number(value: number): void {
-    this.reserve(VARINT_BYTES_MAX);
+    this.reserve(VARINT64_BYTES_MAX);
     if (value >= 0 && value < TWO_POW_32) {
       this.#uint32(value);
     } else if (value >= TWO_POW_63) {
@@ -116,7 +117,7 @@ export class BinaryWriter {
 
   /** A uint64 from a non-negative number. A value that is too large becomes the largest uint64. */
   uint64Number(value: number): void {
-    this.reserve(VARINT_BYTES_MAX);
+    this.reserve(VARINT64_BYTES_MAX);
     if (value >= 0 && value < TWO_POW_32) {
       this.#uint32(value);
     } else if (value >= TWO_POW_64) {
@@ -128,7 +129,7 @@ export class BinaryWriter {
 
   /** int64 and uint64: modulo 2^64. */
   bigint(value: bigint): void {
-    this.reserve(VARINT_BYTES_MAX);
+    this.reserve(VARINT64_BYTES_MAX);
     splitBigint(value);
     this.#halves(lowHalf(), highHalf());
   }
@@ -136,7 +137,7 @@ export class BinaryWriter {
   /** Length and content. */
   bytes(value: Uint8Array): void {
     const length = value.length;
-    this.reserve(length + VARINT_BYTES_MAX);
+    this.reserve(length + VARINT64_BYTES_MAX);
     this.#uint32(length);
     if (length <= LOOP_COPY_BYTES_MAX) {
       for (let i = 0; i < length; i++) {
@@ -158,7 +159,7 @@ export class BinaryWriter {
   /** Length and UTF-8. */
   string(value: string): void {
     const length = value.length;
-    this.reserve(length * 3 + VARINT_BYTES_MAX);
+    this.reserve(length * 3 + VARINT64_BYTES_MAX);
     if (length <= SHORT_STRING_LENGTH_MAX && this.#shortAscii(value)) return;
     const mark = this.fork(length);
     this.pos += this.#buffer.write(value, this.pos, "utf8");
@@ -167,9 +168,9 @@ export class BinaryWriter {
 
   /** Begins a part that follows its length, probably of `expectedBytes`. Returns a mark for `join`. */
   fork(expectedBytes: number): number {
-    this.reserve(VARINT_BYTES_MAX);
+    this.reserve(VARINT64_BYTES_MAX);
     const mark = this.pos;
-    const room = lengthBytes(expectedBytes);
+    const room = varintLength(expectedBytes);
     this.#buffer[mark] = room;
     this.pos = mark + room;
     return mark;
@@ -179,7 +180,7 @@ export class BinaryWriter {
     const room = this.#buffer[mark] as number;
     const start = mark + room;
     const length = this.pos - start;
-    const needed = lengthBytes(length);
+    const needed = varintLength(length);
     if (needed !== room) {
       this.reserve(needed);
       this.#buffer.copyWithin(mark + needed, start, this.pos);
@@ -203,12 +204,7 @@ export class BinaryWriter {
   }
 
   #uint32(value: number): void {
-    let rest = value >>> 0;
-    while (rest > 127) {
-      this.#buffer[this.pos++] = (rest & 127) | 128;
-      rest >>>= 7;
-    }
-    this.#buffer[this.pos++] = rest;
+    this.pos = writeVarint(this.#buffer, this.pos, value >>> 0);
   }
 
   #halves(low: number, high: number): void {
@@ -242,13 +238,6 @@ export class BinaryWriter {
     if (larger.length <= SCRATCH_BYTES_MAX) this.#scratch = larger;
     return larger;
   }
-}
-
-function lengthBytes(length: number): number {
-  if (length < 1 << 7) return 1;
-  if (length < 1 << 14) return 2;
-  if (length < 1 << 21) return 3;
-  return length < 1 << 28 ? 4 : 5;
 }
 
 const shared = new BinaryWriter();

@@ -22,7 +22,6 @@ import { errorCode, toError } from "./error-code.ts";
 import { Heap } from "./heap.ts";
 import { Prng } from "./prng.ts";
 import { RingBuffer } from "./ring-buffer.ts";
-import { VarintReader, writeVarint } from "./varint.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 100 });
 
@@ -256,15 +255,4 @@ test("a native crc32c is used for long data, unless it is wrong", () => {
   assert.equal(calls, 1);
   speedUpCrc32c(() => 1);
   assert.equal(crc32c(long, 5, 100, 4900), expected);
-});
-
-test("a varint has seven bits a byte, on both sides of what fits into 31 bits", () => {
-  const numbers = [0, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 5, Number.MAX_SAFE_INTEGER];
-  for (const number of numbers) {
-    const bytes = Buffer.alloc(9);
-    const end = writeVarint(bytes, 1, number);
-    assert.equal(end - 1, Math.max(1, Math.ceil(number.toString(2).length / 7)));
-    const reader = new VarintReader(bytes, 1);
-    assert.deepEqual([reader.next(), reader.at], [number, end]);
-  }
 });

@@ -2,7 +2,7 @@
  * One change of one key, shared by all watchers. It is kept in memory for watchers that lag, so it holds only
  * the stored records; the wire form is encoded for each response.
  */
-import { Event, Event_EventType, KeyValue } from "@kvorum/proto";
+import { Event, Event_EventType, KeyValue, varintLength, writeVarint } from "@kvorum/proto";
 import { keyToBytes } from "../lib/bytes.ts";
 import type { DamagedRecordError } from "./damaged-records.ts";
 
@@ -105,7 +105,7 @@ const PREV_KV_TAG = 0x1a;
 
 /** Bytes of a protobuf field with a one-byte tag and `length` bytes of content. */
 export function lengthDelimitedBytes(length: number): number {
-  return 1 + varintBytes(length) + length;
+  return 1 + varintLength(length) + length;
 }
 
 /** Writes a length-delimited protobuf field; returns the position after it. */
@@ -116,26 +116,7 @@ export function writeLengthDelimited(
   content: Uint8Array,
 ): number {
   bytes[start] = tag;
-  const at = writeVarint32(bytes, start + 1, content.length);
+  const at = writeVarint(bytes, start + 1, content.length);
   bytes.set(content, at);
   return at + content.length;
-}
-
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let rest = value; rest > 127; rest >>>= 7) {
-    bytes++;
-  }
-  return bytes;
-}
-
-function writeVarint32(bytes: Uint8Array, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  while (rest > 127) {
-    bytes[at++] = (rest & 127) | 128;
-    rest >>>= 7;
-  }
-  bytes[at++] = rest;
-  return at;
 }

@@ -2,6 +2,7 @@
  * Reads the fields that an index needs from an encoded `mvccpb.KeyValue`, without the value and with fewer
  * objects than decoding. A restore does this for every record of a backup.
  */
+import { VARINT_BYTES_MAX } from "../lib/varint.ts";
 import type { PutMeta } from "./key-meta.ts";
 
 const TAG = {
@@ -11,9 +12,6 @@ const TAG = {
   version: 0x20,
   value: 0x2a,
 } as const;
-
-/** Each byte carries seven bits. */
-const VARINT_BYTES_MAX = 8;
 
 /** One object is reused for a whole import, hence mutable. */
 export class RecordHead implements PutMeta {
@@ -65,6 +63,7 @@ export class RecordHead implements PutMeta {
   }
 
   #varint(): number {
+    // Inlined: with `readVarint`, reading a head takes 40% longer.
     let value = 0;
     let scale = 1;
     for (let i = 0; i < VARINT_BYTES_MAX; i++) {

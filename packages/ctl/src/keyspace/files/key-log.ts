@@ -1,4 +1,5 @@
 /** Keys in the order of their arrival, each stored without the start that it shares with the previous one. */
+import { VarintReader, writeVarint } from "@kvorum/proto";
 
 /** Every group starts with a whole key, so that it can be decoded alone. */
 const GROUP_KEYS = 16;
@@ -33,7 +34,7 @@ export class KeyLog {
       this.#groupPages.push(index);
       this.#groupOffsets.push(start);
     }
-    const at = writeLength(page, writeLength(page, start, shared), rest.length);
+    const at = writeVarint(page, writeVarint(page, start, shared), rest.length);
     page.set(rest, at);
     this.#pageLengths[index] = at + rest.length;
     this.length++;
@@ -49,22 +50,18 @@ export class KeyLog {
   at(position: number): Buffer {
     const group = Math.floor(position / GROUP_KEYS);
     let index = this.#groupPages[group]!;
-    let at = this.#groupOffsets[group]!;
-    const readLength = (page: Buffer): number => {
-      let length = 0;
-      for (let shift = 0; ; shift += 7) {
-        const byte = page[at++]!;
-        length |= (byte & 0x7f) << shift;
-        if (byte < 0x80) return length;
-      }
-    };
+    const reader = new VarintReader(this.#pages[index]!, this.#groupOffsets[group]);
     let length = 0;
     for (let i = group * GROUP_KEYS; i <= position; i++) {
-      if (at === this.#pageLengths[index]) [index, at] = [index + 1, 0];
-      const page = this.#pages[index]!;
-      length = readLength(page);
-      const end = readLength(page) + at;
-      while (at < end) this.#decoded[length++] = page[at++]!;
+      if (reader.at === this.#pageLengths[index]) {
+        reader.bytes = this.#pages[++index]!;
+        reader.at = 0;
+      }
+      length = reader.next();
+      const end = reader.next() + reader.at;
+      const page = reader.bytes;
+      for (let at = reader.at; at < end; at++) this.#decoded[length++] = page[at]!;
+      reader.at = end;
     }
     return this.#decoded.subarray(0, length);
   }
@@ -77,12 +74,4 @@ export class KeyLog {
     this.#pageLengths.push(0);
     return this.#pages.push(page) - 1;
   }
-}
-
-/** Writes seven bits in each byte, and returns the offset after them. */
-function writeLength(page: Buffer, offset: number, length: number): number {
-  let [at, rest] = [offset, length];
-  for (; rest >= 0x80; rest >>>= 7) page[at++] = (rest & 0x7f) | 0x80;
-  page[at] = rest;
-  return at + 1;
 }

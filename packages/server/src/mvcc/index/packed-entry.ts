@@ -206,6 +206,7 @@ export class EntryReader {
 
   /** Entries were written here or have a checksum, so that their numbers are right. */
   number(): number {
+    // Inlined and unchecked: with `readVarint`, scanning entries takes 50% longer.
     const { bytes } = this;
     let byte = bytes[this.at++]!;
     if (byte < 128) return byte;

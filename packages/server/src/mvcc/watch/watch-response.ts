@@ -3,7 +3,7 @@
  * watchers that get the same events one after the other share both. Watchers of different streams often have
  * the same id too, and then share the whole response.
  */
-import { type Event, ResponseHeader, type WatchResponse } from "@kvorum/proto";
+import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
 import type { Change } from "../change.ts";
 
 /** The parts of a header that are the member's own. */
@@ -177,17 +177,6 @@ function writePart(bytes: Uint8Array, start: number, tag: number, content: Uint8
   const at = writeVarint(bytes, start + 1, content.length);
   bytes.set(content, at);
   return at + content.length;
-}
-
-function writeVarint(bytes: Uint8Array, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  while (rest > 127) {
-    bytes[at++] = (rest % 128) | 128;
-    rest = Math.floor(rest / 128);
-  }
-  bytes[at++] = rest;
-  return at;
 }
 
 function writeInt64(bytes: Uint8Array, start: number, value: number): number {

@@ -1,6 +1,5 @@
+import { readVarint, VARINT_BYTES_MAX, varintEnd } from "../../lib/varint.ts";
 import { CodecError } from "./codec-error.ts";
-
-const VARINT_BYTES_MAX = 8;
 
 /**
  * Reads what ByteWriter wrote. Every read is checked against the end of the bytes; anything wrong
@@ -38,14 +37,10 @@ export class ByteReader {
   }
 
   varint(): number {
-    let value = 0;
-    let factor = 1;
-    for (let i = 0; i < VARINT_BYTES_MAX; i++) {
-      const byte = this.u8();
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return this.#safe(value);
-      factor *= 0x80;
-    }
+    const value = readVarint(this.#bytes, this.#at);
+    this.#at = varintEnd();
+    if (value >= 0) return this.#safe(value);
+    if (this.remaining < 0) throw new CodecError("1 bytes needed, 0 remain");
     throw new CodecError(`varint is longer than ${VARINT_BYTES_MAX} bytes`);
   }
 

@@ -1,7 +1,7 @@
 import { fail } from "../../lib/assert.ts";
+import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 
 const INITIAL_BYTES = 256;
-const VARINT_BYTES_MAX = 8;
 
 /**
  * An append-only byte buffer that doubles as it fills. Numbers are little-endian base-128 varints
@@ -40,20 +40,7 @@ export class ByteWriter {
       fail(`varint(${value}) is not an unsigned safe integer`);
     }
     this.#reserve(VARINT_BYTES_MAX);
-    const buffer = this.#buffer;
-    let at = this.#length;
-    let rest = value;
-    // Bit operations work on 32 bits only; what lies above goes by division.
-    while (rest > 0x7fff_ffff) {
-      buffer[at++] = (rest % 0x80) | 0x80;
-      rest = Math.floor(rest / 0x80);
-    }
-    while (rest > 0x7f) {
-      buffer[at++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    buffer[at++] = rest;
-    this.#length = at;
+    this.#length = writeVarint(this.#buffer, this.#length, value);
   }
 
   u64(value: bigint): void {

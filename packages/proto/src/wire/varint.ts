@@ -1,0 +1,90 @@
+/** Unsigned varints (LEB128) for safe integers: seven bits per byte, least significant first. */
+
+/** Enough for any number below 2^56. */
+export const VARINT_BYTES_MAX = 8;
+
+const INT_MAX = 0x7fff_ffff;
+
+/** The encoded length of a value below 2^32. */
+export function varintLength(value: number): number {
+  if (value < 1 << 7) return 1;
+  if (value < 1 << 14) return 2;
+  if (value < 1 << 21) return 3;
+  return value < 1 << 28 ? 4 : 5;
+}
+
+/** Writes `value` at `start` and returns the offset after it. The caller ensures that it fits. */
+export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
+  if (value < 128) {
+    bytes[start] = value;
+    return start + 1;
+  }
+  if (value > INT_MAX) return writeLarge(bytes, start, value);
+  let at = start;
+  let rest = value | 0;
+  for (; rest >= 128; rest >>= 7) {
+    bytes[at++] = (rest & 127) | 128;
+  }
+  bytes[at++] = rest;
+  return at;
+}
+
+/** Shifts work on 32 bits only. A separate function keeps floating-point arithmetic off the common path. */
+function writeLarge(bytes: Uint8Array, start: number, value: number): number {
+  let at = start;
+  let rest = value;
+  while (rest > INT_MAX) {
+    bytes[at++] = (rest % 128) | 128;
+    rest = Math.floor(rest / 128);
+  }
+  return writeVarint(bytes, at, rest);
+}
+
+/** The second result of `readVarint`, stored here so that a read allocates nothing. */
+const lastRead = { end: 0 };
+
+/** Reads the varint at `start`. Returns -1 if it is truncated or longer than `VARINT_BYTES_MAX`. */
+export function readVarint(bytes: Uint8Array, start: number): number {
+  let at = start;
+  let value = 0;
+  for (let scale = 1; at - start < VARINT_BYTES_MAX; scale *= 128) {
+    const byte = bytes[at++];
+    if (byte === undefined) break;
+    value += (byte & 127) * scale;
+    if (byte < 128) {
+      lastRead.end = at;
+      return value;
+    }
+  }
+  lastRead.end = at;
+  return -1;
+}
+
+/** The offset after the varint that `readVarint` read last. Exceeds the length if it was truncated. */
+export function varintEnd(): number {
+  return lastRead.end;
+}
+
+/** Reads consecutive varints. */
+export class VarintReader {
+  bytes: Uint8Array;
+  /** Position of the next byte; callers may change it. */
+  at = 0;
+
+  constructor(bytes: Uint8Array, at: number = 0) {
+    this.bytes = bytes;
+    this.at = at;
+  }
+
+  /** Returns -1 if the varint is truncated or too long. */
+  next(): number {
+    const first = this.bytes[this.at];
+    if (first !== undefined && first < 128) {
+      this.at++;
+      return first;
+    }
+    const value = readVarint(this.bytes, this.at);
+    this.at = lastRead.end;
+    return value;
+  }
+}
