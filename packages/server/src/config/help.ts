@@ -3,7 +3,7 @@ import type { FlagDefinition, FlagSupport } from "./flags/definition.ts";
 import { FLAG_SECTIONS } from "./flags/flags.ts";
 
 export interface VersionFacts {
-  /** The etcd release whose behaviour this server follows. Scripts parse this line. */
+  /** The etcd release whose behavior this server follows. Scripts parse this line. */
   readonly etcd: string;
   readonly kvorum: string;
   readonly node: string;
@@ -20,12 +20,19 @@ export const USAGE = `Usage:
     Show the version.
 
   kvorum -h | --help
-    Show every flag.
+    Show all flags.
 
   kvorum --config-file FILE
-    Start with the settings of a YAML or JSON file. Other flags and ETCD_ variables are then
-    ignored. A duration without a unit is in nanoseconds there, except heartbeat-interval
-    and election-timeout, which are milliseconds.
+    Load the configuration from a YAML or JSON file. Other flags and ETCD_ variables are
+    ignored. In the file, a duration without a unit is in nanoseconds, except for
+    heartbeat-interval and election-timeout, which are in milliseconds.
+
+  kvorum dev [flags]
+    Start a local cluster for development. See kvorum dev --help.
+
+  kvorum gateway start [flags]
+    Start a TCP proxy that forwards client connections to the members of a cluster.
+    See kvorum gateway start --help.
 
   Sizes may have a unit (4GiB, 500MB), and durations may have days and weeks (7d, 1d12h, 2w).
 `;
@@ -42,8 +49,8 @@ export function explain(flag: FlagDefinition): string {
 }
 
 function describe(flag: FlagDefinition): string {
-  const shown = flag.shownDefault ?? flag.default;
-  return `  --${flag.name} '${shown}'\n    ${explain(flag).replaceAll("\n", "\n    ")}\n`;
+  const value = flag.shownDefault ?? flag.default;
+  return `  --${flag.name} '${value}'\n    ${explain(flag).replaceAll("\n", "\n    ")}\n`;
 }
 
 /** The list of all flags. */
