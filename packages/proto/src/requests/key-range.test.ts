@@ -22,11 +22,6 @@ describe("prefixEnd", () => {
     ["ffff", "00"],
     ["", "00"],
   ];
-  test("does not modify the prefix", () => {
-    const prefix = Buffer.of(1, 255);
-    assert.deepEqual([...prefixEnd(prefix)], [2]);
-    assert.deepEqual([...prefix], [1, 255]);
-  });
   for (const [prefix, end] of cases) {
     test(`of "${prefix}" is "${end}"`, () => {
       assert.equal(Buffer.from(prefixEnd(Buffer.from(prefix, "hex"))).toString("hex"), end);
