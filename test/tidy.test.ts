@@ -127,25 +127,6 @@ test("packages meet at their public entries, and only downwards", () => {
   assert.deepEqual(wrong, []);
 });
 
-test("the callers in log lines are files that exist", () => {
-  const wrong: string[] = [];
-  let count = 0;
-  for (const file of filesBelow(source("server"), /\.ts$/).filter((one) => !isTesting(one))) {
-    for (const [, caller = ""] of codeOf(file).matchAll(/\bwithCaller\(\s*([^)]*?),?\s*\)/g)) {
-      if (caller.startsWith("caller:")) continue;
-      count++;
-      const path = /^"([\w./-]+\.ts):1"$/.exec(caller)?.[1];
-      if (path !== undefined && existsSync(join(source("server"), path))) continue;
-      wrong.push(
-        `${named(file)}: withCaller(${caller}) names no file below packages/server/src; ` +
-          'write it as "folder/file.ts:1"',
-      );
-    }
-  }
-  assert.ok(count > 0, "no withCaller(…) found");
-  assert.deepEqual(wrong, []);
-});
-
 interface Ban {
   readonly pattern: RegExp;
   readonly message: string;

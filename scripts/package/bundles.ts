@@ -1,5 +1,7 @@
 /** Bundles the libraries of the package into few files. `programs.ts` bundles the programs. */
+import { writeFileSync } from "node:fs";
 import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
+import { writeLineTable } from "./line-tables.ts";
 
 /**
  * Native libraries are installed, not bundled. ink imports its devtools only while ink itself is developed.
@@ -23,14 +25,22 @@ export function common(root: string): BuildOptions & { metafile: true } {
   };
 }
 
+/** Source maps are only the input of line tables, and are not written. */
+export const WITH_SOURCE_MAP = {
+  sourcemap: "external",
+  sourcesContent: false,
+  write: false,
+} as const;
+
 /** Libraries in CommonJS call `require` for Node's own modules. */
 const REQUIRE =
   'import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url);';
 
 /** The daemon's threads, the library, and parts of the command line that few commands need. */
 export async function buildModules(root: string, target: string): Promise<string[]> {
-  const { metafile } = await bundle({
+  const { metafile, outputFiles } = await bundle({
     ...common(root),
+    ...WITH_SOURCE_MAP,
     format: "esm",
     splitting: true,
     banner: { js: REQUIRE },
@@ -45,6 +55,10 @@ export async function buildModules(root: string, target: string): Promise<string
     },
     outdir: target,
   });
+  for (const output of outputFiles.filter(({ path }) => path.endsWith(".js"))) {
+    writeFileSync(output.path, output.contents);
+    writeLineTable(output.path, output, outputFiles);
+  }
   return inputsOf(metafile);
 }
 

@@ -6,7 +6,8 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { common, inputsOf } from "./bundles.ts";
+import { common, inputsOf, WITH_SOURCE_MAP } from "./bundles.ts";
+import { type Layout, writeLineTable } from "./line-tables.ts";
 
 /** Few members need these libraries, which are half of the daemon's code. Most would keep them in memory for nothing. */
 const RARE = [
@@ -32,11 +33,14 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   } satisfies BuildOptions;
   const daemon = await bundle({
     ...options,
+    ...WITH_SOURCE_MAP,
     entryPoints: { kvorum: "packages/server/src/main.ts" },
     outdir: target,
     plugins: [rarely],
   });
-  writeProgram(join(target, "kvorum.cjs"), daemon.outputFiles[0]!.text);
+  const file = join(target, "kvorum.cjs");
+  const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
+  writeLineTable(file, code, daemon.outputFiles, writeProgram(file, code.text));
   const libraries = await bundle({
     ...options,
     stdin: {
@@ -70,11 +74,13 @@ export async function buildCommandLine(root: string, target: string): Promise<st
  * V8 checks only the length of a source against its cached code, so the code is stored under a hash. The launcher reads
  * it as latin1, and esbuild escapes no characters of regular expressions.
  */
-function writeProgram(file: string, text: string): void {
-  const ascii = text.replaceAll(/[^\0-\x7f]/g, escaped);
+function writeProgram(file: string, text: string): Layout {
+  const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escaped);
+  const ascii = escape(text);
   const content = createHash("sha256").update(ascii).digest("hex").slice(0, 16);
-  const program = `(function(require,importBeside,moduleUrl){${ascii}\n})`;
-  writeFileSync(file, `// ${content}\n${program}`);
+  const head = `// ${content}\n(function(require,importBeside,moduleUrl){`;
+  writeFileSync(file, `${head}${ascii}\n})`);
+  return { start: head.length, escape };
 }
 
 function escaped(unit: string): string {

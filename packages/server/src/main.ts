@@ -22,7 +22,7 @@ import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
 
 function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
-  for (const { level, msg, fields } of notices) env.log[level](msg, fields);
+  for (const { level, msg, fields, site } of notices) env.log[level](msg, fields, site);
 }
 
 /** The log message for a failed start. It is the same as in etcd, because scripts search for it. */

@@ -4,6 +4,7 @@
  * nanoseconds, and `null` keeps the default.
  */
 import { ValueError } from "../lib/value-error.ts";
+import { captureCallSite } from "../lib/call-site.ts";
 import { readFileValue } from "./file-values.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
@@ -183,7 +184,7 @@ class Application {
   }
 
   #warn(msg: string, fields: ConfigNotice["fields"]): void {
-    this.notices.push({ level: "warn", msg, fields });
+    this.notices.push({ level: "warn", msg, fields, site: captureCallSite(1) });
   }
 
   #refusal(key: string, line: number, reason: string): ValueError {

@@ -1,4 +1,5 @@
 /** Settings from `ETCD_…` variables. */
+import { captureCallSite } from "../lib/call-site.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
@@ -61,6 +62,7 @@ export function applyEnvironment(
     setFrom(flags, name, variable, value);
     notices.push({
       level: "info",
+      site: captureCallSite(),
       msg: "recognized and used environment variable",
       fields: { "variable-name": variable, "variable-value": shown(variable, value) },
     });
@@ -76,6 +78,11 @@ function unrecognized(environment: Environment, known: ReadonlySet<string>): Con
       const variable = `${name}=${shown(name, environment[name] ?? "")}`;
       const nearest = nearestName(name, [...known]);
       const fields = { "environment-variable": variable, ...(nearest && { nearest }) };
-      return { level: "warn", msg: "unrecognized environment variable", fields };
+      return {
+        level: "warn",
+        site: captureCallSite(),
+        msg: "unrecognized environment variable",
+        fields,
+      };
     });
 }

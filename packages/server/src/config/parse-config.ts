@@ -2,6 +2,7 @@
  * Turns the command line, environment variables and an optional file into a `Config`, or into texts to
  * print instead. Pure: it reads only through `ConfigInput`, and neither writes nor logs.
  */
+import { captureCallSite } from "../lib/call-site.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
 import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
@@ -65,12 +66,18 @@ function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly s
 }
 
 function running(input: ConfigInput): ConfigNotice {
-  return { level: "info", msg: "Running: ", fields: { args: ["kvorum", ...input.argv] } };
+  return {
+    level: "info",
+    site: captureCallSite(),
+    msg: "Running: ",
+    fields: { args: ["kvorum", ...input.argv] },
+  };
 }
 
 function failed(input: ConfigInput, reason: string, before: readonly ConfigNotice[] = []): Exit {
   const notice: ConfigNotice = {
     level: "warn",
+    site: captureCallSite(),
     msg: "failed to verify flags",
     fields: { error: reason },
   };
@@ -111,6 +118,7 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
   const file = { path, text: decodeFile(path, readConfigFile(path, input)) };
   const loaded: ConfigNotice = {
     level: "info",
+    site: captureCallSite(),
     msg:
       "loaded server configuration, other configuration command line flags and " +
       "environment variables will be ignored if provided",
@@ -133,13 +141,15 @@ function refusal(error: unknown, input: ConfigInput, before: readonly ConfigNoti
   if (error instanceof FileUrlError) return exit(1, { stderr: `${error.message}\n` });
   if (error instanceof ShadowedVariableError) {
     const fields = { "environment-variable": error.variable };
-    return exit(1, { notices: [{ level: "fatal", msg: error.message, fields }] });
+    return exit(1, {
+      notices: [{ level: "fatal", site: captureCallSite(), msg: error.message, fields }],
+    });
   }
   throw error;
 }
 
 function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields };
+  return { level: "warn", msg, fields, site: captureCallSite(1) };
 }
 
 function flagAdvice(flags: FlagSet): ConfigNotice[] {
@@ -166,6 +176,7 @@ function raisedTimeouts(config: Config, flags: FlagSet): ConfigNotice[] {
     .filter(([name, ms]) => flags.get(name, "duration") !== ms)
     .map(([name, ms]) => ({
       level: "info",
+      site: captureCallSite(),
       msg: `${name} increased to minimum value: ${formatGoDuration(ms)}`,
       fields: {},
     }));

@@ -1,6 +1,7 @@
 /** Checks that certificates, authorities and URLs go together. */
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
+import { captureCallSite } from "../lib/call-site.ts";
 import { clientSideUrls, type Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { ConfigNotice } from "./notice.ts";
@@ -102,7 +103,7 @@ export function checkTls(config: Config): void {
 }
 
 function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
-  return { level: "warn", msg, fields };
+  return { level: "warn", msg, fields, site: captureCallSite(1) };
 }
 
 function sideAdvice(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[] {

@@ -52,7 +52,7 @@ export async function createClientService(
   const own = createApi({
     member: MemberApi.forClients(member),
     clock: env.clock,
-    log: env.log.withCaller("api/api.ts:1"),
+    log: env.log,
     slowRequestMs: config.warningUnaryRequestMs,
     onBroken,
     about,
@@ -78,7 +78,7 @@ export async function createClientService(
         ...aboutMetrics(about()),
       ]),
     documents: debugging.documents,
-    log: env.log.withCaller("http/client-http.ts:1"),
+    log: env.log,
   };
   const owners: PathOwner[] = [];
   if (config.enableGateway) owners.push(createGateway(member, api, options));

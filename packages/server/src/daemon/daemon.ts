@@ -192,7 +192,7 @@ export class Daemon {
   #connect(own: Identity, host: PeerHost, requestMs: number): Transport {
     const { config, env } = this.#options;
     const identity = { ...own, originId: () => host.originId };
-    const log = env.log.withCaller("peer/transport.ts:1");
+    const { log } = env;
     const transport = new PeerTransport({
       dialer: this.#dialer,
       env: { clock: env.clock, log },

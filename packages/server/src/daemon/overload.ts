@@ -56,7 +56,7 @@ export class Overload {
   readonly #limits: Record<Port, ConnectionLimit>;
 
   constructor({ clock, log }: Env) {
-    this.#rejections = new Rejections(clock, log.withCaller("rpc/rejections.ts:1"));
+    this.#rejections = new Rejections(clock, log);
     const onRejection = this.#rejections.add;
     this.onRejection = onRejection;
     this.reads = new ReadAdmission({

@@ -11,17 +11,16 @@ function lines(hasColors: boolean): string[] {
     level: "info",
     format: "console",
     write: (line) => void written.push(readableLine(line, { name: "m2", place: 1 }, hasColors)),
-    caller: "raft/raft.ts:1",
   });
   log.info("became leader", { term: 2 });
   log.warn("slow disk");
-  return written;
+  return written.map((line) => line.replace(/\.ts:\d+/, ".ts:N"));
 }
 
 test("a line begins with the member and the time of day, and ends with the caller", () => {
   assert.deepEqual(lines(false), [
-    'm2 00:00:01.500 info  became leader  {"term": 2}  raft/raft.ts\n',
-    "m2 00:00:01.500 warn  slow disk  raft/raft.ts\n",
+    'm2 00:00:01.500 info  became leader  {"term": 2}  embed/readable-log.test.ts:N\n',
+    "m2 00:00:01.500 warn  slow disk  embed/readable-log.test.ts:N\n",
   ]);
 });
 

@@ -29,7 +29,7 @@ export function readableLine(
     /^\S+T(\S+?)\d{3}Z\t(\w+)\t([^\t]*)\t([\s\S]*)\n$/.exec(line) ?? [];
   if (time === undefined) return `${member} ${line}`;
   const [message = "", ...fields] = rest.split("\t");
-  const source = paint(DIM, caller.replace(/:1$/, ""));
+  const source = paint(DIM, caller);
   const text = [paint(LEVEL_COLORS[level], `${level.padEnd(5)} ${message}`), ...fields].join("  ");
   return `${member} ${paint(DIM, time)} ${text}  ${source}\n`;
 }

@@ -5,6 +5,7 @@
  * the standard streams. A simulator replaces every member of `Env` by a deterministic twin and owns
  * time itself, so a whole cluster can run from one seed.
  */
+import type { CallSite } from "../lib/call-site.ts";
 import type { FileSystem } from "./file-system.ts";
 
 /** A pending call made by `Clock.setTimer`. */
@@ -47,15 +48,14 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * process is up to the caller.
  */
 export interface Log {
-  debug(msg: string, fields?: LogFields): void;
-  info(msg: string, fields?: LogFields): void;
-  warn(msg: string, fields?: LogFields): void;
-  error(msg: string, fields?: LogFields): void;
-  fatal(msg: string, fields?: LogFields): void;
+  // `caller` is the line of the call. A wrapper passes `captureCallSite(1)` as `site` to report its own caller.
+  debug(msg: string, fields?: LogFields, site?: CallSite): void;
+  info(msg: string, fields?: LogFields, site?: CallSite): void;
+  warn(msg: string, fields?: LogFields, site?: CallSite): void;
+  error(msg: string, fields?: LogFields, site?: CallSite): void;
+  fatal(msg: string, fields?: LogFields, site?: CallSite): void;
   /** Whether a line of this level would be written; guards fields that are costly to build. */
   enabled(level: LogLevel): boolean;
-  /** The same log under another `caller`: a file below `src`, for example `member/apply/apply.ts:1`. */
-  withCaller(caller: string): Log;
 }
 
 export interface Env {

@@ -1,7 +1,9 @@
 /**
- * Formats lines in the two forms that etcd's logger writes: JSON with `level`, `ts`, `caller`, `msg` and then
- * the fields, or time, level, caller and message between tabs, followed by the fields as JSON with spaces.
+ * Writes etcd's two log formats. `json`: an object with `level`, `ts`, `caller`, `msg` and then the fields.
+ * `console`: time, level, caller and message separated by tabs, followed by the fields as JSON with spaces.
  */
+import { type CallSite, captureCallSite } from "../lib/call-site.ts";
+import { formatCaller } from "./caller.ts";
 import type { Clock, Log, LogFields, LogFormat, LogLevel } from "./env.ts";
 import { formatTimestamp } from "./timestamp.ts";
 
@@ -23,50 +25,44 @@ export interface JsonLogOptions {
   readonly format?: LogFormat;
   /** Must have written the whole line, newline included, when it returns. */
   readonly write: (line: string) => void;
-  readonly caller?: string;
 }
 
 export class JsonLog implements Log {
   readonly #options: JsonLogOptions;
-  readonly #caller: string;
 
   constructor(options: JsonLogOptions) {
     this.#options = options;
-    this.#caller = options.caller ?? "kvorum/main.ts:1";
   }
 
-  debug(msg: string, fields?: LogFields): void {
-    this.#line("debug", msg, fields);
+  debug(msg: string, fields?: LogFields, site?: CallSite): void {
+    this.#line("debug", msg, fields, site);
   }
 
-  info(msg: string, fields?: LogFields): void {
-    this.#line("info", msg, fields);
+  info(msg: string, fields?: LogFields, site?: CallSite): void {
+    this.#line("info", msg, fields, site);
   }
 
-  warn(msg: string, fields?: LogFields): void {
-    this.#line("warn", msg, fields);
+  warn(msg: string, fields?: LogFields, site?: CallSite): void {
+    this.#line("warn", msg, fields, site);
   }
 
-  error(msg: string, fields?: LogFields): void {
-    this.#line("error", msg, fields);
+  error(msg: string, fields?: LogFields, site?: CallSite): void {
+    this.#line("error", msg, fields, site);
   }
 
-  fatal(msg: string, fields?: LogFields): void {
-    this.#line("fatal", msg, fields);
+  fatal(msg: string, fields?: LogFields, site?: CallSite): void {
+    this.#line("fatal", msg, fields, site);
   }
 
   enabled(level: LogLevel): boolean {
     return SEVERITY[level] >= SEVERITY[this.#options.level];
   }
 
-  withCaller(caller: string): Log {
-    return new JsonLog({ ...this.#options, caller });
-  }
-
-  #line(level: LogLevel, msg: string, fields: LogFields | undefined): void {
+  #line(level: LogLevel, msg: string, fields?: LogFields, site?: CallSite): void {
     if (!this.enabled(level)) return;
     const ts = formatTimestamp(this.#options.clock.wallMs());
-    const caller = this.#caller;
+    // Skips this method and the public one.
+    const caller = formatCaller(site ?? captureCallSite(2));
     const line =
       this.#options.format === "console"
         ? [ts, level, caller, msg].join("\t") + context(fields)
@@ -75,14 +71,14 @@ export class JsonLog implements Log {
   }
 }
 
-/** Only people read a stack trace, so that it keeps its lines. */
+/** A stack trace keeps its line breaks, because the console format is for human readers. */
 function context(fields: LogFields = {}): string {
   const { stacktrace, ...others } = fields;
-  const shown = Object.keys(others).length === 0 ? "" : `\t${spacedJson(others)}`;
-  return typeof stacktrace === "string" ? `${shown}\n${stacktrace}` : shown;
+  const json = Object.keys(others).length === 0 ? "" : `\t${spacedJson(others)}`;
+  return typeof stacktrace === "string" ? `${json}\n${stacktrace}` : json;
 }
 
-/** One line with a space after each colon and comma; line breaks within texts are escaped. */
+/** One line with a space after each colon and comma; line breaks within strings are escaped. */
 function spacedJson(value: unknown): string {
   return JSON.stringify(value, printable, 1).replaceAll(/,\n */g, ", ").replaceAll(/\n */g, "");
 }

@@ -12,13 +12,16 @@ function logTo(lines: string[], level: LogLevel): JsonLog {
   return new JsonLog({ clock: { wallMs: () => 1_700_000_000_123.5 }, level, write });
 }
 
+const withoutCaller = (line: string): string =>
+  line.replace(/env\/node-env\.test\.ts:\d+/, "CALLER");
+
 test("a line is one JSON object with level, ts, caller and msg first", () => {
   const lines: string[] = [];
-  const log = logTo(lines, "info").withCaller("wal/wal.ts:1");
+  const log = logTo(lines, "info");
   log.info("hello", { id: 0xffff_ffff_ffff_ffffn, error: new Error("bad"), data: Buffer.of(1, 2) });
   assert.equal(
-    lines[0],
-    '{"level":"info","ts":"2023-11-14T22:13:20.123500Z","caller":"wal/wal.ts:1","msg":"hello",' +
+    withoutCaller(lines[0]!),
+    '{"level":"info","ts":"2023-11-14T22:13:20.123500Z","caller":"CALLER","msg":"hello",' +
       '"id":"18446744073709551615","error":"bad","data":"AQI="}\n',
   );
 });
@@ -32,9 +35,8 @@ test("a console line has columns, and its fields as JSON with spaces", () => {
   log.info("up");
   log.warn("up", { a: "x,\n  y: {", list: ["b", 1n], none: [], in: { c: true } });
   log.fatal("down", { error: new Error("bad"), stacktrace: "Error: bad\n    at x" });
-  const start = (level: string): string =>
-    `1970-01-01T00:00:00.000000Z\t${level}\tkvorum/main.ts:1`;
-  assert.deepEqual(lines, [
+  const start = (level: string): string => `1970-01-01T00:00:00.000000Z\t${level}\tCALLER`;
+  assert.deepEqual(lines.map(withoutCaller), [
     `${start("info")}\tup\n`,
     `${start("warn")}\tup\t{"a": "x,\\n  y: {", "list": ["b", "1"], "none": [], "in": {"c": true}}\n`,
     `${start("fatal")}\tdown\t{"error": "bad"}\nError: bad\n    at x\n`,

@@ -103,7 +103,7 @@ export class MemberCore {
       proposals: this.proposals,
       transport: this.transport,
       learnersMax: settings.learnersMax,
-      log: log.withCaller("member/apply/entry-applier.ts:1"),
+      log,
       applyConfChange: (change) => this.node.applyConfChange(change),
       onRemoved: context.onRemoved,
     });

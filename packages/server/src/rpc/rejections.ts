@@ -1,5 +1,6 @@
 /** Counts and logs the connections and calls that an overloaded server rejects. */
 import type { Clock, Log } from "../env/env.ts";
+import { type CallSite, captureCallSite } from "../lib/call-site.ts";
 
 /** Log message and remedy, by the label that the metric has. */
 const REASONS = {
@@ -70,24 +71,27 @@ export class Rejections {
     this.totals.set(reason, this.totals.get(reason)! + 1);
     const earlier = this.#unlogged.get(reason);
     const count = (earlier?.count ?? 0) + 1;
-    this.#unlogged.set(reason, { count, "remote-addr": address, ...(cause && { cause }) });
+    // Captured once per log line, not per rejection.
+    const site = earlier?.site ?? captureCallSite(1);
+    this.#unlogged.set(reason, { site, count, "remote-addr": address, ...(cause && { cause }) });
     if (earlier === undefined) this.#flush(reason);
   };
 
   #flush(reason: RejectionReason): void {
-    const fields = this.#unlogged.get(reason)!;
+    const { site, ...fields } = this.#unlogged.get(reason)!;
     if (fields.count === 0) {
       this.#unlogged.delete(reason);
       return;
     }
     const [message, remedy] = REASONS[reason];
-    this.#log.warn(message, { reason, ...fields, remedy });
+    this.#log.warn(message, { reason, ...fields, remedy }, site);
     this.#unlogged.set(reason, { count: 0 });
     this.#clock.setTimer(LOG_INTERVAL_MS, () => this.#flush(reason));
   }
 }
 
 interface Unlogged {
+  readonly site?: CallSite | undefined;
   readonly count: number;
   readonly "remote-addr"?: string;
   readonly cause?: string;

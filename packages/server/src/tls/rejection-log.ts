@@ -1,4 +1,5 @@
 import type { Env } from "../env/env.ts";
+import { captureCallSite } from "../lib/call-site.ts";
 import { TokenBucket } from "../rpc/http2/token-bucket.ts";
 import type { Rejection } from "../rpc/tls.ts";
 import { hostsOf } from "./certificate-names.ts";
@@ -30,13 +31,14 @@ export class RejectionLog {
     }
     const certificate = socket.getPeerX509Certificate();
     const hosts = certificate && hostsOf(certificate);
-    this.#env.log.warn(this.#message, {
+    const fields = {
       "remote-addr": address,
       "server-name": socket.servername || "",
       ...(hosts && { "ip-addresses": hosts.addresses, "dns-names": hosts.dnsNames }),
       ...(this.#untold > 0 && { "rejected-before": this.#untold }),
       error,
-    });
+    };
+    this.#env.log.warn(this.#message, fields, captureCallSite(1));
     this.#untold = 0;
   }
 }

@@ -137,7 +137,7 @@ function toWal(env: WalEnv, chain: SegmentChain, head: LogHead, options: WalOpti
     chain,
     head,
     clock: env.clock,
-    log: env.log.withCaller("wal/wal.ts:1"),
+    log: env.log,
     queueBytesMax: options.queueBytesMax ?? 64 * MIB,
     observe: options.observe,
   });

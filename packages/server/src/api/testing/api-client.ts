@@ -34,7 +34,6 @@ function recordLog(lines: LogLine[]): Log {
     error: at("error"),
     fatal: at("fatal"),
     enabled: (level) => level !== "debug",
-    withCaller: () => log,
   };
   return log;
 }

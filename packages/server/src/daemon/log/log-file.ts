@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { Log } from "../../env/env.ts";
 import { writeLine, writeWhole } from "../../env/node-env.ts";
+import { captureCallSite } from "../../lib/call-site.ts";
 import { LogBackups, type LogFileWorld } from "./log-backups.ts";
 
 const STDERR = 2;
@@ -76,6 +77,6 @@ export class LogFile {
   }
 
   #tell(msg: string, error: unknown): void {
-    this.#trouble.warn(msg, { path: this.#path, error });
+    this.#trouble.warn(msg, { path: this.#path, error }, captureCallSite(1));
   }
 }

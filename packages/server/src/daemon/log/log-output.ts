@@ -22,7 +22,7 @@ type Write = (line: string) => void;
  */
 export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): Write {
   const { clock, log } = createNodeEnv({ logLevel: "warn", logFormat: format });
-  const world = { clock, trouble: log.withCaller("daemon/log/log-file.ts:1") };
+  const world = { clock, trouble: log };
   const open = (output: string): Write => {
     if (output === "stderr") return (line) => writeLine(STDERR, line);
     if (output === "stdout") return (line) => writeLine(STDOUT, line);

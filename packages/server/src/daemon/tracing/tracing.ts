@@ -48,7 +48,7 @@ export class Tracing {
   private constructor(settings: TracingSettings, { clock, log }: Env) {
     const { address, instanceId, samplesPerMillion, serviceName } = settings;
     this.#clock = clock;
-    this.#log = log.withCaller("daemon/tracing/tracing.ts:1");
+    this.#log = log;
     const collector = new OTLPTraceExporter({ url: `http://${address}` });
     const exporter = new CandidExporter(collector, this.#log);
     this.#provider = new TracerProvider({

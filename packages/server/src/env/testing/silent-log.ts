@@ -7,5 +7,4 @@ export const silentLog: Log = {
   error() {},
   fatal() {},
   enabled: () => false,
-  withCaller: () => silentLog,
 };

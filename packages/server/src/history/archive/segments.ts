@@ -6,6 +6,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction.ts";
 import { TurnSlicer } from "../../mvcc/turn.ts";
+import { captureCallSite } from "../../lib/call-site.ts";
 import type { OfferedSegment } from "./backfill.ts";
 import { chainTo, outdated } from "./chain.ts";
 import { missingBytes } from "./disk-space.ts";
@@ -182,7 +183,11 @@ export class Segments {
 
   /** Never rejects. */
   async lose(what: string, error: unknown): Promise<void> {
-    this.#options.log?.warn(`${what}; it begins anew with the next compaction`, { error });
+    this.#options.log?.warn(
+      `${what}; it begins anew with the next compaction`,
+      { error },
+      captureCallSite(1),
+    );
     await this.removeAll();
   }
 

@@ -30,7 +30,7 @@ export function createRaftNode(options: RaftNodeOptions): RawNode {
     heartbeatTick: 1,
     storage: stableLog,
     random: env.random,
-    logger: env.log.withCaller("raft/raft.ts:1"),
+    logger: env.log,
     applied,
     asyncStorageWrites: true,
     maxSizePerMsg: MESSAGE_BYTES_MAX,

@@ -206,7 +206,6 @@ export class TestStore {
       error: note,
       fatal: note,
       enabled: () => true,
-      withCaller: () => log,
     };
     const disk = (): FileSystem => this.faults(this.fs);
     const env = {

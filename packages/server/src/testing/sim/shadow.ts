@@ -86,8 +86,7 @@ function tryApply(state: StateMachine, request: RaftRequest): void {
 async function emptyState(clock: Clock): Promise<StateMachine> {
   const fs = new MemoryFileSystem({ clock });
   const log = { debug() {}, info() {}, warn() {}, error() {}, fatal() {}, enabled: () => false };
-  const env = { clock, fs, log: { ...log, withCaller: () => silent } };
-  const silent = env.log;
+  const env = { clock, fs, log };
   const engines = new MemoryEngines(fs);
   const { backend } = await openStoreDir({ env, dataDir: "/shadow", engines });
   const onFatal = (error: unknown): void => {

@@ -345,10 +345,6 @@ class SimLog implements Log {
     return level !== "debug";
   }
 
-  withCaller(): Log {
-    return this;
-  }
-
   #line(level: LogLevel, msg: string, fields?: LogFields): void {
     const error = fields?.["error"];
     const reason = error instanceof Error ? ` (${error.message})` : "";
