@@ -1,11 +1,11 @@
 import type { MethodDefinition } from "@kvorum/proto";
-import { Caller } from "./caller.ts";
-import { ClusterClient } from "./cluster-client.ts";
+import { Caller } from "./transport/invoker.ts";
+import { ClusterClient } from "./rpc/cluster-client.ts";
 import { EndpointSync } from "./endpoint-sync.ts";
-import { MaintenanceClient } from "./maintenance-client.ts";
-import { Namespace } from "./namespace/namespace.ts";
-import type { CallOptions, ClientOptions } from "./options.ts";
-import type { RetryPolicy } from "./retry.ts";
+import { MaintenanceClient } from "./rpc/maintenance-client.ts";
+import { Namespace } from "./namespace.ts";
+import type { CallOptions, ClientOptions } from "./transport/options.ts";
+import type { RetryPolicy } from "./transport/retry.ts";
 
 /**
  * A client of one cluster. Creating it is cheap, because it loads grpc-js and connects only for the first

@@ -1,7 +1,7 @@
-import type { Caller } from "./caller.ts";
-import type { ClusterClient } from "./cluster-client.ts";
-import type { CallOptions, ClientOptions } from "./options.ts";
-import { toEtcdError } from "./to-etcd-error.ts";
+import type { Caller } from "./transport/invoker.ts";
+import type { ClusterClient } from "./rpc/cluster-client.ts";
+import type { CallOptions, ClientOptions } from "./transport/options.ts";
+import { toEtcdError } from "./transport/to-etcd-error.ts";
 
 const TIMEOUT_MS = 5000;
 

@@ -10,9 +10,9 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from "@kvorum/proto";
-import type { Caller } from "./caller.ts";
-import type { CallOptions } from "./options.ts";
-import { readStream } from "./read-stream.ts";
+import type { Caller } from "./transport/invoker.ts";
+import type { CallOptions } from "./transport/options.ts";
+import { readStream } from "./transport/read-stream.ts";
 
 export interface Identity extends ResponseHeader {
   /** The endpoint that answered. */

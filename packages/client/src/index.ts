@@ -28,19 +28,19 @@ export {
   type EndpointFailure,
   UnreachableError,
   type UnreachableReason,
-} from "./causes/unreachable-error.ts";
-export type { ClusterClient } from "./cluster-client.ts";
-export { Election } from "./concurrency/election.ts";
+} from "./diagnostics/errors.ts";
+export type { ClusterClient } from "./rpc/cluster-client.ts";
+export { Election } from "./concurrency/leader/election.ts";
 export type { GroupMember } from "./concurrency/group/group-keys.ts";
 export type { GroupChange } from "./concurrency/group/group-state.ts";
 export { Group, type JoinOptions } from "./concurrency/group/group.ts";
 export type { Membership } from "./concurrency/group/membership.ts";
 export type { Isolation } from "./concurrency/isolation.ts";
-export { type LatchOptions, LeaderLatch } from "./concurrency/lead/leader-latch.ts";
-export type { LeaderWork, LeadOptions } from "./concurrency/lead/with-lead.ts";
+export { type LatchOptions, LeaderLatch } from "./concurrency/leader/leader-latch.ts";
+export type { LeaderWork, LeadOptions } from "./concurrency/leader/with-leadership.ts";
 export { Mutex } from "./concurrency/mutex.ts";
 export type { QueueLock } from "./concurrency/queue-lock.ts";
-export type { WaitOptions } from "./concurrency/queue-place.ts";
+export type { WaitOptions } from "./concurrency/queue-waiter.ts";
 export { Barrier, type HoldOptions } from "./concurrency/recipes/barrier.ts";
 export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
 export { type AddOptions, Queue } from "./concurrency/recipes/queue.ts";
@@ -50,15 +50,15 @@ export { Session, type SessionOptions } from "./concurrency/session.ts";
 export type { StmTransaction } from "./concurrency/stm-transaction.ts";
 export { StmConflictError, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 export type { LockOptions } from "./concurrency/with-lock.ts";
-export { type Endpoint, parseEndpoint } from "./endpoint.ts";
-export type { ChangesInput, HistoryClient, RangeAtInput } from "./history-client.ts";
+export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
+export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { Identity } from "./identify.ts";
-export type { KeepAliveOptions } from "./keep-alive.ts";
-export type { TxnBuilder } from "./txn-builder.ts";
-export type { KvClient } from "./kv-client.ts";
-export type { LeaseClient } from "./lease-client.ts";
-export type { MaintenanceClient } from "./maintenance-client.ts";
-export type { Namespace } from "./namespace/namespace.ts";
+export type { KeepAliveOptions } from "./rpc/keep-alive.ts";
+export type { TxnBuilder } from "./rpc/txn-builder.ts";
+export type { KvClient } from "./rpc/kv-client.ts";
+export type { LeaseClient } from "./rpc/lease-client.ts";
+export type { MaintenanceClient } from "./rpc/maintenance-client.ts";
+export type { Namespace } from "./namespace.ts";
 export type {
   CallOptions,
   ClientLog,
@@ -66,11 +66,11 @@ export type {
   EndpointCheck,
   TlsOptions,
   WriteOptions,
-} from "./options.ts";
+} from "./transport/options.ts";
 export { type Credentials, passwordToken } from "./password-token.ts";
-export { type Proxy, proxyFor } from "./proxy.ts";
-export type { Balancing } from "./rotation.ts";
-export type { RetryPolicy } from "./retry.ts";
-export { lookUpService, type ServiceAddress } from "./srv-records.ts";
-export { verifyHost } from "./verify-host.ts";
-export { WatchCompactedError, Watcher, type WatchOptions } from "./watcher.ts";
+export { type Proxy, proxyFor } from "./net/proxy.ts";
+export type { Balancing } from "./transport/balancer.ts";
+export type { RetryPolicy } from "./transport/retry.ts";
+export { lookUpService, type ServiceAddress } from "./net/srv-records.ts";
+export { verifyHost } from "./net/tls.ts";
+export { WatchCompactedError, Watcher, type WatchOptions } from "./rpc/watcher.ts";

@@ -1,7 +1,7 @@
 /** How grpc-js reaches an endpoint: directly, or through a proxy. */
 import { isIP } from "node:net";
-import { addressOf, type Endpoint } from "./endpoint.ts";
-import { proxyFor } from "./proxy.ts";
+import { addressOf, type Endpoint } from "./net/endpoint.ts";
+import { proxyFor } from "./net/proxy.ts";
 
 export interface Route {
   readonly target: string;

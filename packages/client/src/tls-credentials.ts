@@ -2,9 +2,9 @@
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import type { ChannelCredentials } from "@grpc/grpc-js";
-import type { GrpcJs } from "./grpc-js.ts";
-import type { TlsOptions } from "./options.ts";
-import { verifyHost } from "./verify-host.ts";
+import type { GrpcJs } from "./transport/grpc-js.ts";
+import type { TlsOptions } from "./transport/options.ts";
+import { verifyHost } from "./net/tls.ts";
 
 export function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
   const { ca = null, key = null, cert = null } = tls;

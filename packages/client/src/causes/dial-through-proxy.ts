@@ -1,6 +1,6 @@
 import { request } from "node:http";
 import { isIP, type Socket } from "node:net";
-import type { Proxy } from "../proxy.ts";
+import type { Proxy } from "../net/proxy.ts";
 import type { Finding } from "./finding.ts";
 import { openSocket, PATIENCE_MS } from "./open-socket.ts";
 

@@ -9,7 +9,7 @@ import {
   type MethodDefinition,
   type StatusResponse,
 } from "@kvorum/proto";
-import type { CallOptions } from "../options.ts";
+import type { CallOptions } from "../transport/options.ts";
 import { NoLeaderError } from "./no-leader-error.ts";
 
 const ANSWER_MS = 500;

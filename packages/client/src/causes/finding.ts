@@ -1,4 +1,4 @@
-import type { UnreachableReason } from "./unreachable-error.ts";
+import type { UnreachableReason } from "../diagnostics/errors.ts";
 
 /** The reason why an endpoint cannot be used. */
 export interface Finding {

@@ -7,10 +7,10 @@ import * as rpc from "@kvorum/proto";
 import { type EtcdError, EtcdErrors, type EtcdStatus, KeyValue, toText } from "@kvorum/proto";
 import { type Client, createClient } from "../client.ts";
 import { ScriptedServer, toStatus } from "../testing/scripted-server.ts";
-import { Election } from "./election.ts";
+import { Election } from "./leader/election.ts";
 import { Mutex } from "./mutex.ts";
 import { Group } from "./group/group.ts";
-import { LeaderLatch } from "./lead/leader-latch.ts";
+import { LeaderLatch } from "./leader/leader-latch.ts";
 
 const lost: EtcdStatus = { code: 14, message: "connection lost" };
 const header = (revision: number): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision });

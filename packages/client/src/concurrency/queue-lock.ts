@@ -1,5 +1,5 @@
 import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
-import type { QueuePlace, WaitOptions } from "./queue-place.ts";
+import type { QueuePlace, WaitOptions } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 
 /** The creation revision while the lock is not held. No key has it, so `isOwner()` does not hold. */

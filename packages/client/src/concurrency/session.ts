@@ -1,8 +1,8 @@
 import { setMaxListeners } from "node:events";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { Namespace } from "../namespace/namespace.ts";
-import type { CallOptions } from "../options.ts";
-import { toEtcdError } from "../to-etcd-error.ts";
+import type { Namespace } from "../namespace.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
 
 const TTL_SECONDS = 60;
 

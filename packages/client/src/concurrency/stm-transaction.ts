@@ -15,8 +15,8 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { CallScope } from "../call-scope.ts";
-import type { Namespace } from "../namespace/namespace.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Namespace } from "../namespace.ts";
 import { type Isolation, isPinned } from "./isolation.ts";
 
 export interface StmContext {

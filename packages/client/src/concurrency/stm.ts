@@ -1,7 +1,7 @@
 import { type Bytes, EtcdError, GrpcCode, type TxnResponse } from "@kvorum/proto";
-import { CallScope } from "../call-scope.ts";
-import type { Namespace } from "../namespace/namespace.ts";
-import type { WaitOptions } from "./queue-place.ts";
+import { CallScope } from "../transport/call-scope.ts";
+import type { Namespace } from "../namespace.ts";
+import type { WaitOptions } from "./queue-waiter.ts";
 import type { Isolation } from "./isolation.ts";
 import { type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
 

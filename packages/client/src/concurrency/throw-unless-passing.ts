@@ -1,6 +1,6 @@
 import { EtcdErrors } from "@kvorum/proto";
-import { toEtcdError } from "../to-etcd-error.ts";
-import { WatchCompactedError } from "../watcher.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { WatchCompactedError } from "../rpc/watcher.ts";
 
 /**
  * Throws unless the watch of a wait failed for a passing reason, because its history was compacted or its member had

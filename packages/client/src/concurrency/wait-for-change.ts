@@ -1,7 +1,7 @@
 import type { Event } from "@kvorum/proto";
-import type { CallScope } from "../call-scope.ts";
-import type { Namespace } from "../namespace/namespace.ts";
-import type { Watcher, WatchOptions } from "../watcher.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Namespace } from "../namespace.ts";
+import type { Watcher, WatchOptions } from "../rpc/watcher.ts";
 import { throwUnlessPassing } from "./throw-unless-passing.ts";
 
 const PAUSE_MS = 100;

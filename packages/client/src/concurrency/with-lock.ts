@@ -1,4 +1,4 @@
-import type { Namespace } from "../namespace/namespace.ts";
+import type { Namespace } from "../namespace.ts";
 import type { QueueLock } from "./queue-lock.ts";
 import type { Session } from "./session.ts";
 import { type OwnSessionOptions, withSession } from "./with-session.ts";

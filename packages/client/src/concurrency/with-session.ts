@@ -1,5 +1,5 @@
-import type { Namespace } from "../namespace/namespace.ts";
-import type { WaitOptions } from "./queue-place.ts";
+import type { Namespace } from "../namespace.ts";
+import type { WaitOptions } from "./queue-waiter.ts";
 import { Session } from "./session.ts";
 
 /** Options of a call that has a session of its own. */

@@ -1,5 +1,5 @@
 import type { Event, KeyRange } from "@kvorum/proto";
-import type { Namespace } from "../../namespace/namespace.ts";
+import type { Namespace } from "../../namespace.ts";
 
 /** Keys, and the first and last revision, both included. */
 interface Gap extends KeyRange {

@@ -1,7 +1,7 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import type { Namespace } from "../../namespace/namespace.ts";
-import type { CallOptions } from "../../options.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import type { Namespace } from "../../namespace.ts";
+import type { CallOptions } from "../../transport/options.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
 import type { GroupChange } from "./group-state.ts";
 import { Membership, type MembershipOptions } from "./membership.ts";

@@ -1,14 +1,14 @@
 import { type Bytes, EtcdError, EtcdErrors, toBytes } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import { OwnValue } from "../own-value.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import { OwnValue } from "../key-updater.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 import { type OwnSessionOptions, withSession } from "../with-session.ts";
-import { enterGroup, enterNumbered } from "./enter-group.ts";
+import { enterGroup, enterNumbered } from "./join-group.ts";
 import { memberKey } from "./group-keys.ts";
 import type { HeldWork } from "../lead/hold-again.ts";
-import { Standing } from "../lead/standing.ts";
+import { Standing } from "../ownership.ts";
 
 export interface MembershipOptions extends Omit<OwnSessionOptions, keyof WaitOptions> {
   /** The value that others read, such as the member's address. Default: "". */

@@ -1,7 +1,7 @@
 import { type Event, prefixRange } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import { WatchCompactedError } from "../../watcher.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import { WatchCompactedError } from "../../rpc/watcher.ts";
 import { throwUnlessPassing } from "../throw-unless-passing.ts";
 import { compactedEvents } from "./compacted-events.ts";
 import { groupRange } from "./group-keys.ts";

@@ -1,7 +1,7 @@
 import { type EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import { toEtcdError } from "../../to-etcd-error.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { toEtcdError } from "../../transport/to-etcd-error.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 
 const PAUSE_MS = 500;
 

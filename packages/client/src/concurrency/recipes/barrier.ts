@@ -7,11 +7,11 @@ import {
   sayInQueue,
   toBytes,
 } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 import { Session } from "../session.ts";
-import { untilAnswered } from "../until-answered.ts";
+import { untilAnswered } from "../retry.ts";
 import { waitForChange } from "../wait-for-change.ts";
 import { closeQuietly } from "../with-session.ts";
 

@@ -15,13 +15,13 @@ import {
   toText,
   type TxnRequest,
 } from "@kvorum/proto";
-import type { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import { QueuePlace, type WaitOptions } from "../queue-place.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import { QueuePlace, type WaitOptions } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
-import { waitForDeletes } from "../wait-for-deletes.ts";
-import { joinedKey } from "./joined-key.ts";
-import { untilAnswered } from "../until-answered.ts";
+import { waitForDeletes } from "../wait.ts";
+import { joinedKey } from "../keys.ts";
+import { untilAnswered } from "../retry.ts";
 import { waitForChange } from "../wait-for-change.ts";
 
 /** The barrier at one revision, as a process that enters finds it. */

@@ -1,11 +1,11 @@
 import { deleteOp, type KeyValue } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
+import { CallScope } from "../../transport/call-scope.ts";
 import type { Session } from "../session.ts";
 import { inSession } from "./in-session.ts";
 import { isUnchanged } from "./is-unchanged.ts";
 import type { QueueKeys } from "./queue-keys.ts";
-import { Receipt } from "./receipt.ts";
-import { untilAnswered } from "../until-answered.ts";
+import { Receipt } from "./idempotency-key.ts";
+import { untilAnswered } from "../retry.ts";
 
 export type Work = (item: KeyValue, signal: AbortSignal) => Promise<void>;
 

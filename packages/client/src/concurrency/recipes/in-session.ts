@@ -1,6 +1,6 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**

@@ -6,10 +6,10 @@ import {
   RangeRequest_SortTarget,
   toBuffer,
 } from "@kvorum/proto";
-import type { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
 import type { QueueKeys } from "./queue-keys.ts";
-import { untilAnswered } from "../until-answered.ts";
+import { untilAnswered } from "../retry.ts";
 
 export interface Head {
   /** The next item on which nobody works; undefined when there is none. */

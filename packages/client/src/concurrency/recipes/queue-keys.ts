@@ -9,7 +9,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import { joinedKey } from "./joined-key.ts";
+import { joinedKey } from "../keys.ts";
 
 export const PRIORITY_MAX = 65_535;
 const PRIORITY_DIGITS = 5;

@@ -6,18 +6,18 @@ import {
   prefixRange,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { WatchOptions } from "../../watcher.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { WatchOptions } from "../../rpc/watcher.ts";
+import type { WaitOptions } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
-import { addToQueue } from "./add-to-queue.ts";
+import { addToQueue } from "./enqueue.ts";
 import { HeldItem, type Work } from "./held-item.ts";
 import { inSession } from "./in-session.ts";
 import { isUnchanged } from "./is-unchanged.ts";
 import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
-import { Receipt } from "./receipt.ts";
-import { Turns } from "../turns.ts";
+import { Receipt } from "./idempotency-key.ts";
+import { Turns } from "../local-mutex.ts";
 import { waitForChange } from "../wait-for-change.ts";
 
 export interface AddOptions extends WaitOptions {

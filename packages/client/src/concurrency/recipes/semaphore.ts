@@ -1,6 +1,6 @@
 import type { Bytes } from "@kvorum/proto";
 import { QueueLock } from "../queue-lock.ts";
-import { QueuePlace } from "../queue-place.ts";
+import { QueuePlace } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**

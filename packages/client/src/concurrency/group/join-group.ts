@@ -1,0 +1,92 @@
+/**
+ * Puts the key of a new member. Each member has a session of its own, so a key with its lease tells that an attempt
+ * whose answer was lost did succeed. The transactions may therefore be repeated.
+ */
+import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import type { WriteOptions } from "../../transport/options.ts";
+import { waitForDelete } from "../wait.ts";
+import { memberKey, numberedName } from "./group-keys.ts";
+
+export interface Entry {
+  readonly prefix: Uint8Array;
+  readonly name: string;
+  readonly value: Uint8Array;
+  readonly lease: bigint;
+}
+
+/** The new key. */
+export interface Entered {
+  /** With its number, if it has one. */
+  readonly name: string;
+  readonly createRevision: number;
+}
+
+/** Takes the name, as soon as no other session has it. */
+export async function enterGroup(
+  client: Namespace,
+  entry: Entry,
+  scope: CallScope,
+): Promise<Entered> {
+  const key = memberKey(entry.prefix, entry.name);
+  const request = {
+    compare: [keyMissing(key)],
+    success: [putOp(key, entry.value, { lease: entry.lease })],
+    failure: [getOp(key)],
+  };
+  for (;;) {
+    scope.throwIfDone();
+    const response = await client.kv.txn(request, repeatable(scope));
+    const [member] = found(response);
+    const createRevision = enteredAt(response, member, entry.lease);
+    if (createRevision !== undefined) return { name: entry.name, createRevision };
+    const revision = response.header?.revision ?? 0;
+    if (member !== undefined) await waitForDelete(client, member, revision, scope);
+  }
+}
+
+/** Takes the name with the group's next number behind it. */
+export async function enterNumbered(
+  client: Namespace,
+  { prefix, name, value, lease }: Entry,
+  scope: CallScope,
+): Promise<Entered> {
+  let last = (await client.kv.get(prefix, scope.callOptions()))?.version ?? 0;
+  for (;;) {
+    const numbered = numberedName(name, last + 1);
+    const key = memberKey(prefix, numbered);
+    const request = {
+      compare: [compare(prefix, "version", "=", last), keyMissing(key)],
+      success: [putOp(prefix, ""), putOp(key, value, { lease })],
+      failure: [getOp(prefix), getOp(key)],
+    };
+    const response = await client.kv.txn(request, repeatable(scope));
+    const [counter, member] = found(response);
+    const createRevision = enteredAt(response, member, lease);
+    if (createRevision !== undefined) return { name: numbered, createRevision };
+    const count = counter?.version ?? 0;
+    // The number is taken, although nobody has counted it: the counter was deleted. One more version passes it over.
+    if (count === last) await client.kv.put({ key: prefix }, repeatable(scope));
+    last = count === last ? last + 1 : count;
+  }
+}
+
+/** When the session put its key: with this request or one before it. Undefined if it has not. */
+function enteredAt(
+  { succeeded, header }: TxnResponse,
+  member: KeyValue | undefined,
+  lease: bigint,
+): number | undefined {
+  if (succeeded) return header?.revision ?? 0;
+  return member?.lease === lease ? member.createRevision : undefined;
+}
+
+/** The keys that the failure branch has read. */
+function found({ responses }: TxnResponse): (KeyValue | undefined)[] {
+  return responses.map(({ responseRange }) => responseRange?.kvs[0]);
+}
+
+function repeatable(scope: CallScope): WriteOptions {
+  return { ...scope.callOptions(), retry: "repeatable" };
+}

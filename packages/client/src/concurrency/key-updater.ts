@@ -1,0 +1,60 @@
+import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Namespace } from "../namespace.ts";
+import { Turns } from "./local-mutex.ts";
+
+/**
+ * The value of a key that a session has put, such as the address of a leader.
+ *
+ * A member that hung processes what it had received, even if another one has taken a newer value meanwhile. Each change
+ * therefore replaces the one version that the client knows, and changes go one after another.
+ */
+export class OwnValue {
+  readonly #client: Namespace;
+  readonly #key: Uint8Array;
+  readonly #lease: bigint;
+  readonly #turns = new Turns();
+  /** The newest version that the client knows. */
+  #modRevision = 0;
+
+  constructor(client: Namespace, key: Uint8Array, lease: bigint) {
+    this.#client = client;
+    this.#key = key;
+    this.#lease = lease;
+  }
+
+  /** Resolves to undefined when the key is no longer the one put at `createRevision`. */
+  change(
+    value: Uint8Array,
+    createRevision: number,
+    scope: CallScope,
+  ): Promise<TxnResponse | undefined> {
+    return this.#turns.run(scope, async () => {
+      this.#modRevision = Math.max(this.#modRevision, createRevision);
+      for (;;) {
+        scope.throwIfDone();
+        const response = await this.#replace(value, createRevision, scope);
+        if (response.succeeded) {
+          this.#modRevision = response.header?.revision ?? 0;
+          return response;
+        }
+        const found = response.responses[0]?.responseRange?.kvs[0];
+        if (found?.createRevision !== createRevision) return undefined;
+        this.#modRevision = found.modRevision;
+      }
+    });
+  }
+
+  /** Reads the key if it has another version. */
+  #replace(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
+    const request = {
+      compare: [
+        compare(this.#key, "createRevision", "=", createRevision),
+        compare(this.#key, "modRevision", "=", this.#modRevision),
+      ],
+      success: [putOp(this.#key, value, { lease: this.#lease })],
+      failure: [getOp(this.#key)],
+    };
+    return this.#client.kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
+  }
+}

@@ -1,0 +1,144 @@
+import {
+  type Bytes,
+  EtcdError,
+  EtcdErrors,
+  type KeyValue,
+  type QueueEntry,
+  queueHead,
+  type ResponseHeader,
+  toBytes,
+} from "@kvorum/proto";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import type { CallOptions } from "../../transport/options.ts";
+import { observeLeader } from "./observe-leader.ts";
+import { OwnValue } from "../key-updater.ts";
+import { QueuePlace, type WaitOptions } from "../queue-waiter.ts";
+import type { Session } from "../session.ts";
+
+/**
+ * An election among the sessions that campaign under one name. The first session leads until it resigns or
+ * ends, then the next one leads. The keys are those of clientv3/concurrency: `<name>/<lease in hex>`. Each
+ * candidate chooses the value of its key, such as its address.
+ *
+ * A leader whose session is lost no longer leads: watch `session.signal`.
+ */
+export class Election {
+  readonly #session: Session;
+  readonly #client: Namespace;
+  readonly #place: QueuePlace;
+  readonly #value: OwnValue;
+  #createRevision: number | undefined;
+  #header: ResponseHeader | undefined;
+
+  constructor(session: Session, name: Bytes) {
+    this.#session = session;
+    this.#client = session.client;
+    this.#place = new QueuePlace(session, name);
+    this.#value = new OwnValue(this.#client, this.key, session.leaseId);
+  }
+
+  /** Continues as the leader with a session on the same lease as before, for instance after a restart. */
+  static resume(session: Session, name: Bytes, createRevision: number): Election {
+    const election = new Election(session, name);
+    election.#createRevision = createRevision;
+    return election;
+  }
+
+  /** The key that exists while this session campaigns or leads. */
+  get key(): Uint8Array {
+    return this.#place.key;
+  }
+
+  /** The revision at which the leader's key was created; undefined when this session does not lead. */
+  get createRevision(): number | undefined {
+    return this.#session.isAlive ? this.#createRevision : undefined;
+  }
+
+  /** The header of the last response to `campaign`, `proclaim` or `resign`. */
+  get header(): ResponseHeader | undefined {
+    return this.#header;
+  }
+
+  /**
+   * Campaigns with `value`, and resolves when this session leads. A session that already campaigns or leads
+   * keeps its place and changes its value. Throws `contextDeadlineExceeded` or `contextCanceled` when the
+   * caller's limits end the wait, and `sessionExpired` when the session has ended. After an error the
+   * session is no longer a candidate.
+   */
+  campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
+    const bytes = toBytes(value);
+    return this.#place.attempt(options, async (scope) => {
+      this.#createRevision = undefined;
+      const entry = await this.#place.enter(bytes, scope);
+      await this.#correct(entry, bytes, scope);
+      this.#header = await this.#place.waitForHead(entry, scope);
+      this.#createRevision = entry.createRevision;
+    });
+  }
+
+  /**
+   * Changes the leader's value. Calls take effect in their order, even if a member that hung processes one late. Throws
+   * `electionNotLeader` when this session does not lead.
+   */
+  async proclaim(value: Bytes, options: WaitOptions = {}): Promise<void> {
+    const createRevision = this.createRevision;
+    if (createRevision === undefined) throw EtcdError.from(EtcdErrors.electionNotLeader);
+    await this.#say(toBytes(value), createRevision, this.#place.scope(options));
+  }
+
+  /** Gives up leadership to the next candidate. Does nothing when this session does not lead. */
+  async resign(options: WaitOptions = {}): Promise<void> {
+    const createRevision = this.createRevision;
+    this.#createRevision = undefined;
+    if (createRevision !== undefined) {
+      const scope = this.#place.scope(options);
+      this.#header = (await this.#place.leave(createRevision, scope)).header;
+    }
+  }
+
+  /** The leader's key with its value; undefined when nobody campaigns. */
+  leader(options?: CallOptions): Promise<KeyValue | undefined> {
+    return readLeader(this.#client, this.#place.prefix, options);
+  }
+
+  /**
+   * Yields the leader's key, and again whenever the leader or its value changes. Yields nothing while there
+   * is no leader. May skip values, but never the newest one. Survives broken connections, elections in the
+   * cluster and compaction. Ends when its loop is left or the signal aborts. Throws all other errors of
+   * reads and watches.
+   */
+  observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, void, void> {
+    return observeLeader(this.#client, this.#place.prefix, options.signal);
+  }
+
+  /** Updates the value when the key existed already with another one. */
+  async #correct(
+    { before, createRevision }: QueueEntry,
+    value: Uint8Array,
+    scope: CallScope,
+  ): Promise<void> {
+    if (before !== undefined && Buffer.compare(before.value, value) !== 0) {
+      await this.#say(value, createRevision, scope);
+    }
+  }
+
+  async #say(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
+    const response = await this.#value.change(value, createRevision, scope);
+    if (response === undefined) {
+      this.#createRevision = undefined;
+      throw EtcdError.from(EtcdErrors.electionNotLeader);
+    }
+    this.#header = response.header;
+  }
+}
+
+/** `prefix` is that of the election's keys. */
+export async function readLeader(
+  client: Namespace,
+  prefix: Uint8Array,
+  options?: CallOptions,
+): Promise<KeyValue | undefined> {
+  const { kvs } = await client.kv.range(queueHead(prefix), options);
+  return kvs[0];
+}

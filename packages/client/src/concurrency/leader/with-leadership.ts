@@ -1,0 +1,79 @@
+import { type Bytes, queuePrefix } from "@kvorum/proto";
+import { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import { Election } from "./election.ts";
+import type { Session } from "../session.ts";
+import { waitForDeletes } from "../wait.ts";
+import { type OwnSessionOptions, withSession } from "../with-session.ts";
+import { type HeldWork, holdAgain } from "../lead/hold-again.ts";
+
+const PAUSE_MS = 500;
+
+export interface LeadOptions extends OwnSessionOptions {
+  /** The value that observers of the election read, such as the leader's address. Default: "". */
+  readonly value?: Bytes | undefined;
+  /**
+   * Competes again after the lead is lost, and runs the work again, until it ends while it leads. The limits apply to
+   * each wait. Default: false.
+   */
+  readonly again?: boolean | undefined;
+}
+
+/** The work of a leader. It must stop when `lead` aborts. With `election` it can change its value. */
+export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
+
+/**
+ * Campaigns in the election `name` within the limits of the options, runs `work` as the leader, and resigns, even if
+ * `work` fails. The signal of `work` aborts when the lead is lost, also because somebody has deleted the leader's key.
+ */
+export function withLead<Result>(
+  client: Namespace,
+  name: Bytes,
+  work: LeaderWork<Result>,
+  { value = "", again = false, ...options }: LeadOptions = {},
+): Promise<Result> {
+  const leadOnce = (task: LeaderWork<Result>, limits: OwnSessionOptions): Promise<Result> =>
+    withSession(client, { ...options, ...limits }, async (session, left) => {
+      const election = new Election(session, name);
+      await election.campaign(value, left);
+      return whileLeading(session, queuePrefix(name), election, task);
+    });
+  return again ? holdAgain(leadOnce, work, options) : leadOnce(work, options);
+}
+
+async function whileLeading<Result>(
+  session: Session,
+  prefix: Uint8Array,
+  election: Election,
+  work: LeaderWork<Result>,
+): Promise<Result> {
+  const over = new AbortController();
+  const watching = watchLead(session, prefix, election.createRevision ?? 0, over);
+  try {
+    return await work(AbortSignal.any([session.signal, over.signal]), election);
+  } finally {
+    over.abort();
+    await watching;
+  }
+}
+
+/**
+ * Aborts `over` when the leader's key is gone. The leader's key is the oldest, so that is when no key as old as it is
+ * left. Never rejects: if the queue cannot be read, the session still tells whether its lease is alive.
+ */
+async function watchLead(
+  session: Session,
+  prefix: Uint8Array,
+  createRevision: number,
+  over: AbortController,
+): Promise<void> {
+  const scope = new CallScope(undefined, session.signal, over.signal);
+  while (!scope.isAborted) {
+    try {
+      await waitForDeletes(session.client, prefix, createRevision + 1, scope);
+      over.abort();
+    } catch {
+      await scope.sleep(PAUSE_MS);
+    }
+  }
+}

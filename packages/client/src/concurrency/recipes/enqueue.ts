@@ -1,0 +1,72 @@
+import {
+  type Bytes,
+  compare,
+  keyMissing,
+  keyRange,
+  putOp,
+  RangeRequest_SortOrder,
+  toText,
+  type TxnRequest,
+} from "@kvorum/proto";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { Namespace } from "../../namespace.ts";
+import type { Session } from "../session.ts";
+import { joinedKey } from "../keys.ts";
+import type { QueueKeys } from "./queue-keys.ts";
+import { Receipt } from "./idempotency-key.ts";
+import { untilAnswered } from "../retry.ts";
+
+/** A key for a new item, with what must hold, and change, when it is put. */
+interface Slot extends Pick<TxnRequest, "compare" | "success"> {
+  readonly key: Uint8Array;
+}
+
+/** Adds an item exactly once. Resolves to its key. */
+export async function addToQueue(
+  session: Session,
+  keys: QueueKeys,
+  { value, priority }: { readonly value: Bytes; readonly priority: number | undefined },
+  scope: CallScope,
+): Promise<Uint8Array> {
+  const receipt = new Receipt(session, keys.newReceipt());
+  for (;;) {
+    scope.throwIfDone();
+    const slot: Slot =
+      priority === undefined
+        ? { key: keys.newItem(), compare: [], success: [] }
+        : await nextNumber(session.client, keys, priority, scope);
+    const request = {
+      compare: [keyMissing(slot.key), ...slot.compare],
+      success: [putOp(slot.key, value), ...slot.success],
+    };
+    // Otherwise somebody else has taken the key or the number.
+    if (await receipt.applyOnce(request, scope)) {
+      receipt.discard();
+      return slot.key;
+    }
+  }
+}
+
+/** The number after the last one that is there. */
+async function nextNumber(
+  client: Namespace,
+  keys: QueueKeys,
+  priority: number,
+  scope: CallScope,
+): Promise<Slot> {
+  const prefix = keys.ofPriority(priority);
+  const last = {
+    ...keyRange(joinedKey(prefix, "0"), joinedKey(prefix, ":")), // ":" follows "9".
+    sortOrder: RangeRequest_SortOrder.DESCEND,
+    limit: 1,
+    keysOnly: true,
+  };
+  const { kvs, header } = await untilAnswered(scope, (options) => client.kv.range(last, options));
+  const number = /^\d+/.exec(toText(kvs[0]?.key.subarray(prefix.length)))?.[0];
+  const counter = keys.counter(priority);
+  return {
+    key: keys.numbered(priority, number === undefined ? 0n : BigInt(number) + 1n),
+    compare: [compare(counter, "modRevision", "<", (header?.revision ?? 0) + 1)],
+    success: [putOp(counter, "")],
+  };
+}

@@ -1,0 +1,32 @@
+import type { CallScope } from "../transport/call-scope.ts";
+import { UnreachableError } from "../diagnostics/errors.ts";
+import type { WriteOptions } from "../transport/options.ts";
+import { mayLackLeader } from "../transport/retry.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+
+const PAUSE_MS = 100;
+
+/**
+ * Makes a call that does no harm if it is processed twice. Repeats it while members die, hang or elect a leader,
+ * until the scope ends.
+ */
+export async function untilAnswered<Result>(
+  scope: CallScope,
+  call: (options: WriteOptions) => Promise<Result>,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await call({ ...scope.callOptions(), retry: "repeatable" });
+    } catch (error) {
+      if (scope.isAborted || scope.isOver || !mayPass(error)) throw error;
+    }
+    await scope.sleep(PAUSE_MS);
+  }
+}
+
+function mayPass(thrown: unknown): boolean {
+  const error = toEtcdError(thrown);
+  return error.cause instanceof UnreachableError
+    ? error.cause.failures.some((failure) => failure.mayPass)
+    : mayLackLeader(error);
+}

@@ -1,0 +1,101 @@
+import {
+  type KeyRange,
+  type KeyValue,
+  prefixRange,
+  queueBefore,
+  toBuffer,
+  toKeyRange,
+  WatchCreateRequest_FilterType,
+} from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Namespace } from "../namespace.ts";
+import { throwUnlessPassing } from "./throw-unless-passing.ts";
+
+const PAUSE_MS = 100;
+
+/**
+ * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older
+ * keys, so that a deletion wakes only one waiter. Then it reads again, because that key may have left the
+ * queue early, before still older ones. Throws when the scope ends.
+ */
+export async function waitForDeletes(
+  client: Namespace,
+  prefix: Uint8Array,
+  createRevision: number,
+  scope: CallScope,
+): Promise<void> {
+  const youngest = queueBefore(prefix, createRevision);
+  for (;;) {
+    scope.throwIfDone();
+    const { kvs, header } = await client.kv.range(youngest, scope.callOptions());
+    const [before] = kvs;
+    if (before === undefined) return;
+    await waitForDelete(client, before, header?.revision ?? 0, scope);
+  }
+}
+
+/**
+ * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be the next to
+ * go, so every waiter follows all deletions, but reads the queue only once. Throws when the scope ends.
+ */
+export async function waitForFewer(
+  client: Namespace,
+  prefix: Uint8Array,
+  { createRevision, limit }: { readonly createRevision: number; readonly limit: number },
+  scope: CallScope,
+): Promise<void> {
+  const older = { ...queueBefore(prefix, createRevision), limit: 0, keysOnly: true };
+  for (;;) {
+    scope.throwIfDone();
+    const { kvs, header } = await client.kv.range(older, scope.callOptions());
+    const left = new Set(kvs.map(({ key }) => idOf(key)));
+    if (left.size < limit) return;
+    const range = prefixRange(prefix);
+    for await (const key of deletedKeys(client, range, header?.revision ?? 0, scope)) {
+      left.delete(idOf(key));
+      if (left.size < limit) return;
+    }
+  }
+}
+
+function idOf(key: Uint8Array): string {
+  return toBuffer(key).toString("latin1");
+}
+
+/** Resolves after the deletion, or when the watch failed and the caller must read again. */
+export async function waitForDelete(
+  client: Namespace,
+  { key }: KeyValue,
+  revision: number,
+  scope: CallScope,
+): Promise<void> {
+  const deletions = deletedKeys(client, toKeyRange(key), revision, scope);
+  await deletions.next();
+  await deletions.return();
+}
+
+/**
+ * Yields the keys of the range that are deleted after `revision`. Ends with the scope, and when the watch failed and
+ * the caller must read again.
+ */
+async function* deletedKeys(
+  client: Namespace,
+  range: KeyRange,
+  revision: number,
+  scope: CallScope,
+): AsyncGenerator<Uint8Array, void, void> {
+  const filters = [WatchCreateRequest_FilterType.NOPUT];
+  const startRevision = revision + 1;
+  const watcher = client.watch({ ...range, startRevision, filters, hasLeader: true });
+  const forget = scope.onEnd(() => watcher.cancel());
+  try {
+    for await (const { kv } of watcher.events()) {
+      if (kv !== undefined) yield kv.key;
+    }
+  } catch (thrown) {
+    throwUnlessPassing(thrown);
+    await scope.sleep(PAUSE_MS);
+  } finally {
+    forget();
+  }
+}

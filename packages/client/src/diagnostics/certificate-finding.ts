@@ -1,0 +1,68 @@
+/** Explains why a server's certificate is not accepted, from the error code of OpenSSL or Node. */
+import type { DetailedPeerCertificate, PeerCertificate } from "node:tls";
+import type { Finding } from "../causes/finding.ts";
+
+const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
+  "CERT_SIGNATURE_FAILURE",
+  "DEPTH_ZERO_SELF_SIGNED_CERT",
+  "SELF_SIGNED_CERT_IN_CHAIN",
+  "UNABLE_TO_GET_ISSUER_CERT",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+  "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
+]);
+
+const DATE_LENGTH = "2026-12-01".length;
+
+function dateOf(time: number): string {
+  return new Date(time).toISOString().slice(0, DATE_LENGTH);
+}
+
+/** The server's own certificate, then those of the authorities above it. */
+function chainOf(first: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
+  const chain = new Set<DetailedPeerCertificate>();
+  for (let next = first; next !== undefined && !chain.has(next); next = next.issuerCertificate) {
+    chain.add(next);
+  }
+  return [...chain];
+}
+
+function commonNameOf({ CN }: PeerCertificate["subject"]): string {
+  return String(CN ?? "without a name");
+}
+
+function expired(chain: readonly DetailedPeerCertificate[]): Finding {
+  const index = chain.findIndex(({ valid_to: end }) => Date.parse(end) < Date.now());
+  const { valid_to: end, subject } = chain[Math.max(0, index)] as DetailedPeerCertificate;
+  const whose =
+    index > 0 ? `certificate of its authority "${commonNameOf(subject)}"` : "certificate";
+  return { reason: "certificateExpired", text: `${whose} expired on ${dateOf(Date.parse(end))}` };
+}
+
+function notYetValid(chain: readonly DetailedPeerCertificate[]): Finding {
+  const start = Math.max(...chain.map(({ valid_from: from }) => Date.parse(from)));
+  const text = `certificate is valid from ${dateOf(start)} on; the clock here says ${dateOf(Date.now())}`;
+  return { reason: "certificateNotYetValid", text };
+}
+
+function forOthers({ subjectaltname = "" }: PeerCertificate, host: string): Finding {
+  const names = subjectaltname.replaceAll(/(?:DNS|IP Address):/g, "");
+  const whom = names === "" ? "it names no host" : `it is for ${names}`;
+  return { reason: "certificateForOthers", text: `certificate is not for ${host}: ${whom}` };
+}
+
+/** `code` is the reason why the certificate is not accepted for `host`. */
+export function certificateFinding(
+  code: string,
+  certificate: DetailedPeerCertificate,
+  host: string,
+): Finding {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return forOthers(certificate, host);
+  if (code === "CERT_HAS_EXPIRED") return expired(chainOf(certificate));
+  if (code === "CERT_NOT_YET_VALID") return notYetValid(chainOf(certificate));
+  if (UNKNOWN_AUTHORITY.has(code)) {
+    const issuer = commonNameOf(certificate.issuer);
+    const text = `certificate is signed by an authority that is not trusted, "${issuer}"`;
+    return { reason: "authorityUnknown", text };
+  }
+  return { reason: "other", text: `certificate is not accepted: ${code}` };
+}

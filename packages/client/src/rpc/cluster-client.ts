@@ -1,0 +1,96 @@
+import {
+  Cluster,
+  type InvitationCreateResponse,
+  Invitations,
+  type MemberAddRequest,
+  type MemberAddResponse,
+  type MemberListResponse,
+  type MemberPromoteResponse,
+  type MemberRemoveResponse,
+  type MemberUpdateRequest,
+  type MemberUpdateResponse,
+  Setting,
+  Settings,
+  type SettingsChangeResponse,
+  type SettingsListResponse,
+} from "@kvorum/proto";
+import type { Caller } from "../transport/invoker.ts";
+import { identify, type Identity } from "../identify.ts";
+import type { CallOptions } from "../transport/options.ts";
+
+/** The members of the cluster. */
+export class ClusterClient {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** The ids of the cluster and of the member that answers. Needs no user and sends no token. */
+  identify(options: CallOptions = {}): Promise<Identity> {
+    return identify(this.#caller, options);
+  }
+
+  memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {
+    return this.#caller.unary(Cluster.memberAdd, request, "nonRepeatable", options);
+  }
+
+  memberRemove(ID: bigint, options?: CallOptions): Promise<MemberRemoveResponse> {
+    return this.#caller.unary(Cluster.memberRemove, { ID }, "nonRepeatable", options);
+  }
+
+  memberUpdate(
+    request: Partial<MemberUpdateRequest>,
+    options?: CallOptions,
+  ): Promise<MemberUpdateResponse> {
+    return this.#caller.unary(Cluster.memberUpdate, request, "nonRepeatable", options);
+  }
+
+  /** Linearizable by default. */
+  memberList(options?: CallOptions & { linearizable?: boolean }): Promise<MemberListResponse> {
+    const request = { linearizable: options?.linearizable ?? true };
+    return this.#caller.unary(Cluster.memberList, request, "repeatable", options);
+  }
+
+  memberPromote(ID: bigint, options?: CallOptions): Promise<MemberPromoteResponse> {
+    return this.#caller.unary(Cluster.memberPromote, { ID }, "nonRepeatable", options);
+  }
+
+  /**
+   * Makes an invitation for one new member, which joins with `kvorum --join TOKEN`. Without a name, it gets the next
+   * free one of m1, m2, … `ttlSeconds`: how long the invitation is valid, an hour by default. etcd's own servers
+   * answer with Unimplemented.
+   */
+  memberInvite(
+    { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},
+    options?: CallOptions,
+  ): Promise<InvitationCreateResponse> {
+    return this.#caller.unary(
+      Invitations.create,
+      { name, ttl: ttlSeconds },
+      "nonRepeatable",
+      options,
+    );
+  }
+
+  /**
+   * Sets flags for all members at once, in place of their own (`set`), or lets each go by its own again (`unset`):
+   * `changeSettings({ set: { "quota-backend-bytes": "8GiB" } })`. etcd's own servers answer with Unimplemented.
+   */
+  changeSettings(
+    {
+      set = {},
+      unset = [],
+    }: { readonly set?: Readonly<Record<string, string>>; readonly unset?: readonly string[] },
+    options?: CallOptions,
+  ): Promise<SettingsChangeResponse> {
+    const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
+    const request = { set: pairs, unset: [...unset] };
+    return this.#caller.unary(Settings.change, request, "repeatable", options);
+  }
+
+  /** Lists what the cluster has set, beside the flags of the member that answers. */
+  settings(options?: CallOptions): Promise<SettingsListResponse> {
+    return this.#caller.unary(Settings.list, {}, "repeatable", options);
+  }
+}

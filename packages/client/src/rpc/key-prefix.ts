@@ -1,0 +1,130 @@
+/**
+ * The prefix of a namespace. It is added to the keys of requests, and removed from the keys of responses.
+ * Requests are copied, because they belong to the caller. Responses are changed in place.
+ */
+import {
+  type Compare,
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  EMPTY_BYTES,
+  type Event,
+  type KeyRange,
+  type KeyValue,
+  type PutRequest,
+  type PutResponse,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type ResponseOp,
+  type TxnRequest,
+  type TxnResponse,
+} from "@kvorum/proto";
+import { prefixInterval, stripInterval } from "../namespace/prefix-interval.ts";
+
+export class KeyPrefix {
+  readonly bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+  }
+
+  get isEmpty(): boolean {
+    return this.bytes.length === 0;
+  }
+
+  add<Request extends KeyRange>(request: Request): Request {
+    return this.isEmpty ? request : { ...request, ...prefixInterval(this.bytes, request) };
+  }
+
+  addToPut(request: PutRequest): PutRequest {
+    const { key } = this.add({ key: request.key, rangeEnd: EMPTY_BYTES });
+    return this.isEmpty ? request : { ...request, key };
+  }
+
+  addToTxn(request: TxnRequest): TxnRequest {
+    if (this.isEmpty) return request;
+    return {
+      compare: request.compare.map((each) => this.add<Compare>(each)),
+      success: request.success.map((op) => this.#addToOp(op)),
+      failure: request.failure.map((op) => this.#addToOp(op)),
+    };
+  }
+
+  #addToOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): RequestOp {
+    return {
+      requestRange: requestRange && this.add<RangeRequest>(requestRange),
+      requestPut: requestPut && this.addToPut(requestPut),
+      requestDeleteRange: requestDeleteRange && this.add<DeleteRangeRequest>(requestDeleteRange),
+      requestTxn: requestTxn && this.addToTxn(requestTxn),
+    };
+  }
+
+  stripKeys(kvs: readonly KeyValue[]): void {
+    if (!this.isEmpty) {
+      for (const kv of kvs) {
+        this.#strip(kv);
+      }
+    }
+  }
+
+  stripInterval(range: KeyRange): KeyRange {
+    return this.isEmpty ? range : stripInterval(this.bytes, range);
+  }
+
+  stripRange(response: RangeResponse): RangeResponse {
+    this.stripKeys(response.kvs);
+    return response;
+  }
+
+  stripPut(response: PutResponse): PutResponse {
+    this.#strip(response.prevKv);
+    return response;
+  }
+
+  stripDeleteRange(response: DeleteRangeResponse): DeleteRangeResponse {
+    this.stripKeys(response.prevKvs);
+    return response;
+  }
+
+  stripTxn(response: TxnResponse): TxnResponse {
+    if (!this.isEmpty) {
+      for (const op of response.responses) {
+        this.#stripOp(op);
+      }
+    }
+    return response;
+  }
+
+  stripEvents(events: readonly Event[]): void {
+    if (!this.isEmpty) {
+      for (const { kv, prevKv } of events) {
+        this.#strip(kv);
+        this.#strip(prevKv);
+      }
+    }
+  }
+
+  /** The keys within the namespace, without its prefix. */
+  keysWithin(keys: readonly Uint8Array[]): Uint8Array[] {
+    const { length } = this.bytes;
+    return keys
+      .filter((key) => Buffer.compare(key.subarray(0, length), this.bytes) === 0)
+      .map((key) => key.subarray(length));
+  }
+
+  #stripOp(op: ResponseOp): void {
+    if (op.responseRange !== undefined) {
+      this.stripRange(op.responseRange);
+    } else if (op.responsePut !== undefined) {
+      this.stripPut(op.responsePut);
+    } else if (op.responseDeleteRange !== undefined) {
+      this.stripDeleteRange(op.responseDeleteRange);
+    } else if (op.responseTxn !== undefined) {
+      this.stripTxn(op.responseTxn);
+    }
+  }
+
+  #strip(kv: KeyValue | undefined): void {
+    if (kv !== undefined) kv.key = kv.key.subarray(this.bytes.length);
+  }
+}

@@ -1,0 +1,93 @@
+import {
+  type Bytes,
+  type CompactionRequest,
+  type CompactionResponse,
+  type DeleteRangeInput,
+  type DeleteRangeResponse,
+  type KeyValue,
+  KV,
+  type PutInput,
+  type PutResponse,
+  type RangeInput,
+  type RangeResponse,
+  toDeleteRangeRequest,
+  toPutRequest,
+  toRangeRequest,
+  TxnRequest,
+  type TxnResponse,
+} from "@kvorum/proto";
+import type { Caller } from "../transport/invoker.ts";
+import { KeyPrefix } from "./key-prefix.ts";
+import type { CallOptions, WriteOptions } from "../transport/options.ts";
+
+const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
+
+/**
+ * Keys and values. Requests have the protocol's fields, with text or bytes for byte strings. A range is
+ * written `{ ...prefixRange("a/"), limit: 10 }`. Reads are repeated when a server is unavailable. Writes
+ * are repeated only if the caller declares them repeatable.
+ */
+export class KvClient {
+  readonly #caller: Caller;
+  readonly #prefix: KeyPrefix;
+
+  /** Adds `prefix` to the keys of requests, and removes it from the keys of responses. */
+  constructor(caller: Caller, prefix: KeyPrefix = NO_PREFIX) {
+    this.#caller = caller;
+    this.#prefix = prefix;
+  }
+
+  /** The newest version of one key, undefined when it does not exist. */
+  async get(
+    key: Bytes,
+    options?: CallOptions & Pick<RangeInput, "revision" | "serializable">,
+  ): Promise<KeyValue | undefined> {
+    const { revision = 0, serializable = false, ...call } = options ?? {};
+    const { kvs } = await this.range({ key, revision, serializable }, call);
+    return kvs[0];
+  }
+
+  async range(input: RangeInput, options?: CallOptions): Promise<RangeResponse> {
+    const request = this.#prefix.add(toRangeRequest(input));
+    const response = await this.#caller.unary(KV.range, request, "repeatable", options);
+    return this.#prefix.stripRange(response);
+  }
+
+  /** The response of `range` in chunks. Only the last chunk has `header`, `more` and `count`. */
+  async *rangeStream(
+    input: RangeInput,
+    options?: CallOptions,
+  ): AsyncGenerator<RangeResponse, void, void> {
+    const request = this.#prefix.add(toRangeRequest(input));
+    for await (const chunk of this.#caller.serverStream(KV.rangeStream, request, options)) {
+      if (chunk.rangeResponse !== undefined) yield this.#prefix.stripRange(chunk.rangeResponse);
+    }
+  }
+
+  async put(input: PutInput, options?: WriteOptions): Promise<PutResponse> {
+    const request = this.#prefix.addToPut(toPutRequest(input));
+    return this.#prefix.stripPut(await this.#caller.unary(KV.put, request, ...write(options)));
+  }
+
+  async deleteRange(input: DeleteRangeInput, options?: WriteOptions): Promise<DeleteRangeResponse> {
+    const request = this.#prefix.add(toDeleteRangeRequest(input));
+    const response = await this.#caller.unary(KV.deleteRange, request, ...write(options));
+    return this.#prefix.stripDeleteRange(response);
+  }
+
+  async txn(input: Partial<TxnRequest>, options?: WriteOptions): Promise<TxnResponse> {
+    const request = this.#prefix.addToTxn(TxnRequest.create(input));
+    return this.#prefix.stripTxn(await this.#caller.unary(KV.txn, request, ...write(options)));
+  }
+
+  /** Compacts the history of all keys, also when called in a namespace. */
+  compact(request: Partial<CompactionRequest>, options?: CallOptions): Promise<CompactionResponse> {
+    return this.#caller.unary(KV.compact, request, "nonRepeatable", options);
+  }
+}
+
+function write(
+  options: WriteOptions | undefined,
+): ["repeatable" | "nonRepeatable", CallOptions | undefined] {
+  return [options?.retry ?? "nonRepeatable", options];
+}

@@ -1,0 +1,90 @@
+import type { Metadata } from "@grpc/grpc-js";
+import {
+  ABOUT_REQUEST,
+  ABOUT_RESPONSE,
+  type AboutMember,
+  type AlarmRequest,
+  type AlarmResponse,
+  type DefragmentResponse,
+  type DowngradeRequest,
+  type DowngradeResponse,
+  type HashKVResponse,
+  type HashResponse,
+  Maintenance,
+  type MoveLeaderResponse,
+  type SnapshotResponse,
+  type StatusResponse,
+} from "@kvorum/proto";
+import type { Caller } from "../transport/invoker.ts";
+import type { CallOptions, SnapshotOptions, StatusOptions } from "../transport/options.ts";
+
+/** Maintenance of single members. Most calls name the endpoint of their member. */
+export class MaintenanceClient {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
+    return this.#caller.unary(Maintenance.alarm, request, "repeatable", options);
+  }
+
+  status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {
+    const call = { ...options, endpoint };
+    if (onAbout === undefined) {
+      return this.#caller.unary(Maintenance.status, {}, "repeatable", call);
+    }
+    const onResponse = (metadata: Metadata): void => {
+      const [about] = metadata.get(ABOUT_RESPONSE);
+      if (about !== undefined) onAbout(JSON.parse(about.toString()) as AboutMember);
+    };
+    const headers = { request: { [ABOUT_REQUEST]: "true" }, onResponse };
+    return this.#caller.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
+  }
+
+  defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
+    const call = { ...options, endpoint };
+    return this.#caller.unary(Maintenance.defragment, {}, "nonRepeatable", call);
+  }
+
+  hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
+    return this.#caller.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
+  }
+
+  /** Hash of the history up to a revision, 0 for all. */
+  hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
+    const call = { ...options, endpoint };
+    return this.#caller.unary(Maintenance.hashKV, { revision }, "repeatable", call);
+  }
+
+  /** The endpoint must be the leader's. */
+  moveLeader(
+    endpoint: string,
+    targetID: bigint,
+    options?: CallOptions,
+  ): Promise<MoveLeaderResponse> {
+    const call = { ...options, endpoint };
+    return this.#caller.unary(Maintenance.moveLeader, { targetID }, "repeatable", call);
+  }
+
+  downgrade(request: Partial<DowngradeRequest>, options?: CallOptions): Promise<DowngradeResponse> {
+    return this.#caller.unary(Maintenance.downgrade, request, "nonRepeatable", options);
+  }
+
+  /** Yields the parts in order. The last one is the digest of the others, which the caller must check. */
+  snapshot(
+    endpoint: string,
+    { onLeftOut, ...options }: SnapshotOptions = {},
+  ): AsyncGenerator<SnapshotResponse, void, void> {
+    const call = { ...options, endpoint };
+    if (onLeftOut === undefined) return this.#caller.serverStream(Maintenance.snapshot, {}, call);
+    return this.#caller.serverStream(Maintenance.snapshot, {}, call, {
+      request: { "kvorum-partial": "true" },
+      onResponse: (headers) => {
+        const [names] = headers.get("kvorum-left-out-bin");
+        if (names !== undefined) onLeftOut(names.toString());
+      },
+    });
+  }
+}

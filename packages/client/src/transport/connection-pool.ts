@@ -1,0 +1,221 @@
+/**
+ * The connections of a client. The rotation decides which endpoint is next. If that one is not connected, a
+ * connected endpoint takes the call, while the other connects in the background.
+ *
+ * When no endpoint is connected, they are tried in turn, each with a small head start before the next. The
+ * first one that is ready takes the call. An endpoint that hangs therefore costs only its head start, and a
+ * client that makes one call opens one connection.
+ */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
+import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
+import { Connection } from "./connection.ts";
+import { parseEndpoint } from "../net/endpoint.ts";
+import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
+import type { ClientOptions } from "./options.ts";
+import { Rotation } from "./balancer.ts";
+
+const HEAD_START_MS = 200;
+/** Extra time that a call may take after its timeout to find out why there is no connection. */
+const REASON_MS = 200;
+/** The same with `failFast`, where a user waits for the reason. */
+const REASON_PATIENT_MS = 1000;
+
+export class ConnectionPool {
+  readonly #options: ClientOptions;
+  readonly #connections = new Map<string, Connection>();
+  readonly #rotation: Rotation;
+  #grpc: GrpcJs | undefined;
+  #isClosed = false;
+
+  constructor(options: ClientOptions) {
+    const { endpoints, balancing = "roundRobin" } = options;
+    checkEndpoints(endpoints);
+    this.#options = options;
+    const start = Math.floor(Math.random() * endpoints.length);
+    this.#rotation = new Rotation(endpoints, balancing, start);
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#rotation.names;
+  }
+
+  async grpc(): Promise<GrpcJs> {
+    this.#grpc ??= await loadGrpcJs();
+    return this.#grpc;
+  }
+
+  /**
+   * Returns a ready connection: to `endpoint`, or to the next endpoint of the rotation. Waits for it within
+   * the scope and the dial timeout.
+   */
+  async acquire(scope: CallScope, endpoint?: string): Promise<Connection> {
+    const grpc = await this.grpc();
+    if (this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
+    const now = performance.now();
+    const names = endpoint === undefined ? this.#rotation.order(now) : [endpoint];
+    const connections = names.map((name) => this.#connection(grpc, name));
+    const ready =
+      this.#pickReady(connections, now) ?? (await this.#waitForReady(connections, scope));
+    if (endpoint === undefined) this.#rotation.took(ready.endpoint.text);
+    return ready;
+  }
+
+  /** Prefers other endpoints for a while, because a call on this connection has failed. */
+  avoid(connection: Connection): void {
+    this.#rotation.avoid(connection.endpoint.text, performance.now());
+  }
+
+  /**
+   * Replaces the endpoints, of which there must be at least one. An endpoint with the address of an old one
+   * keeps its connection and its old text. Running calls on removed connections continue.
+   */
+  setEndpoints(endpoints: readonly string[]): void {
+    checkEndpoints(endpoints);
+    const known = new Map(this.endpoints.map((text) => [this.#address(text), text]));
+    const names = [...new Set(endpoints.map((text) => known.get(this.#address(text)) ?? text))];
+    for (const gone of this.endpoints.filter((text) => !names.includes(text))) {
+      this.#connections.get(gone)?.close();
+      this.#connections.delete(gone);
+    }
+    this.#rotation.replace(names);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const connection of this.#connections.values()) {
+      connection.close();
+    }
+  }
+
+  #address(text: string): string {
+    const { target, isSecure } = parseEndpoint(text, this.#options.tls !== undefined);
+    return `${isSecure ? "s" : ""}${target}`;
+  }
+
+  #connection(grpc: GrpcJs, text: string): Connection {
+    let connection = this.#connections.get(text);
+    if (connection === undefined) {
+      const endpoint = parseEndpoint(text, this.#options.tls !== undefined);
+      connection = new Connection(grpc, endpoint, this.#options);
+      this.#connections.set(text, connection);
+    }
+    return connection;
+  }
+
+  /**
+   * Returns the first connection that is ready, and starts to connect those before it. Returns an avoided
+   * one only when no other is left to try.
+   */
+  #pickReady(connections: readonly Connection[], now: number): Connection | undefined {
+    const isAvoided = ({ endpoint }: Connection): boolean =>
+      this.#rotation.isAvoided(endpoint.text, now);
+    const ready = connections.find((connection) => connection.isReady);
+    if (ready === undefined) return undefined;
+    const before = connections.slice(0, connections.indexOf(ready));
+    for (const connection of before) {
+      connection.connect();
+    }
+    const isAnotherLeft = before.some((other) => !isAvoided(other) && !other.hasFailed);
+    return isAvoided(ready) && isAnotherLeft ? undefined : ready;
+  }
+
+  async #waitForReady(connections: readonly Connection[], scope: CallScope): Promise<Connection> {
+    const winner = await firstReady(connections, scope, this.#options);
+    if (winner !== undefined) return winner;
+    if (scope.isAborted || this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
+    const patienceMs = this.#options.failFast === true ? REASON_PATIENT_MS : REASON_MS;
+    const failures = await failuresOf(connections, patienceMs);
+    const options = failures.length === 0 ? {} : { cause: new UnreachableError(failures) };
+    throw EtcdError.from(EtcdErrors.contextDeadlineExceeded, options);
+  }
+}
+
+/** Programs without types may pass a text, each character of which would be taken for a host. */
+function checkEndpoints(endpoints: unknown): void {
+  if (!Array.isArray(endpoints)) {
+    throw new TypeError('endpoints must be a list, such as ["127.0.0.1:2379"]');
+  }
+  if (endpoints.length === 0) throw new Error("no endpoint is given");
+}
+
+async function failuresOf(
+  connections: readonly Connection[],
+  patienceMs: number,
+): Promise<EndpointFailure[]> {
+  const failures = connections.map((connection) => connection.failure(patienceMs));
+  const found = (await Promise.all(failures)).filter((failure) => failure !== undefined);
+  return found.toSorted((a, b) => (a.address < b.address ? -1 : 1));
+}
+
+/** The reasons why no endpoint can be reached; undefined while one is reachable or may still become so. */
+async function commonFailure(
+  connections: readonly Connection[],
+): Promise<UnreachableError | undefined> {
+  if (!connections.every((connection) => connection.hasFailed)) return undefined;
+  const failures = await failuresOf(connections, REASON_PATIENT_MS);
+  return failures.length < connections.length ? undefined : new UnreachableError(failures);
+}
+
+function firstReady(
+  connections: readonly Connection[],
+  scope: CallScope,
+  { dialTimeoutMs = Infinity, failFast = false, onWait }: ClientOptions,
+): Promise<Connection | undefined> {
+  return new Promise((resolve) => {
+    let tried = 1;
+    let isFinished = false;
+    const connect = (): void => {
+      while (tried < connections.length && connections[tried - 1]?.hasFailed === true) {
+        tried++;
+      }
+      for (const connection of connections.slice(0, tried)) {
+        connection.connect();
+      }
+    };
+    const widen = (): void => {
+      tried = Math.min(tried + 1, connections.length);
+      check();
+    };
+    const check = (): void => {
+      connect();
+      const ready = connections.slice(0, tried).find((connection) => connection.isReady);
+      if (ready !== undefined) {
+        finish(ready);
+      } else if (failFast) {
+        void lookForReasons();
+      }
+    };
+    const lookForReasons = async (): Promise<void> => {
+      const cause = await commonFailure(connections);
+      if (cause === undefined || isFinished) return;
+      if (cause.failures.some(({ mayPass }) => mayPass)) {
+        onWait?.(cause);
+      } else {
+        giveUp();
+      }
+    };
+    const finish = (result: Connection | undefined): void => {
+      isFinished = true;
+      onWait?.(undefined);
+      clearInterval(headStart);
+      clearTimeout(timeout);
+      for (const forget of subscriptions) {
+        forget();
+      }
+      resolve(result);
+    };
+    const giveUp = (): void => finish(undefined);
+    const headStart = setInterval(widen, HEAD_START_MS);
+    const left = Math.min(scope.leftMs, dialTimeoutMs);
+    const timeout =
+      left === Infinity ? undefined : setTimeout(giveUp, Math.min(left, TIMER_MS_MAX));
+    const subscriptions = connections.map((connection) => connection.onChange(check));
+    subscriptions.push(scope.onAbort(giveUp));
+    if (scope.isAborted) {
+      giveUp();
+    } else {
+      check();
+    }
+  });
+}

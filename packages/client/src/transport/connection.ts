@@ -1,0 +1,221 @@
+/** The gRPC channel to one endpoint, its state, and the reason of its last failure. */
+import type { Client, ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
+import type { MethodDefinition } from "@kvorum/proto";
+import type { CallScope } from "./call-scope.ts";
+import type { EndpointFailure } from "../diagnostics/errors.ts";
+import { type Endpoint, shortAddress } from "../net/endpoint.ts";
+import type { GrpcJs } from "./grpc-js.ts";
+import type { ClientOptions } from "./options.ts";
+import { routeTo } from "../route.ts";
+import { tlsCredentials } from "../tls-credentials.ts";
+import { toEtcdError } from "./to-etcd-error.ts";
+
+const KEEPALIVE_MS_MIN = 10_000;
+const KEEPALIVE_MS = 30_000;
+const KEEPALIVE_TIMEOUT_MS = 10_000;
+const SEND_BYTES_MAX = 2 * 1024 * 1024;
+const RECONNECT_FIRST_MS = 50;
+const RECONNECT_MS_MAX = 1000;
+/** How long a known reason of a failure counts as current. */
+const FAILURE_FRESH_MS = 1000;
+
+export interface UnaryScope {
+  readonly scope: CallScope;
+  /** Called with the metadata that precedes the response. */
+  readonly onHeaders?: ((metadata: Metadata) => void) | undefined;
+}
+
+export class Connection {
+  readonly endpoint: Endpoint;
+  readonly #grpc: GrpcJs;
+  readonly #client: Client;
+  readonly #options: ClientOptions;
+  readonly #listeners = new Set<() => void>();
+  #failure: Promise<EndpointFailure | undefined> | undefined;
+  #failureAt = 0;
+  #loggedFailure = "";
+  #isClosed = false;
+
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: ClientOptions) {
+    this.endpoint = endpoint;
+    this.#grpc = grpc;
+    this.#options = options;
+    const credentials = endpoint.isSecure
+      ? tlsCredentials(grpc, options.tls ?? {})
+      : grpc.credentials.createInsecure();
+    const route = routeTo(endpoint);
+    const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
+    this.#client = new grpc.Client(route.target, credentials, settings);
+    this.#watchState();
+  }
+
+  get isReady(): boolean {
+    return this.#state() === this.#grpc.connectivityState.READY;
+  }
+
+  get hasFailed(): boolean {
+    return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
+  }
+
+  /** Starts to connect if it is not connected. */
+  connect(): void {
+    if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
+  }
+
+  /**
+   * Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes
+   * it.
+   */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    metadata: Metadata,
+    { scope, onHeaders }: UnaryScope,
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      const call = this.#client.makeUnaryRequest(
+        method.path,
+        method.requestType.encode,
+        method.responseType.decode,
+        request,
+        metadata,
+        { deadline: scope.deadline },
+        (error, response) => {
+          forget();
+          if (error === null) {
+            resolve(response as Response);
+          } else {
+            reject(toEtcdError(error));
+          }
+        },
+      );
+      if (onHeaders !== undefined) call.on("metadata", onHeaders);
+      const forget = scope.onAbort(() => call.cancel());
+    });
+  }
+
+  serverStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    metadata: Metadata,
+    scope: CallScope,
+  ): ClientReadableStream<Response> {
+    const { encode } = method.requestType;
+    const { decode } = method.responseType;
+    const options = { deadline: scope.deadline };
+    return this.#client.makeServerStreamRequest(
+      method.path,
+      encode,
+      decode,
+      request,
+      metadata,
+      options,
+    );
+  }
+
+  bidiStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    metadata: Metadata,
+    scope: CallScope,
+  ): ClientDuplexStream<Request, Response> {
+    const { encode } = method.requestType;
+    const { decode } = method.responseType;
+    return this.#client.makeBidiStreamRequest(method.path, encode, decode, metadata, {
+      deadline: scope.deadline,
+    });
+  }
+
+  /**
+   * Finds out why there is no connection; undefined when the endpoint can be reached after all. If nothing
+   * has failed yet and no reason is found within `patienceMs`, the reason is "no answer". Never rejects.
+   */
+  async failure(patienceMs: number): Promise<EndpointFailure | undefined> {
+    const now = performance.now();
+    if (this.#failure === undefined || now - this.#failureAt > FAILURE_FRESH_MS) {
+      this.#failureAt = now;
+      this.#failure = this.#findFailure();
+    }
+    if (this.hasFailed) return this.#failure;
+    const silence: EndpointFailure = {
+      endpoint: this.endpoint.text,
+      address: shortAddress(this.endpoint),
+      reason: "noAnswer",
+      text: "no answer",
+      mayPass: true,
+    };
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<EndpointFailure>((resolve) => {
+      timer = setTimeout(resolve, patienceMs, silence);
+    });
+    try {
+      return await Promise.race([this.#failure, late]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#client.close();
+  }
+
+  async #findFailure(): Promise<EndpointFailure | undefined> {
+    const { findFailure } = await import("../diagnostics/probe-endpoint.ts");
+    const failure = await findFailure(this.endpoint, this.#options.tls);
+    if (failure !== undefined && failure.text !== this.#loggedFailure) {
+      this.#loggedFailure = failure.text;
+      const fields = { target: this.endpoint.text, error: failure.text };
+      this.#options.log?.("warn", "endpoint cannot be reached", fields);
+    }
+    return failure;
+  }
+
+  #state(): number {
+    return this.#isClosed
+      ? this.#grpc.connectivityState.SHUTDOWN
+      : this.#client.getChannel().getConnectivityState(false);
+  }
+
+  #watchState(): void {
+    this.#client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
+      for (const listener of this.#listeners) {
+        listener();
+      }
+      if (!this.#isClosed) this.#watchState();
+    });
+  }
+}
+
+function channelOptions(
+  endpoint: Endpoint,
+  options: ClientOptions,
+): Record<string, string | number> {
+  const settings: Record<string, string | number> = {
+    "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
+    "grpc.max_send_message_length": options.maxSendBytes ?? SEND_BYTES_MAX,
+    "grpc.initial_reconnect_backoff_ms": RECONNECT_FIRST_MS,
+    "grpc.max_reconnect_backoff_ms": RECONNECT_MS_MAX,
+    "grpc.service_config_disable_resolution": 1,
+    "grpc.use_local_subchannel_pool": 1,
+    "grpc.enable_http_proxy": 0,
+    "grpc.enable_channelz": 0,
+    // The default of 64 KiB per round trip makes snapshots and lists crawl on a busy member or a long link.
+    "grpc-node.flow_control_window": 4 * 1024 * 1024,
+  };
+  const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
+  if (keepaliveTimeMs > 0) {
+    settings["grpc.keepalive_time_ms"] = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
+    settings["grpc.keepalive_timeout_ms"] = keepaliveTimeoutMs;
+  }
+  const serverName = options.tls?.serverName ?? endpoint.serverName;
+  if (endpoint.isSecure && serverName !== undefined) {
+    settings["grpc.ssl_target_name_override"] = serverName;
+    settings["grpc.default_authority"] = serverName;
+  }
+  return settings;
+}

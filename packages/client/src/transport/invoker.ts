@@ -1,0 +1,277 @@
+/**
+ * Makes calls: finds a connection, adds the metadata, and retries where that is safe. Declarations that use types of
+ * grpc-js are tagged internal, which omits them from the published types: the package bundles grpc-js without its own.
+ */
+import { setMaxListeners } from "node:events";
+import type { ClientDuplexStream, Metadata } from "@grpc/grpc-js";
+import type { EtcdError, MethodDefinition } from "@kvorum/proto";
+import { CallScope } from "./call-scope.ts";
+import type { Ask } from "../causes/find-no-leader.ts";
+import { LeaderCheck } from "./leader-check.ts";
+import type { Connection } from "./connection.ts";
+import { ConnectionPool } from "./connection-pool.ts";
+import type { CallOptions, ClientOptions, EndpointCheck } from "./options.ts";
+import { readStream } from "./read-stream.ts";
+import {
+  ATTEMPTS_MAX,
+  backoffMs,
+  isStaleToken,
+  mayRetry,
+  type RetryPolicy,
+  speaksAgainstEndpoint,
+} from "./retry.ts";
+import { toEtcdError } from "./to-etcd-error.ts";
+
+const API_VERSION = "3.7";
+
+export type TokenSource = () => Promise<string | undefined>;
+
+export class Caller {
+  readonly #options: ClientOptions;
+  readonly #pool: ConnectionPool;
+  readonly #ended = new AbortController();
+  readonly #leaderCheck: LeaderCheck | undefined;
+  #fetchToken: TokenSource | undefined;
+  #token: Promise<string | undefined> | undefined;
+
+  constructor(options: ClientOptions) {
+    this.#options = options;
+    this.#pool = new ConnectionPool(options);
+    if (options.failFast === true) {
+      const ask: Ask = (method, request, how) => this.#unary(method, request, "nonRepeatable", how);
+      this.#leaderCheck = new LeaderCheck(options, () => this.endpoints, ask);
+    }
+    // Every running call adds a listener, and the number of calls is unlimited.
+    setMaxListeners(0, this.#ended.signal);
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#pool.endpoints;
+  }
+
+  /** At least one endpoint is required. */
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#pool.setEndpoints(endpoints);
+  }
+
+  /** From then on, every call carries a token from this source. */
+  useTokens(source: TokenSource): void {
+    this.#fetchToken = source;
+  }
+
+  get commandTimeoutMs(): number | undefined {
+    return this.#options.commandTimeoutMs;
+  }
+
+  get hasTokenSource(): boolean {
+    return this.#fetchToken !== undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#ended.signal.aborted;
+  }
+
+  /** Ends all calls and streams with Canceled. */
+  close(): void {
+    this.#ended.abort();
+    this.#pool.close();
+  }
+
+  scope(options: CallOptions, defaultTimeoutMs?: number): CallScope {
+    const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
+    return new CallScope(timeoutMs, options.signal, this.#ended.signal);
+  }
+
+  /** @internal */
+  unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    policy: RetryPolicy,
+    options: CallOptions & { readonly headers?: ExtraHeaders } = {},
+  ): Promise<Response> {
+    const call = (): Promise<Response> => this.#unary(method, request, policy, options);
+    // The check itself needs a token. The call that fetches one would wait for itself for ever.
+    if (this.#leaderCheck === undefined || options.withoutToken === true) return call();
+    return this.#leaderCheck.run(call);
+  }
+
+  /** The whole message, unless the guard refuses it. */
+  #admitted<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+  ): { readonly message: Request; readonly check: EndpointCheck | undefined } {
+    const message = method.requestType.create(request);
+    const check = this.#options.guard?.(method.path, message as object);
+    return { message, check: typeof check === "function" ? check : undefined };
+  }
+
+  async #unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    policy: RetryPolicy,
+    { headers, ...options }: CallOptions & { readonly headers?: ExtraHeaders },
+  ): Promise<Response> {
+    const { message, check } = this.#admitted(method, request);
+    const scope = this.scope(options, this.commandTimeoutMs);
+    const checked = { ...options, check };
+    return this.attempts(method.path, policy, scope, checked, (connection, metadata) => {
+      for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
+      return connection.unary(method, message, metadata, { scope, onHeaders: headers?.onResponse });
+    });
+  }
+
+  /**
+   * Yields the responses. Retries only before the first response, because the consumer has seen the later
+   * ones. A slow consumer slows the server down, by flow control.
+   * @internal
+   */
+  async *serverStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    options: CallOptions = {},
+    headers?: ExtraHeaders,
+  ): AsyncGenerator<Response, void, void> {
+    const { message, check } = this.#admitted(method, request);
+    const scope = this.scope(options);
+    const open = async (connection: Connection, metadata: Metadata): Promise<Opened<Response>> => {
+      for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
+      const stream = connection.serverStream(method, message, metadata, scope);
+      if (headers !== undefined) stream.on("metadata", headers.onResponse);
+      const iterator = readStream(stream, scope);
+      return { iterator, first: await iterator.next() };
+    };
+    const { iterator, first } = await this.attempts(
+      method.path,
+      "repeatable",
+      scope,
+      { ...options, check },
+      open,
+    );
+    try {
+      for (let next = first; next.done !== true; next = await iterator.next()) {
+        yield next.value;
+      }
+    } finally {
+      await iterator.return();
+    }
+  }
+
+  /**
+   * Opens a stream in both directions. The caller of this method ends it, and reopens it after a failure.
+   * @internal
+   */
+  async bidiStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    scope: CallScope,
+    options: CallOptions,
+  ): Promise<OpenStream<Request, Response>> {
+    const connection = await this.#pool.acquire(scope, options.endpoint);
+    const metadata = await this.#metadata(options);
+    const stream = connection.bidiStream(method, metadata, scope);
+    const responses = readStream(stream, scope);
+    return { stream, responses, avoid: () => this.#pool.avoid(connection) };
+  }
+
+  /** Runs `attempt` until it succeeds, fails for good, or the scope ends. @internal */
+  async attempts<Result>(
+    path: string,
+    policy: RetryPolicy,
+    scope: CallScope,
+    options: CallOptions & { readonly check?: EndpointCheck | undefined },
+    attempt: (connection: Connection, metadata: Metadata) => Promise<Result>,
+  ): Promise<Result> {
+    for (let count = 0; ; count++) {
+      await this.#pause(scope, count);
+      const connection = await this.#pool.acquire(scope, options.endpoint);
+      const { check } = options;
+      if (check !== undefined) {
+        await scope.suspendedFor(() => check(connection.endpoint.text));
+        scope.throwIfDone();
+      }
+      const metadata = await this.#metadata(options);
+      try {
+        return await attempt(connection, metadata);
+      } catch (thrown) {
+        const error = toEtcdError(thrown);
+        this.#report(path, connection, count, error);
+        if (speaksAgainstEndpoint(error)) this.#pool.avoid(connection);
+        if (count + 1 >= ATTEMPTS_MAX || !this.#shouldRetry(error, policy, options)) throw error;
+      }
+    }
+  }
+
+  /** Discards a rejected token, so that the next call gets a new one. */
+  forgetToken(): void {
+    this.#token = undefined;
+  }
+
+  #shouldRetry(error: EtcdError, policy: RetryPolicy, options: CallOptions): boolean {
+    if (isStaleToken(error) && this.hasTokenSource && options.withoutToken !== true) {
+      this.forgetToken();
+      return true;
+    }
+    const others = options.endpoint === undefined ? this.endpoints.length : 1;
+    return mayRetry(error, policy, others);
+  }
+
+  /** Logs why a stream is opened again. */
+  reportStream(path: string, thrown: unknown): void {
+    const error = toEtcdError(thrown).toRpcString();
+    this.#options.log?.("warn", "stream failed, opening another", { method: path, error });
+  }
+
+  #report(path: string, connection: Connection, attempt: number, error: EtcdError): void {
+    this.#options.log?.("warn", "retrying of unary invoker failed", {
+      target: connection.endpoint.text,
+      method: path,
+      attempt,
+      error: error.toRpcString(),
+    });
+  }
+
+  async #pause(scope: CallScope, count: number): Promise<void> {
+    const milliseconds = backoffMs(count, this.endpoints.length);
+    if (milliseconds > 0) await scope.sleep(milliseconds);
+    scope.throwIfDone();
+  }
+
+  async #metadata(options: CallOptions): Promise<Metadata> {
+    const { Metadata } = await this.#pool.grpc();
+    const metadata = new Metadata();
+    metadata.set("client-api-version", API_VERSION);
+    if (options.hasLeader === true) metadata.set("hasleader", "true");
+    const token = options.withoutToken === true ? undefined : await this.#currentToken();
+    if (token !== undefined && token !== "") metadata.set("token", token);
+    return metadata;
+  }
+
+  async #currentToken(): Promise<string | undefined> {
+    if (this.#fetchToken === undefined) return undefined;
+    this.#token ??= this.#fetchToken();
+    try {
+      return await this.#token;
+    } catch (error) {
+      this.forgetToken();
+      throw error;
+    }
+  }
+}
+
+/** Additional metadata of a call. @internal */
+export interface ExtraHeaders {
+  readonly request: Readonly<Record<string, string>>;
+  readonly onResponse: (metadata: Metadata) => void;
+}
+
+interface Opened<Response> {
+  readonly iterator: AsyncGenerator<Response, void, void>;
+  readonly first: IteratorResult<Response, void>;
+}
+
+/** @internal */
+export interface OpenStream<Request, Response> {
+  readonly stream: ClientDuplexStream<Request, Response>;
+  readonly responses: AsyncGenerator<Response, void, void>;
+  /** Makes the next call or stream prefer another endpoint. */
+  avoid(): void;
+}
