@@ -12,12 +12,12 @@ import {
   KeyValue,
 } from "@kvorum/proto";
 import * as rpc from "@kvorum/proto";
+import { type Client, type ClientOptions, createClient } from "./client.ts";
 import { UnreachableError } from "./diagnostics/errors.ts";
-import { type Client, createClient } from "./client.ts";
-import type { ClientLog, ClientOptions } from "./transport/options.ts";
 import { passwordToken } from "./password-token.ts";
-import { ScriptedServer, toStatus } from "./testing/scripted-server.ts";
 import { WatchCompactedError } from "./rpc/watcher.ts";
+import { ScriptedServer, toStatus } from "./testing/scripted-server.ts";
+import type { ClientLog } from "./transport/options.ts";
 
 const { WatchResponse } = rpc;
 type WatchStream = ServerDuplexStream<rpc.WatchRequest, rpc.WatchResponse>;

@@ -1,11 +1,24 @@
 import type { MethodDefinition } from "@kvorum/proto";
-import { Caller } from "./transport/invoker.ts";
-import { ClusterClient } from "./rpc/cluster-client.ts";
-import { EndpointSync } from "./endpoint-sync.ts";
-import { MaintenanceClient } from "./rpc/maintenance-client.ts";
 import { Namespace } from "./namespace.ts";
-import type { CallOptions, ClientOptions } from "./transport/options.ts";
+import { ClusterClient } from "./rpc/cluster-client.ts";
+import { MaintenanceClient } from "./rpc/maintenance-client.ts";
+import { Caller } from "./transport/invoker.ts";
+import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
 import type { RetryPolicy } from "./transport/retry.ts";
+import { toEtcdError } from "./transport/to-etcd-error.ts";
+
+const SYNC_TIMEOUT_MS = 5000;
+
+/** Client configuration. Durations are in milliseconds and sizes in bytes. */
+export interface ClientOptions extends TransportOptions {
+  /** How often to ask the cluster for its endpoints, as `syncEndpoints` does. Default: never. */
+  readonly autoSyncIntervalMs?: number | undefined;
+  /**
+   * Provides the token that every call carries. Called before the first call, and again when a server
+   * rejects the token. It may use the client itself, with `withoutToken`.
+   */
+  readonly authToken?: ((client: Client) => Promise<string | undefined>) | undefined;
+}
 
 /**
  * A client of one cluster. Creating it is cheap, because it loads grpc-js and connects only for the first
@@ -16,7 +29,8 @@ export class Client extends Namespace {
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
   readonly #caller: Caller;
-  readonly #sync: EndpointSync;
+  readonly #syncTimer: NodeJS.Timeout | undefined;
+  #isSyncing = false;
 
   constructor(options: ClientOptions) {
     const caller = new Caller(options);
@@ -24,8 +38,10 @@ export class Client extends Namespace {
     this.#caller = caller;
     this.cluster = new ClusterClient(caller);
     this.maintenance = new MaintenanceClient(caller);
-    this.#sync = new EndpointSync(caller, this.cluster, options);
-    const { authToken } = options;
+    const { authToken, autoSyncIntervalMs = 0, log } = options;
+    if (autoSyncIntervalMs > 0) {
+      this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();
+    }
     if (authToken !== undefined) caller.useTokens(() => authToken(this));
   }
 
@@ -43,8 +59,11 @@ export class Client extends Namespace {
    * Replaces the endpoints by the client URLs of the cluster's members, without learners and members that
    * have not started. Keeps the old endpoints when there are no such URLs.
    */
-  syncEndpoints(options?: CallOptions): Promise<void> {
-    return this.#sync.run(options);
+  async syncEndpoints(options?: CallOptions): Promise<void> {
+    const { members } = await this.cluster.memberList(options);
+    const usable = members.filter((member) => member.name !== "" && !member.isLearner);
+    const endpoints = usable.flatMap((member) => member.clientURLs);
+    if (endpoints.length > 0) this.#caller.setEndpoints(endpoints);
   }
 
   /** Any other unary call: auth, the server's locks and elections, health. */
@@ -70,8 +89,21 @@ export class Client extends Namespace {
    * others should not wait until their leases expire.
    */
   close(): void {
-    this.#sync.stop();
+    clearInterval(this.#syncTimer);
     this.#caller.close();
+  }
+
+  /** Logs a failure instead of throwing it, because the next attempt follows soon. */
+  async #autoSync(log: ClientLog | undefined): Promise<void> {
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
+    try {
+      await this.syncEndpoints({ timeoutMs: SYNC_TIMEOUT_MS });
+    } catch (thrown) {
+      log?.("warn", "endpoints could not be synced", { error: toEtcdError(thrown).toRpcString() });
+    } finally {
+      this.#isSyncing = false;
+    }
   }
 }
 

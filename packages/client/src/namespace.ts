@@ -1,19 +1,23 @@
 import { type Bytes, toBytes } from "@kvorum/proto";
-import type { Caller } from "./transport/invoker.ts";
-import { type LeaderWork, type LeadOptions, withLead } from "./concurrency/leader/with-leadership.ts";
+import {
+  type LeaderWork,
+  type LeadOptions,
+  withLead,
+} from "./concurrency/leader/with-leadership.ts";
 import { Mutex } from "./concurrency/mutex.ts";
 import { RwLock } from "./concurrency/recipes/rw-lock.ts";
 import { Semaphore } from "./concurrency/recipes/semaphore.ts";
-import { Session, type SessionOptions } from "./concurrency/session.ts";
+import { Session as GenericSession, type SessionOptions } from "./concurrency/session.ts";
 import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 import type { StmTransaction } from "./concurrency/stm-transaction.ts";
-import { type LockOptions, withLock } from "./concurrency/with-lock.ts";
-import { HistoryClient } from "./rpc/history-client.ts";
-import { TxnBuilder } from "./rpc/txn-builder.ts";
-import { KvClient } from "./rpc/kv-client.ts";
+import { type LockOptions, withLock } from "./concurrency/with-session.ts";
+import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import { LeaseClient } from "./rpc/lease-client.ts";
-import { Watcher, type WatchOptions } from "./rpc/watcher.ts";
-import { KeyPrefix } from "./rpc/key-prefix.ts";
+import type { Caller } from "./transport/invoker.ts";
+
+/** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */
+export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<Client>;
+export const Session: typeof GenericSession = GenericSession;
 
 /**
  * A view of the keys that begin with a prefix. Requests and responses name them without the prefix. The
@@ -23,29 +27,12 @@ import { KeyPrefix } from "./rpc/key-prefix.ts";
  * A client is itself a namespace, with an empty prefix. Namespaces hold no resources: they need no closing,
  * and end with their client.
  */
-export class Namespace {
-  readonly kv: KvClient;
-  readonly lease: LeaseClient;
-  readonly history: HistoryClient;
+export class Namespace extends KeyspaceClient {
   readonly #caller: Caller;
-  readonly #prefix: KeyPrefix;
 
   constructor(caller: Caller, prefix: Uint8Array, parent?: LeaseClient) {
+    super(caller, prefix, parent);
     this.#caller = caller;
-    this.#prefix = new KeyPrefix(prefix);
-    this.kv = new KvClient(caller, this.#prefix);
-    this.history = new HistoryClient(caller, this.#prefix);
-    this.lease = parent?.within(this.#prefix) ?? new LeaseClient(caller, this.#prefix);
-  }
-
-  /** The prefix of the stored keys. */
-  get prefix(): Uint8Array {
-    return this.#prefix.bytes;
-  }
-
-  /** The timeout of calls that do not set their own; undefined: no limit. */
-  get commandTimeoutMs(): number | undefined {
-    return this.#caller.commandTimeoutMs;
   }
 
   /** A namespace within this one, with a further prefix. */
@@ -54,19 +41,9 @@ export class Namespace {
     return new Namespace(this.#caller, bytes, this.lease);
   }
 
-  /** Watches a key or a range. `Watcher` describes when the watch starts and how it ends. */
-  watch(options: WatchOptions): Watcher {
-    return new Watcher(this.#caller, this.#prefix, options);
-  }
-
-  /** Starts to build a transaction. */
-  txn(): TxnBuilder {
-    return new TxnBuilder((request, options) => this.kv.txn(request, options));
-  }
-
   /** Creates a lease that is kept alive. Locks and elections need one. */
   session(options?: SessionOptions): Promise<Session> {
-    return Session.create(this, options);
+    return Session.create<Namespace>(this, options);
   }
 
   /** Runs `work` while it holds the lock `name`, with a session of its own; see withLock. */

@@ -3,14 +3,14 @@
  */
 import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
-import * as rpc from "@kvorum/proto";
 import { type EtcdError, EtcdErrors, type EtcdStatus, KeyValue, toText } from "@kvorum/proto";
+import * as rpc from "@kvorum/proto";
 import { type Client, createClient } from "../client.ts";
 import { ScriptedServer, toStatus } from "../testing/scripted-server.ts";
-import { Election } from "./leader/election.ts";
-import { Mutex } from "./mutex.ts";
 import { Group } from "./group/group.ts";
+import { Election } from "./leader/election.ts";
 import { LeaderLatch } from "./leader/leader-latch.ts";
+import { Mutex } from "./mutex.ts";
 
 const lost: EtcdStatus = { code: 14, message: "connection lost" };
 const header = (revision: number): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision });

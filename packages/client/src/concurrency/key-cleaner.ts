@@ -1,8 +1,9 @@
-import { leaveQueue, toBuffer, type TxnResponse } from "@kvorum/proto";
+import { leaveQueue, type TxnResponse } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
-import type { Session } from "./session.ts";
+import { keyToString } from "./keys.ts";
 import { untilAnswered } from "./retry.ts";
-import { waitForChange } from "./wait-for-change.ts";
+import type { Session } from "./session.ts";
+import { waitForChange } from "./wait.ts";
 
 /** By session and key, because several objects can stand for the same place. */
 const leftovers = new WeakMap<Session, Map<string, Leftover>>();
@@ -33,7 +34,7 @@ export class Leftover {
   static of(session: Session, key: Uint8Array): Leftover {
     const ofSession = leftovers.get(session) ?? new Map<string, Leftover>();
     leftovers.set(session, ofSession);
-    const id = toBuffer(key).toString("latin1");
+    const id = keyToString(key);
     const leftover = ofSession.get(id) ?? new Leftover(session, key);
     ofSession.set(id, leftover);
     return leftover;
@@ -108,6 +109,6 @@ export class Leftover {
 
   #forget(): void {
     if (this.#mayRemain || this.#mayReturn) return;
-    leftovers.get(this.#session)?.delete(toBuffer(this.#key).toString("latin1"));
+    leftovers.get(this.#session)?.delete(keyToString(this.#key));
   }
 }

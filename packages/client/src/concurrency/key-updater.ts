@@ -1,6 +1,6 @@
 import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Namespace } from "../namespace.ts";
 import { Turns } from "./local-mutex.ts";
 
 /**
@@ -10,14 +10,14 @@ import { Turns } from "./local-mutex.ts";
  * therefore replaces the one version that the client knows, and changes go one after another.
  */
 export class OwnValue {
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #key: Uint8Array;
   readonly #lease: bigint;
   readonly #turns = new Turns();
   /** The newest version that the client knows. */
   #modRevision = 0;
 
-  constructor(client: Namespace, key: Uint8Array, lease: bigint) {
+  constructor(client: KeyspaceClient, key: Uint8Array, lease: bigint) {
     this.#client = client;
     this.#key = key;
     this.#lease = lease;

@@ -1,6 +1,7 @@
 import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
-import type { QueuePlace, WaitOptions } from "./queue-waiter.ts";
+import type { QueuePlace } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
+import type { WaitOptions } from "./wait.ts";
 
 /** The creation revision while the lock is not held. No key has it, so `isOwner()` does not hold. */
 const NONE = -1;

@@ -22,14 +22,10 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
-import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { Leftover } from "./key-cleaner.ts";
 import type { Session } from "./session.ts";
-import { waitForDeletes, waitForFewer } from "./wait.ts";
-
-/** Limits of the whole wait. Without a timeout it is unlimited, whatever the client's default. */
-export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
+import { waitForDeletes, waitForFewer, type WaitOptions } from "./wait.ts";
 
 export interface QueueRules {
   /** Only older keys that begin with this count. Default: all keys of the same name. */

@@ -1,5 +1,7 @@
-import type { CallScope } from "../transport/call-scope.ts";
+import { EtcdErrors } from "@kvorum/proto";
 import { UnreachableError } from "../diagnostics/errors.ts";
+import { WatchCompactedError } from "../rpc/watcher.ts";
+import type { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
 import { mayLackLeader } from "../transport/retry.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
@@ -29,4 +31,13 @@ function mayPass(thrown: unknown): boolean {
   return error.cause instanceof UnreachableError
     ? error.cause.failures.some((failure) => failure.mayPass)
     : mayLackLeader(error);
+}
+
+/**
+ * Throws unless the watch of a wait failed for a passing reason, because its history was compacted or its member had
+ * no leader. The wait then goes on with a new read.
+ */
+export function throwUnlessPassing(thrown: unknown): void {
+  const error = toEtcdError(thrown);
+  if (!(error instanceof WatchCompactedError) && !error.is(EtcdErrors.noLeader)) throw error;
 }

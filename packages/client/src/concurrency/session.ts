@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { Namespace } from "../namespace.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
@@ -27,8 +27,8 @@ export interface SessionOptions extends CallOptions {
  * deletes the keys, unless this process was stalled. Signal and timeout of the options apply only to the
  * creation of the session.
  */
-export class Session {
-  readonly client: Namespace;
+export class Session<Client extends KeyspaceClient = KeyspaceClient> {
+  readonly client: Client;
   readonly leaseId: bigint;
   /** The time to live that the server granted. */
   readonly ttlSeconds: number;
@@ -38,7 +38,7 @@ export class Session {
   readonly #stop = new AbortController();
   #loss: EtcdError | undefined;
 
-  private constructor(client: Namespace, lease: GrantedLease) {
+  private constructor(client: Client, lease: GrantedLease) {
     this.client = client;
     this.leaseId = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
@@ -48,7 +48,10 @@ export class Session {
   }
 
   /** Throws `leaseNotFound` when the lease of the options does not exist. */
-  static async create(client: Namespace, options: SessionOptions = {}): Promise<Session> {
+  static async create<Client extends KeyspaceClient>(
+    client: Client,
+    options: SessionOptions = {},
+  ): Promise<Session<Client>> {
     return new Session(client, await obtainLease(client, options));
   }
 
@@ -123,7 +126,7 @@ interface GrantedLease {
   readonly graceMs: number;
 }
 
-async function obtainLease(client: Namespace, options: SessionOptions): Promise<GrantedLease> {
+async function obtainLease(client: KeyspaceClient, options: SessionOptions): Promise<GrantedLease> {
   const { ttlSeconds = TTL_SECONDS, graceSeconds = 0, leaseId, ...call } = options;
   const askedAt = performance.now();
   const { ID, TTL } =

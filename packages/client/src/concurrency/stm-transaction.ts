@@ -15,12 +15,32 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Namespace } from "../namespace.ts";
-import { type Isolation, isPinned } from "./isolation.ts";
+import { keyToString } from "./keys.ts";
+
+/**
+ * The isolation levels of transactions in memory, as in clientv3/concurrency:
+ *
+ * | level | reads | conflicts |
+ * | --- | --- | --- |
+ * | serializableSnapshot | all at one revision | with later writes to keys that it has read or writes |
+ * | serializable | all at one revision | with later writes to keys that it has read |
+ * | repeatableReads | each key once | with later writes to keys that it has read |
+ * | readCommitted | each key once, perhaps an old value | never |
+ */
+export type Isolation =
+  | "serializableSnapshot"
+  | "serializable"
+  | "repeatableReads"
+  | "readCommitted";
+
+function isPinned(isolation: Isolation): boolean {
+  return isolation === "serializable" || isolation === "serializableSnapshot";
+}
 
 export interface StmContext {
-  readonly client: Namespace;
+  readonly client: KeyspaceClient;
   readonly isolation: Isolation;
   readonly scope: CallScope;
   /** Counts from 0. */
@@ -76,9 +96,9 @@ export class StmTransaction {
 
   /** Like `get`, for several keys with one request. */
   async getAll(keys: readonly Bytes[]): Promise<(Buffer | undefined)[]> {
-    const unwritten = keys.filter((key) => !this.#writes.has(nameOf(key)));
+    const unwritten = keys.filter((key) => !this.#writes.has(keyToString(key)));
     await this.#read(unwritten);
-    return Promise.all(keys.map((key) => this.#valueOf(nameOf(key))));
+    return Promise.all(keys.map((key) => this.#valueOf(keyToString(key))));
   }
 
   /**
@@ -86,20 +106,20 @@ export class StmTransaction {
    */
   async modRevision(key: Bytes): Promise<number> {
     await this.#read([key]);
-    return (await this.#reads.get(nameOf(key)))?.modRevision ?? 0;
+    return (await this.#reads.get(keyToString(key)))?.modRevision ?? 0;
   }
 
   /** Writes when the transaction commits. */
   put(key: Bytes, value: Bytes, options?: Omit<PutInput, "key" | "value">): void {
     const op = putOp(key, value, options);
     const written = toBuffer(toBytes(value));
-    this.#writes.set(nameOf(key), { key: toBytes(key), value: written, op });
+    this.#writes.set(keyToString(key), { key: toBytes(key), value: written, op });
   }
 
   /** Deletes when the transaction commits. */
   delete(key: Bytes): void {
     const op = deleteOp(key);
-    this.#writes.set(nameOf(key), { key: toBytes(key), value: undefined, op });
+    this.#writes.set(keyToString(key), { key: toBytes(key), value: undefined, op });
   }
 
   /**
@@ -147,7 +167,7 @@ export class StmTransaction {
    * others.
    */
   async #read(keys: readonly Bytes[]): Promise<void> {
-    const names = [...new Set(keys.map(nameOf))].filter((name) => !this.#reads.has(name));
+    const names = [...new Set(keys.map(keyToString))].filter((name) => !this.#reads.has(name));
     for (const name of names.filter((each) => this.#known?.kvs.has(each))) {
       this.#reads.set(name, Promise.resolve(this.#known?.kvs.get(name)));
     }
@@ -197,11 +217,6 @@ export class StmTransaction {
 function toSnapshot(names: readonly string[], { header, responses }: TxnResponse): StmSnapshot {
   const kvs = new Map(names.map((name, i) => [name, responses[i]?.responseRange?.kvs[0]]));
   return { revision: header?.revision ?? 0, kvs };
-}
-
-/** Converts a key to a string that can be a key of a Map: one character for each byte. */
-function nameOf(key: Bytes): string {
-  return toBuffer(toBytes(key)).toString("latin1");
 }
 
 function keyOf(name: string): Buffer {

@@ -1,9 +1,8 @@
 import { type Bytes, EtcdError, GrpcCode, type TxnResponse } from "@kvorum/proto";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import { CallScope } from "../transport/call-scope.ts";
-import type { Namespace } from "../namespace.ts";
-import type { WaitOptions } from "./queue-waiter.ts";
-import type { Isolation } from "./isolation.ts";
-import { type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
+import { type Isolation, type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
+import type { WaitOptions } from "./wait.ts";
 
 export interface StmOptions extends WaitOptions {
   /** Default: "serializableSnapshot". */
@@ -39,7 +38,7 @@ export class StmConflictError extends EtcdError {
  * Unavailable, and the caller must check the result.
  */
 export async function runStm<Value>(
-  client: Namespace,
+  client: KeyspaceClient,
   apply: (transaction: StmTransaction) => Promise<Value>,
   options: StmOptions = {},
 ): Promise<StmResult<Value>> {

@@ -1,17 +1,23 @@
 import {
+  type Event,
   type KeyRange,
   type KeyValue,
   prefixRange,
   queueBefore,
-  toBuffer,
   toKeyRange,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import type { Watcher, WatchOptions } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Namespace } from "../namespace.ts";
-import { throwUnlessPassing } from "./throw-unless-passing.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { keyToString } from "./keys.ts";
+import { throwUnlessPassing } from "./retry.ts";
 
 const PAUSE_MS = 100;
+
+/** Limits of the whole wait. Without a timeout it is unlimited, whatever the client's default. */
+export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
 
 /**
  * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older
@@ -19,7 +25,7 @@ const PAUSE_MS = 100;
  * queue early, before still older ones. Throws when the scope ends.
  */
 export async function waitForDeletes(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   createRevision: number,
   scope: CallScope,
@@ -39,7 +45,7 @@ export async function waitForDeletes(
  * go, so every waiter follows all deletions, but reads the queue only once. Throws when the scope ends.
  */
 export async function waitForFewer(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   { createRevision, limit }: { readonly createRevision: number; readonly limit: number },
   scope: CallScope,
@@ -48,23 +54,19 @@ export async function waitForFewer(
   for (;;) {
     scope.throwIfDone();
     const { kvs, header } = await client.kv.range(older, scope.callOptions());
-    const left = new Set(kvs.map(({ key }) => idOf(key)));
+    const left = new Set(kvs.map(({ key }) => keyToString(key)));
     if (left.size < limit) return;
     const range = prefixRange(prefix);
     for await (const key of deletedKeys(client, range, header?.revision ?? 0, scope)) {
-      left.delete(idOf(key));
+      left.delete(keyToString(key));
       if (left.size < limit) return;
     }
   }
 }
 
-function idOf(key: Uint8Array): string {
-  return toBuffer(key).toString("latin1");
-}
-
 /** Resolves after the deletion, or when the watch failed and the caller must read again. */
 export async function waitForDelete(
-  client: Namespace,
+  client: KeyspaceClient,
   { key }: KeyValue,
   revision: number,
   scope: CallScope,
@@ -79,7 +81,7 @@ export async function waitForDelete(
  * the caller must read again.
  */
 async function* deletedKeys(
-  client: Namespace,
+  client: KeyspaceClient,
   range: KeyRange,
   revision: number,
   scope: CallScope,
@@ -98,4 +100,37 @@ async function* deletedKeys(
   } finally {
     forget();
   }
+}
+
+/**
+ * Resolves after the first event of any of the watches, when the scope ends, or when a watch failed for a
+ * passing reason. The caller reads again in any case.
+ */
+export async function waitForChange(
+  client: KeyspaceClient,
+  watches: readonly WatchOptions[],
+  scope: CallScope,
+): Promise<void> {
+  const watchers = watches.map((options) => client.watch({ ...options, hasLeader: true }));
+  const cancel = (): void => {
+    for (const watcher of watchers) watcher.cancel();
+  };
+  const forget = scope.onEnd(cancel);
+  try {
+    await Promise.race(watchers.map(firstEvent));
+  } catch (thrown) {
+    throwUnlessPassing(thrown);
+    await scope.sleep(PAUSE_MS);
+  } finally {
+    forget();
+    cancel();
+  }
+}
+
+/** Undefined when the watcher is canceled. */
+async function firstEvent(watcher: Watcher): Promise<Event | undefined> {
+  for await (const { events } of watcher) {
+    if (events[0] !== undefined) return events[0];
+  }
+  return undefined;
 }

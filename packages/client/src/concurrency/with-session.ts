@@ -1,6 +1,7 @@
-import type { Namespace } from "../namespace.ts";
-import type { WaitOptions } from "./queue-waiter.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import type { QueueLock } from "./queue-lock.ts";
 import { Session } from "./session.ts";
+import type { WaitOptions } from "./wait.ts";
 
 /** Options of a call that has a session of its own. */
 export interface OwnSessionOptions extends WaitOptions {
@@ -18,7 +19,7 @@ export interface OwnSessionOptions extends WaitOptions {
  * leave for waiting after the session exists.
  */
 export async function withSession<Result>(
-  client: Namespace,
+  client: KeyspaceClient,
   { ttlSeconds, graceSeconds, timeoutMs, signal }: OwnSessionOptions,
   work: (session: Session, limits: WaitOptions) => Promise<Result>,
 ): Promise<Result> {
@@ -41,4 +42,23 @@ export async function closeQuietly(session: Session): Promise<void> {
   } catch {
     // Others take over only when the lease expires.
   }
+}
+
+export type LockOptions = OwnSessionOptions;
+
+/**
+ * Waits for a lock within the limits of the options, runs `work`, and releases the lock, even if `work` fails.
+ * Each call has a session of its own, so that calls in one process exclude each other, too. `work` gets a signal
+ * that aborts when the lock is lost; it must stop then.
+ */
+export function withLock<Result>(
+  client: KeyspaceClient,
+  lockOf: (session: Session) => QueueLock,
+  work: (signal: AbortSignal) => Promise<Result>,
+  options: LockOptions = {},
+): Promise<Result> {
+  return withSession(client, options, async (session, limits) => {
+    await lockOf(session).lock(limits);
+    return work(session.signal);
+  });
 }

@@ -1,6 +1,6 @@
 /** Explains why a server's certificate is not accepted, from the error code of OpenSSL or Node. */
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls";
-import type { Finding } from "../causes/finding.ts";
+import type { Finding } from "./errors.ts";
 
 const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   "CERT_SIGNATURE_FAILURE",

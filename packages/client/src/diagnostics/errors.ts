@@ -28,6 +28,14 @@ export interface EndpointFailure {
   readonly mayPass: boolean;
 }
 
+/** The reason why an endpoint cannot be used. */
+export interface Finding {
+  readonly reason: UnreachableReason;
+  readonly text: string;
+  /** True when the fault may pass by itself, so that waiting helps. Default: false. */
+  readonly mayPass?: boolean;
+}
+
 /** The cause of a call's error when no endpoint could be reached. */
 export class UnreachableError extends Error {
   override readonly name: string = "UnreachableError";
@@ -36,5 +44,25 @@ export class UnreachableError extends Error {
   constructor(failures: readonly EndpointFailure[]) {
     super(failures.map(({ address, text }) => `${address}: ${text}`).join("; "));
     this.failures = failures;
+  }
+}
+
+/** The cause of a call's error when the cluster has no leader. */
+export class NoLeaderError extends Error {
+  override readonly name: string = "NoLeaderError";
+  /** The number of voting members. */
+  readonly memberCount: number;
+  /**
+   * Names of the voting members that do not answer. A member without a name is listed by its client URLs.
+   */
+  readonly missing: readonly string[];
+
+  constructor(memberCount: number, missing: readonly string[]) {
+    const there = memberCount - missing.length;
+    const count = `${there} of ${memberCount} members ${there === 1 ? "answers" : "answer"}`;
+    const others = missing.length === 0 ? "" : ` (missing: ${missing.join(", ")})`;
+    super(`no leader: ${count}${others}`);
+    this.memberCount = memberCount;
+    this.missing = missing;
   }
 }

@@ -5,13 +5,10 @@
 import { isIP, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { addressOf, type Endpoint, shortAddress } from "../net/endpoint.ts";
-import type { TlsOptions } from "../transport/options.ts";
-import { verifyHost } from "../net/tls.ts";
+import { type TlsOptions, verifyHost } from "../net/tls.ts";
 import { certificateFinding } from "./certificate-finding.ts";
-import { dial } from "./dial.ts";
-import type { Finding } from "../causes/finding.ts";
-import { NO_ANSWER, PATIENCE_MS } from "../causes/open-socket.ts";
-import type { EndpointFailure } from "./errors.ts";
+import { dial, NO_ANSWER, PATIENCE_MS } from "./dial.ts";
+import type { EndpointFailure, Finding } from "./errors.ts";
 
 /** The first bytes of an HTTP/2 client: the preface and an empty SETTINGS frame. */
 const GREETING = Buffer.concat([

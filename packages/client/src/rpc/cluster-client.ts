@@ -1,5 +1,7 @@
 import {
   Cluster,
+  EtcdError,
+  GrpcCode,
   type InvitationCreateResponse,
   Invitations,
   type MemberAddRequest,
@@ -9,14 +11,23 @@ import {
   type MemberRemoveResponse,
   type MemberUpdateRequest,
   type MemberUpdateResponse,
+  ResponseHeader,
   Setting,
   Settings,
   type SettingsChangeResponse,
   type SettingsListResponse,
+  Watch,
+  WatchCreateRequest,
+  WatchRequest,
 } from "@kvorum/proto";
 import type { Caller } from "../transport/invoker.ts";
-import { identify, type Identity } from "../identify.ts";
 import type { CallOptions } from "../transport/options.ts";
+import { readStream } from "../transport/read-stream.ts";
+
+export interface Identity extends ResponseHeader {
+  /** The endpoint that answered. */
+  readonly endpoint: string;
+}
 
 /** The members of the cluster. */
 export class ClusterClient {
@@ -27,8 +38,27 @@ export class ClusterClient {
   }
 
   /** The ids of the cluster and of the member that answers. Needs no user and sends no token. */
-  identify(options: CallOptions = {}): Promise<Identity> {
-    return identify(this.#caller, options);
+  identify(given: CallOptions = {}): Promise<Identity> {
+    // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
+    // watch is denied, so it needs neither credentials nor a leader.
+    const options = { ...given, withoutToken: true };
+    const scope = this.#caller.scope(options, this.#caller.commandTimeoutMs);
+    const { path } = Watch.watch;
+    return this.#caller.attempts(
+      path,
+      "repeatable",
+      scope,
+      options,
+      async (connection, metadata) => {
+        const stream = connection.bidiStream(Watch.watch, metadata, scope);
+        const createRequest = WatchCreateRequest.create({ key: Uint8Array.of(0) });
+        stream.write(WatchRequest.create({ createRequest }));
+        for await (const { header = ResponseHeader.create() } of readStream(stream, scope)) {
+          return { ...header, endpoint: connection.endpoint.text };
+        }
+        throw new EtcdError(GrpcCode.Unavailable, "the watch stream ended without an answer");
+      },
+    );
   }
 
   memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {

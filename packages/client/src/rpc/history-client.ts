@@ -14,8 +14,8 @@ import {
   type WithText,
 } from "@kvorum/proto";
 import type { Caller } from "../transport/invoker.ts";
-import type { KeyPrefix } from "./key-prefix.ts";
 import type { CallOptions } from "../transport/options.ts";
+import type { KeyPrefix } from "./key-prefix.ts";
 
 export type ChangesInput = WithText<ChangesRequest>;
 export type RangeAtInput = WithText<RangeAtRequest>;

@@ -24,8 +24,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from "@kvorum/proto";
-import { KeyPrefix } from "./key-prefix.ts";
-import { prefixInterval } from "../namespace/prefix-interval.ts";
+import { KeyPrefix, prefixInterval } from "./key-prefix.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
 const text = (value: Uint8Array | undefined): string =>

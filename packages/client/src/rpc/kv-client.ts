@@ -17,8 +17,8 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import type { Caller } from "../transport/invoker.ts";
-import { KeyPrefix } from "./key-prefix.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
+import { KeyPrefix } from "./key-prefix.ts";
 
 const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
 

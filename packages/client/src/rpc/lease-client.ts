@@ -14,12 +14,12 @@ import {
   type LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Caller } from "../transport/invoker.ts";
 import type { Connection } from "../transport/connection.ts";
-import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
-import { KeyPrefix } from "./key-prefix.ts";
+import type { Caller } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
+import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
+import { KeyPrefix } from "./key-prefix.ts";
 
 /** Leases. When a lease expires or is revoked, its keys are deleted. */
 export class LeaseClient {

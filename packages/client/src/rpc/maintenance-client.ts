@@ -16,7 +16,23 @@ import {
   type StatusResponse,
 } from "@kvorum/proto";
 import type { Caller } from "../transport/invoker.ts";
-import type { CallOptions, SnapshotOptions, StatusOptions } from "../transport/options.ts";
+import type { CallOptions } from "../transport/options.ts";
+
+export interface StatusOptions extends CallOptions {
+  /**
+   * Called before the call resolves, with details that only members of Kvorum report. Never called for a member
+   * of etcd.
+   */
+  readonly onAbout?: ((about: AboutMember) => void) | undefined;
+}
+
+export interface SnapshotOptions extends CallOptions {
+  /**
+   * If set, a member with damaged records sends a snapshot without them instead of an error. Called with
+   * the names of the damaged records before the first part, if there are any. Only Kvorum supports this.
+   */
+  readonly onLeftOut?: ((names: string) => void) | undefined;
+}
 
 /** Maintenance of single members. Most calls name the endpoint of their member. */
 export class MaintenanceClient {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
+import fc from "fast-check";
 import { WatchPosition } from "./watch-position.ts";
 
 function event(modRevision: number, key: string): Event {

@@ -14,10 +14,10 @@ import {
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Caller } from "../transport/invoker.ts";
-import type { KeyPrefix } from "./key-prefix.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { isStaleToken } from "../transport/retry.ts";
 import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
+import type { KeyPrefix } from "./key-prefix.ts";
 import { WatchPosition } from "./watch-position.ts";
 
 const REOPEN_FIRST_MS = 50;

@@ -1,6 +1,7 @@
 /** A gRPC server whose answers a test defines, for faults that are rare with a real server. */
-import type { EtcdStatus, MethodDefinition } from "@kvorum/proto";
 import type { Metadata, ServerDuplexStream } from "@grpc/grpc-js";
+import type { EtcdStatus, MethodDefinition } from "@kvorum/proto";
+
 import * as grpc from "@grpc/grpc-js";
 
 /** Returns a response, throws a status, or never settles. */

@@ -7,13 +7,13 @@
  * client that makes one call opens one connection.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
 import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
-import { Connection } from "./connection.ts";
 import { parseEndpoint } from "../net/endpoint.ts";
-import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
-import type { ClientOptions } from "./options.ts";
 import { Rotation } from "./balancer.ts";
+import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
+import { Connection } from "./connection.ts";
+import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
+import type { TransportOptions } from "./options.ts";
 
 const HEAD_START_MS = 200;
 /** Extra time that a call may take after its timeout to find out why there is no connection. */
@@ -22,13 +22,13 @@ const REASON_MS = 200;
 const REASON_PATIENT_MS = 1000;
 
 export class ConnectionPool {
-  readonly #options: ClientOptions;
+  readonly #options: TransportOptions;
   readonly #connections = new Map<string, Connection>();
   readonly #rotation: Rotation;
   #grpc: GrpcJs | undefined;
   #isClosed = false;
 
-  constructor(options: ClientOptions) {
+  constructor(options: TransportOptions) {
     const { endpoints, balancing = "roundRobin" } = options;
     checkEndpoints(endpoints);
     this.#options = options;
@@ -160,7 +160,7 @@ async function commonFailure(
 function firstReady(
   connections: readonly Connection[],
   scope: CallScope,
-  { dialTimeoutMs = Infinity, failFast = false, onWait }: ClientOptions,
+  { dialTimeoutMs = Infinity, failFast = false, onWait }: TransportOptions,
 ): Promise<Connection | undefined> {
   return new Promise((resolve) => {
     let tried = 1;

@@ -1,13 +1,21 @@
 /** The gRPC channel to one endpoint, its state, and the reason of its last failure. */
-import type { Client, ClientDuplexStream, ClientReadableStream, Metadata } from "@grpc/grpc-js";
+import { isIP } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+import type {
+  ChannelCredentials,
+  Client,
+  ClientDuplexStream,
+  ClientReadableStream,
+  Metadata,
+} from "@grpc/grpc-js";
 import type { MethodDefinition } from "@kvorum/proto";
-import type { CallScope } from "./call-scope.ts";
 import type { EndpointFailure } from "../diagnostics/errors.ts";
-import { type Endpoint, shortAddress } from "../net/endpoint.ts";
+import { addressOf, type Endpoint, shortAddress } from "../net/endpoint.ts";
+import { proxyFor } from "../net/proxy.ts";
+import { type TlsOptions, verifyHost } from "../net/tls.ts";
+import type { CallScope } from "./call-scope.ts";
 import type { GrpcJs } from "./grpc-js.ts";
-import type { ClientOptions } from "./options.ts";
-import { routeTo } from "../route.ts";
-import { tlsCredentials } from "../tls-credentials.ts";
+import type { TransportOptions } from "./options.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
 const KEEPALIVE_MS_MIN = 10_000;
@@ -29,14 +37,14 @@ export class Connection {
   readonly endpoint: Endpoint;
   readonly #grpc: GrpcJs;
   readonly #client: Client;
-  readonly #options: ClientOptions;
+  readonly #options: TransportOptions;
   readonly #listeners = new Set<() => void>();
   #failure: Promise<EndpointFailure | undefined> | undefined;
   #failureAt = 0;
   #loggedFailure = "";
   #isClosed = false;
 
-  constructor(grpc: GrpcJs, endpoint: Endpoint, options: ClientOptions) {
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions) {
     this.endpoint = endpoint;
     this.#grpc = grpc;
     this.#options = options;
@@ -193,7 +201,7 @@ export class Connection {
 
 function channelOptions(
   endpoint: Endpoint,
-  options: ClientOptions,
+  options: TransportOptions,
 ): Record<string, string | number> {
   const settings: Record<string, string | number> = {
     "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
@@ -218,4 +226,54 @@ function channelOptions(
     settings["grpc.default_authority"] = serverName;
   }
   return settings;
+}
+
+interface Route {
+  readonly target: string;
+  readonly channelOptions: Readonly<Record<string, string>>;
+}
+
+/** Routes grpc-js to the endpoint directly or through a proxy. */
+function routeTo(endpoint: Endpoint): Route {
+  const { target } = endpoint;
+  const address = addressOf(endpoint);
+  const proxy =
+    address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
+  if (proxy === undefined) return { target, channelOptions: {} };
+  const { host, port, credentials } = proxy;
+  return {
+    target: `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`,
+    channelOptions: {
+      "grpc.http_connect_target": target,
+      "grpc.default_authority": target.slice("dns:".length),
+      ...(credentials !== "" && { "grpc.http_connect_creds": credentials }),
+    },
+  };
+}
+
+function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
+  const { ca = null, key = null, cert = null } = tls;
+  const verify =
+    tls.insecureSkipVerify === true
+      ? { rejectUnauthorized: false }
+      : { checkServerIdentity: verifyHost };
+  const credentials = grpc.credentials.createSsl(ca, key, cert, verify);
+  omitAddressFromSni(credentials);
+  return credentials;
+}
+
+/**
+ * grpc-js sends every host as the server name (SNI) and has no option against it. RFC 6066 forbids IP addresses
+ * there, and Node.js 26 throws. Without a server name, the certificate is still verified against the address.
+ */
+function omitAddressFromSni(credentials: ChannelCredentials): void {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
+    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
+      options.servername = "";
+    }
+    return connector;
+  };
 }

@@ -6,11 +6,10 @@ import { setMaxListeners } from "node:events";
 import type { ClientDuplexStream, Metadata } from "@grpc/grpc-js";
 import type { EtcdError, MethodDefinition } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
-import type { Ask } from "../causes/find-no-leader.ts";
-import { LeaderCheck } from "./leader-check.ts";
 import type { Connection } from "./connection.ts";
 import { ConnectionPool } from "./connection-pool.ts";
-import type { CallOptions, ClientOptions, EndpointCheck } from "./options.ts";
+import { type Ask, LeaderCheck } from "./leader-check.ts";
+import type { CallOptions, EndpointCheck, TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import {
   ATTEMPTS_MAX,
@@ -27,14 +26,14 @@ const API_VERSION = "3.7";
 export type TokenSource = () => Promise<string | undefined>;
 
 export class Caller {
-  readonly #options: ClientOptions;
+  readonly #options: TransportOptions;
   readonly #pool: ConnectionPool;
   readonly #ended = new AbortController();
   readonly #leaderCheck: LeaderCheck | undefined;
   #fetchToken: TokenSource | undefined;
   #token: Promise<string | undefined> | undefined;
 
-  constructor(options: ClientOptions) {
+  constructor(options: TransportOptions) {
     this.#options = options;
     this.#pool = new ConnectionPool(options);
     if (options.failFast === true) {

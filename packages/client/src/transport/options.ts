@@ -1,11 +1,9 @@
-import type { AboutMember } from "@kvorum/proto";
-import type { NoLeaderError } from "../causes/no-leader-error.ts";
-import type { UnreachableError } from "../diagnostics/errors.ts";
-import type { Client } from "../client.ts";
+import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
+import type { TlsOptions } from "../net/tls.ts";
 import type { RetryPolicy } from "./retry.ts";
 
 /** How to reach a cluster. All times are milliseconds, all sizes bytes. */
-export interface ClientOptions {
+export interface TransportOptions {
   /**
    * host:port, http://…, https://…, unix://… or unixs://…; at least one. http means no TLS, https and unixs
    * mean TLS. The others use TLS when `tls` is given.
@@ -17,8 +15,6 @@ export interface ClientOptions {
    * a failure.
    */
   readonly balancing?: "roundRobin" | "pinned" | undefined;
-  /** How often to ask the cluster for its endpoints, as `syncEndpoints` does. Default: never. */
-  readonly autoSyncIntervalMs?: number | undefined;
   /**
    * Maximum wait for a connection, within the call's own timeout. Default: the call's own timeout. Without
    * either, a call waits forever, because a cluster that is down may come back.
@@ -50,11 +46,6 @@ export interface ClientOptions {
   readonly maxRecvBytes?: number | undefined;
   /** Largest request. Default: 2 MiB. */
   readonly maxSendBytes?: number | undefined;
-  /**
-   * Provides the token that every call carries. Called before the first call, and again when a server
-   * rejects the token. It may use the client itself, with `withoutToken`.
-   */
-  readonly authToken?: ((client: Client) => Promise<string | undefined>) | undefined;
   readonly log?: ClientLog | undefined;
   /**
    * Called before each request is sent, with the path of its method, such as "/etcdserverpb.KV/Put". The call fails
@@ -70,18 +61,6 @@ export interface ClientOptions {
  * time does not count towards the call's timeout, so it needs a limit of its own.
  */
 export type EndpointCheck = (endpoint: string) => Promise<void>;
-
-/** PEM texts. */
-export interface TlsOptions {
-  /** Default: the authorities that Node trusts. */
-  readonly ca?: Buffer | undefined;
-  readonly cert?: Buffer | undefined;
-  readonly key?: Buffer | undefined;
-  /** Encrypts, but accepts every certificate. */
-  readonly insecureSkipVerify?: boolean | undefined;
-  /** Name to look for in the server's certificate instead of the endpoint's host. */
-  readonly serverName?: string | undefined;
-}
 
 export type ClientLog = (
   level: "debug" | "warn",
@@ -101,22 +80,6 @@ export interface CallOptions {
   readonly endpoint?: string | undefined;
   /** Send no auth token. */
   readonly withoutToken?: boolean | undefined;
-}
-
-export interface StatusOptions extends CallOptions {
-  /**
-   * Called before the call resolves, with details that only members of Kvorum report. Never called for a member
-   * of etcd.
-   */
-  readonly onAbout?: ((about: AboutMember) => void) | undefined;
-}
-
-export interface SnapshotOptions extends CallOptions {
-  /**
-   * If set, a member with damaged records sends a snapshot without them instead of an error. Called with
-   * the names of the damaged records before the first part, if there are any. Only Kvorum supports this.
-   */
-  readonly onLeftOut?: ((names: string) => void) | undefined;
 }
 
 /** Options of calls that change something. */

@@ -1,5 +1,5 @@
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { ServiceError } from "@grpc/grpc-js";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 
 /**
  * Converts errors of grpc-js. Errors that grpc-js itself reports, without a server's answer, get the texts

@@ -1,7 +1,7 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import type { Namespace } from "../../namespace.ts";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import type { WaitOptions } from "../queue-waiter.ts";
+import type { WaitOptions } from "../wait.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
 import type { GroupChange } from "./group-state.ts";
 import { Membership, type MembershipOptions } from "./membership.ts";
@@ -14,10 +14,10 @@ export interface JoinOptions extends MembershipOptions, WaitOptions {}
  * the member does. Programs that write such keys themselves, with their lease, are members, too.
  */
 export class Group {
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #prefix: Uint8Array;
 
-  constructor(client: Namespace, name: Bytes) {
+  constructor(client: KeyspaceClient, name: Bytes) {
     this.#client = client;
     this.#prefix = queuePrefix(name);
   }

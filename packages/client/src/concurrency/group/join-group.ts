@@ -3,8 +3,8 @@
  * whose answer was lost did succeed. The transactions may therefore be repeated.
  */
 import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
 import type { WriteOptions } from "../../transport/options.ts";
 import { waitForDelete } from "../wait.ts";
 import { memberKey, numberedName } from "./group-keys.ts";
@@ -25,7 +25,7 @@ export interface Entered {
 
 /** Takes the name, as soon as no other session has it. */
 export async function enterGroup(
-  client: Namespace,
+  client: KeyspaceClient,
   entry: Entry,
   scope: CallScope,
 ): Promise<Entered> {
@@ -48,7 +48,7 @@ export async function enterGroup(
 
 /** Takes the name with the group's next number behind it. */
 export async function enterNumbered(
-  client: Namespace,
+  client: KeyspaceClient,
   { prefix, name, value, lease }: Entry,
   scope: CallScope,
 ): Promise<Entered> {

@@ -1,14 +1,13 @@
 import { type Bytes, EtcdError, EtcdErrors, toBytes } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
 import { OwnValue } from "../key-updater.ts";
-import type { WaitOptions } from "../queue-waiter.ts";
+import { type HeldWork, Standing } from "../ownership.ts";
 import type { Session } from "../session.ts";
+import type { WaitOptions } from "../wait.ts";
 import { type OwnSessionOptions, withSession } from "../with-session.ts";
-import { enterGroup, enterNumbered } from "./join-group.ts";
 import { memberKey } from "./group-keys.ts";
-import type { HeldWork } from "../lead/hold-again.ts";
-import { Standing } from "../ownership.ts";
+import { enterGroup, enterNumbered } from "./join-group.ts";
 
 export interface MembershipOptions extends Omit<OwnSessionOptions, keyof WaitOptions> {
   /** The value that others read, such as the member's address. Default: "". */
@@ -30,7 +29,7 @@ export class Membership {
    * missing permission. Never rejects.
    */
   readonly done: Promise<Error | undefined>;
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #prefix: Uint8Array;
   readonly #options: MembershipOptions;
   readonly #standing: Standing;
@@ -40,7 +39,12 @@ export class Membership {
   /** The key of the present session. */
   #own: { readonly value: OwnValue; readonly createRevision: number } | undefined;
 
-  constructor(client: Namespace, prefix: Uint8Array, name: string, options: MembershipOptions) {
+  constructor(
+    client: KeyspaceClient,
+    prefix: Uint8Array,
+    name: string,
+    options: MembershipOptions,
+  ) {
     this.#client = client;
     this.#prefix = prefix;
     this.#options = options;

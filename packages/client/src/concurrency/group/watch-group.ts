@@ -1,9 +1,8 @@
-import { type Event, prefixRange } from "@kvorum/proto";
-import { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
+import { type Event, type KeyRange, prefixRange } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { WatchCompactedError } from "../../rpc/watcher.ts";
-import { throwUnlessPassing } from "../throw-unless-passing.ts";
-import { compactedEvents } from "./compacted-events.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { throwUnlessPassing } from "../retry.ts";
 import { groupRange } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
 
@@ -11,7 +10,7 @@ const PAUSE_MS = 100;
 
 /** See Group.watch. */
 export async function* watchGroup(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<GroupChange, void, void> {
@@ -43,7 +42,7 @@ export async function* watchGroup(
 
 /** Yields the events after `revision`, those of each revision together. */
 async function* revisionsAfter(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   revision: number,
   signal: AbortSignal | undefined,
@@ -77,5 +76,34 @@ function* byRevision(events: readonly Event[]): Generator<readonly Event[], void
     const end = next < 0 ? events.length : next;
     yield events.slice(first, end);
     first = end;
+  }
+}
+
+/** Keys, and the first and last revision, both included. */
+interface Gap extends KeyRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * The events that a compaction has taken from a watch. Kvorum's members still know them. Undefined if the answering
+ * member does not, as those of etcd.
+ */
+async function compactedEvents(
+  client: KeyspaceClient,
+  { from, to, ...range }: Gap,
+  signal: AbortSignal | undefined,
+): Promise<Event[] | undefined> {
+  const found: Event[] = [];
+  const request = { ...range, fromRevision: from, toRevision: to };
+  try {
+    for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
+      const isWhole = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
+      if (!isWhole) return undefined;
+      found.push(...changes.flatMap(({ event }) => event ?? []));
+    }
+    return found;
+  } catch {
+    return undefined; // The caller reads the keys instead, and learns whether that fails, too.
   }
 }

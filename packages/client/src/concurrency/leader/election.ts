@@ -8,13 +8,14 @@ import {
   type ResponseHeader,
   toBytes,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { observeLeader } from "./observe-leader.ts";
 import { OwnValue } from "../key-updater.ts";
-import { QueuePlace, type WaitOptions } from "../queue-waiter.ts";
+import { QueuePlace } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
+import type { WaitOptions } from "../wait.ts";
+import { observeLeader } from "./observe-leader.ts";
 
 /**
  * An election among the sessions that campaign under one name. The first session leads until it resigns or
@@ -25,7 +26,7 @@ import type { Session } from "../session.ts";
  */
 export class Election {
   readonly #session: Session;
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #place: QueuePlace;
   readonly #value: OwnValue;
   #createRevision: number | undefined;
@@ -135,7 +136,7 @@ export class Election {
 
 /** `prefix` is that of the election's keys. */
 export async function readLeader(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   options?: CallOptions,
 ): Promise<KeyValue | undefined> {

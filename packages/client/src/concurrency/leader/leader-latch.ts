@@ -1,9 +1,9 @@
 import { type Bytes, type KeyValue, queuePrefix } from "@kvorum/proto";
-import type { Namespace } from "../../namespace.ts";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { readLeader } from "./election.ts";
-import type { WaitOptions } from "../queue-waiter.ts";
 import { Standing } from "../ownership.ts";
+import type { WaitOptions } from "../wait.ts";
+import { readLeader } from "./election.ts";
 import { type LeadOptions, withLead } from "./with-leadership.ts";
 
 export type LatchOptions = Omit<LeadOptions, keyof WaitOptions | "again">;
@@ -21,11 +21,11 @@ export class LeaderLatch {
    * missing permission. Never rejects.
    */
   readonly done: Promise<Error | undefined>;
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #name: Bytes;
   readonly #standing: Standing;
 
-  constructor(client: Namespace, name: Bytes, options: LatchOptions = {}) {
+  constructor(client: KeyspaceClient, name: Bytes, options: LatchOptions = {}) {
     this.#client = client;
     this.#name = name;
     this.#standing = new Standing((work, limits) =>

@@ -1,14 +1,14 @@
 import { Event_EventType, type KeyValue, prefixRange, queueHead } from "@kvorum/proto";
-import { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { Watcher, WatchOptions } from "../../rpc/watcher.ts";
-import { throwUnlessPassing } from "../throw-unless-passing.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { throwUnlessPassing } from "../retry.ts";
 
 const PAUSE_MS = 100;
 
 /** See Election.observe. */
 export async function* observeLeader(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<KeyValue, void, void> {
@@ -43,7 +43,7 @@ function isSameVersion(one: KeyValue, other: KeyValue | undefined): boolean {
  * the first candidate.
  */
 async function* reignOf(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<KeyValue, void, void> {
@@ -59,7 +59,7 @@ async function* reignOf(
 }
 
 /** A member without a leader receives no events. `hasLeader` turns that silence into an error. */
-function watch(client: Namespace, options: WatchOptions): Watcher {
+function watch(client: KeyspaceClient, options: WatchOptions): Watcher {
   return client.watch({ ...options, hasLeader: true });
 }
 

@@ -1,11 +1,11 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
-import { Election } from "./election.ts";
+import { type HeldWork, holdAgain } from "../ownership.ts";
 import type { Session } from "../session.ts";
 import { waitForDeletes } from "../wait.ts";
 import { type OwnSessionOptions, withSession } from "../with-session.ts";
-import { type HeldWork, holdAgain } from "../lead/hold-again.ts";
+import { Election } from "./election.ts";
 
 const PAUSE_MS = 500;
 
@@ -27,7 +27,7 @@ export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
  * `work` fails. The signal of `work` aborts when the lead is lost, also because somebody has deleted the leader's key.
  */
 export function withLead<Result>(
-  client: Namespace,
+  client: KeyspaceClient,
   name: Bytes,
   work: LeaderWork<Result>,
   { value = "", again = false, ...options }: LeadOptions = {},

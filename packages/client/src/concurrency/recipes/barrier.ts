@@ -7,12 +7,11 @@ import {
   sayInQueue,
   toBytes,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
-import type { WaitOptions } from "../queue-waiter.ts";
-import { Session } from "../session.ts";
 import { untilAnswered } from "../retry.ts";
-import { waitForChange } from "../wait-for-change.ts";
+import { Session } from "../session.ts";
+import { waitForChange, type WaitOptions } from "../wait.ts";
 import { closeQuietly } from "../with-session.ts";
 
 const ATTEMPT_TTL_SECONDS = 10;
@@ -28,9 +27,9 @@ export interface HoldOptions extends WaitOptions {
  */
 export class Barrier {
   readonly key: Uint8Array;
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
 
-  constructor(client: Namespace, name: Bytes) {
+  constructor(client: KeyspaceClient, name: Bytes) {
     this.key = toBytes(name);
     this.#client = client;
   }

@@ -15,14 +15,13 @@ import {
   toText,
   type TxnRequest,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
-import { QueuePlace, type WaitOptions } from "../queue-waiter.ts";
-import type { Session } from "../session.ts";
-import { waitForDeletes } from "../wait.ts";
 import { joinedKey } from "../keys.ts";
+import { QueuePlace } from "../queue-waiter.ts";
 import { untilAnswered } from "../retry.ts";
-import { waitForChange } from "../wait-for-change.ts";
+import type { Session } from "../session.ts";
+import { waitForChange, waitForDeletes, type WaitOptions } from "../wait.ts";
 
 /** The barrier at one revision, as a process that enters finds it. */
 interface View {
@@ -45,7 +44,7 @@ interface View {
  * lease. The name can be used again when all have left.
  */
 export class DoubleBarrier {
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #place: QueuePlace;
   readonly #ready: Uint8Array;
   readonly #name: Bytes;

@@ -8,13 +8,13 @@ import {
   toText,
   type TxnRequest,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
-import type { Session } from "../session.ts";
 import { joinedKey } from "../keys.ts";
-import type { QueueKeys } from "./queue-keys.ts";
-import { Receipt } from "./idempotency-key.ts";
 import { untilAnswered } from "../retry.ts";
+import type { Session } from "../session.ts";
+import { Receipt } from "./idempotency-key.ts";
+import type { QueueKeys } from "./queue-keys.ts";
 
 /** A key for a new item, with what must hold, and change, when it is put. */
 interface Slot extends Pick<TxnRequest, "compare" | "success"> {
@@ -49,7 +49,7 @@ export async function addToQueue(
 
 /** The number after the last one that is there. */
 async function nextNumber(
-  client: Namespace,
+  client: KeyspaceClient,
   keys: QueueKeys,
   priority: number,
   scope: CallScope,

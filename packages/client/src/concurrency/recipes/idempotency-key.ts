@@ -16,8 +16,8 @@ import {
   type TxnRequest,
 } from "@kvorum/proto";
 import { CallScope } from "../../transport/call-scope.ts";
-import type { Session } from "../session.ts";
 import { untilAnswered } from "../retry.ts";
+import type { Session } from "../session.ts";
 
 export class Receipt {
   readonly #session: Session;

@@ -4,12 +4,12 @@ import {
   prefixRange,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
-  toBuffer,
 } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { Namespace } from "../../namespace.ts";
-import type { QueueKeys } from "./queue-keys.ts";
+import { keyToString } from "../keys.ts";
 import { untilAnswered } from "../retry.ts";
+import type { QueueKeys } from "./queue-keys.ts";
 
 export interface Head {
   /** The next item on which nobody works; undefined when there is none. */
@@ -33,12 +33,12 @@ const ITEMS_WITH_VALUES_MAX = 100;
 
 /** Finds the next item. Items with priorities come in the order of their keys, others in that of their creation. */
 export class QueueHead {
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #keys: QueueKeys;
   #order: RangeRequest_SortTarget = KEY;
   #count = 0;
 
-  constructor(client: Namespace, keys: QueueKeys) {
+  constructor(client: KeyspaceClient, keys: QueueKeys) {
     this.#client = client;
     this.#keys = keys;
   }
@@ -46,7 +46,7 @@ export class QueueHead {
   async find(scope: CallScope): Promise<Head> {
     for (let limit = 1; ; ) {
       const { items, held, revision, isWhole } = await this.#read(limit, scope);
-      const item = items.find(({ key }) => !held.has(textOf(this.#keys.holderOf(key))));
+      const item = items.find(({ key }) => !held.has(keyToString(this.#keys.holderOf(key))));
       if (item === undefined) {
         if (items.length < limit) return { item, revision };
         limit = held.size + 1;
@@ -90,12 +90,8 @@ export class QueueHead {
     return {
       items: items?.kvs ?? [],
       isWhole,
-      held: new Set(held?.kvs.map(({ key }) => textOf(key))),
+      held: new Set(held?.kvs.map(({ key }) => keyToString(key))),
       revision: header?.revision ?? 0,
     };
   }
-}
-
-function textOf(key: Uint8Array): string {
-  return toBuffer(key).toString("latin1");
 }

@@ -9,7 +9,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import { joinedKey } from "../keys.ts";
+import { joinedKey, keyToString } from "../keys.ts";
 
 export const PRIORITY_MAX = 65_535;
 const PRIORITY_DIGITS = 5;
@@ -60,7 +60,7 @@ export class QueueKeys {
   }
 
   hasPriority(item: Uint8Array): boolean {
-    return /^\d{5}\/\d+$/.test(Buffer.from(item.subarray(this.items.length)).toString("latin1"));
+    return /^\d{5}\/\d+$/.test(keyToString(item.subarray(this.items.length)));
   }
 }
 

@@ -1,8 +1,8 @@
 /** A queue when answers are lost, which real servers do rarely. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import * as rpc from "@kvorum/proto";
 import { toText } from "@kvorum/proto";
+import * as rpc from "@kvorum/proto";
 import { createClient } from "../../client.ts";
 import { ScriptedServer, toStatus } from "../../testing/scripted-server.ts";
 import { Queue } from "./queue.ts";

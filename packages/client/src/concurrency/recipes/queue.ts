@@ -1,29 +1,32 @@
 import {
   type Bytes,
+  compare,
+  type Compare,
   deleteOp,
+  EtcdError,
+  EtcdErrors,
   keyMissing,
   type KeyValue,
   prefixRange,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
-import { CallScope } from "../../transport/call-scope.ts";
 import type { WatchOptions } from "../../rpc/watcher.ts";
-import type { WaitOptions } from "../queue-waiter.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { Turns } from "../local-mutex.ts";
+import { untilAnswered } from "../retry.ts";
 import type { Session } from "../session.ts";
+import { waitForChange, type WaitOptions } from "../wait.ts";
 import { addToQueue } from "./enqueue.ts";
-import { HeldItem, type Work } from "./held-item.ts";
-import { inSession } from "./in-session.ts";
-import { isUnchanged } from "./is-unchanged.ts";
+import { Receipt } from "./idempotency-key.ts";
 import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
-import { Receipt } from "./idempotency-key.ts";
-import { Turns } from "../local-mutex.ts";
-import { waitForChange } from "../wait-for-change.ts";
 
 export interface AddOptions extends WaitOptions {
   /** 0 to 65535; the lowest number is taken first. Give one to all items of a queue, or to none. */
   readonly priority?: number | undefined;
 }
+
+export type Work = (item: KeyValue, signal: AbortSignal) => Promise<void>;
 
 /** Tries to get an item. Resolves to undefined when somebody else was faster. */
 type Claim<Claimed> = (item: KeyValue) => Promise<Claimed | undefined>;
@@ -155,4 +158,66 @@ function checkPriority(priority: number | undefined): void {
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
     throw new RangeError(`a priority is a whole number from 0 to ${PRIORITY_MAX}, not ${priority}`);
   }
+}
+
+/** An item that stays in its queue while its holder works on it. If the holder dies, the next taker gets it. */
+class HeldItem {
+  readonly #session: Session;
+  readonly #item: KeyValue;
+  readonly #receipt: Receipt;
+
+  private constructor(session: Session, item: KeyValue, receipt: Receipt) {
+    this.#session = session;
+    this.#item = item;
+    this.#receipt = receipt;
+  }
+
+  /** Resolves to undefined when somebody else was faster. */
+  static async hold(
+    session: Session,
+    keys: QueueKeys,
+    item: KeyValue,
+  ): Promise<HeldItem | undefined> {
+    const receipt = new Receipt(session, keys.holderOf(item.key));
+    const scope = new CallScope(undefined, session.signal);
+    const isOurs = await receipt.applyOnce({ compare: [isUnchanged(item)] }, scope);
+    return isOurs ? new HeldItem(session, item, receipt) : undefined;
+  }
+
+  /** Runs `work` and then removes the item. If `work` fails, others may have the item. */
+  async finish(work: Work): Promise<void> {
+    const removal = { compare: [isUnchanged(this.#item)], success: [deleteOp(this.#item.key)] };
+    try {
+      await work(this.#item, this.#session.signal);
+      await inSession(this.#session, {}, (scope) =>
+        untilAnswered(scope, (options) => this.#session.client.kv.txn(removal, options)),
+      );
+    } finally {
+      this.#receipt.withdraw();
+    }
+  }
+}
+
+/**
+ * Runs `work` within the caller's limits and the life of the session. Throws `sessionExpired` when the session
+ * has ended.
+ */
+async function inSession<Result>(
+  session: Session,
+  { timeoutMs, signal }: WaitOptions,
+  work: (scope: CallScope) => Promise<Result>,
+): Promise<Result> {
+  const scope = new CallScope(timeoutMs, signal, session.signal);
+  try {
+    scope.throwIfDone();
+    return await work(scope);
+  } catch (error) {
+    if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
+    throw error;
+  }
+}
+
+/** Holds while the key is as it was read: not deleted, nor put again. */
+function isUnchanged({ key, modRevision }: KeyValue): Compare {
+  return compare(key, "modRevision", "=", modRevision);
 }

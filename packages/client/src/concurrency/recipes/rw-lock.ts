@@ -1,8 +1,8 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
+import { joinedKey } from "../keys.ts";
 import { QueueLock } from "../queue-lock.ts";
 import { QueuePlace } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
-import { joinedKey } from "../keys.ts";
 
 /**
  * A lock that many sessions hold at a time to read, or one to write. Who comes first gets it first: a reader
