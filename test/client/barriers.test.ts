@@ -139,6 +139,6 @@ describe("a double barrier", () => {
   });
 
   test("needs somebody to enter", async () => {
-    await assert.rejects(() => come("none", 0), /a count of at least 1, not 0/);
+    await assert.rejects(() => come("none", 0), /count must be a positive integer, got 0/);
   });
 });

@@ -62,9 +62,9 @@ describe("leader latches", () => {
     await latch.close();
   });
 
-  test("withLead runs the work again after a loss, and hands on when it is done", async () => {
+  test("withLeadership runs the work again after a loss, and hands on when it is done", async () => {
     let runs = 0;
-    const result = await client.withLead(
+    const result = await client.withLeadership(
       "work",
       async (lead, election) => {
         if (++runs === 2) return toText((await election.leader())?.value);
@@ -72,7 +72,7 @@ describe("leader latches", () => {
         await waitFor(() => lead.aborted, "the loss");
         throw new Error("no longer the leader");
       },
-      { value: "me", again: true },
+      { value: "me", requeue: true },
     );
     assert.deepEqual([result, runs], ["me", 2]);
     await candidates("work", 0);

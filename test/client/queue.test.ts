@@ -62,7 +62,7 @@ describe("a queue", () => {
     assert.deepEqual(order, ["first", "second", "third", "later"]);
     await onlyItemsLeft("urgent", 0);
     for (const priority of [-1, 65_536, 1.5]) {
-      await assert.rejects(queue.add("x", { priority }), /a priority is a whole number/);
+      await assert.rejects(queue.add("x", { priority }), /priority must be an integer/);
     }
   });
 

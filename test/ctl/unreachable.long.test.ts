@@ -68,7 +68,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const [old = "", other = ""] = clusters.map(({ endpoints }) => endpoints);
       const date = new Date(Date.now() - 12 * 3600 * 1000).toISOString().slice(0, 10);
       await assertSays(get(`https://${old}`, CA), old, `certificate expired on ${date}`);
-      const wrongName = "certificate is not for 127.0.0.1: it is for node1.example";
+      const wrongName = "certificate is not valid for 127.0.0.1: it is valid for node1.example";
       await assertSays(get(other, CA), other, wrongName);
     });
 
@@ -86,13 +86,13 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual([good.code, good.stderr], [0, ""]);
 
       const untrusted =
-        'certificate is signed by an authority that is not trusted, "ours"; ' +
+        'certificate is signed by untrusted CA "ours"; ' +
         "give the authority's certificate by --cacert";
       await assertSays(get(`https://${at}`), at, untrusted);
-      const required = "the server asks for a client certificate; give one by --cert and --key";
+      const required = "the server requires a client certificate; give one by --cert and --key";
       await assertSays(get(at, CA), at, required);
-      await assertSays(get(at), at, `the server speaks TLS, write https://${at}`);
-      const noTls = `the server speaks no TLS, write http://${plain}`;
+      await assertSays(get(at), at, `the server requires TLS; use https://${at}`);
+      const noTls = `the server does not use TLS; use http://${plain}`;
       await assertSays(get(plain, CA, ...own), plain, noTls);
       const strange = withPair(stranger.issueFiles(folder, "strange"));
       const refused = await get(at, CA, ...strange);
@@ -108,7 +108,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const put = ["--command-timeout=500ms", "put", "a", "b"];
       const at = `--endpoints=${left.endpoint}`;
       const { code, stderr } = await runCommand(node, [program, at, ...put]);
-      const cause = "Error: no leader: 1 of 3 members answers (missing: m1, m2)";
+      const cause = "Error: no leader: 1 of 3 members reachable (missing: m1, m2)";
       assert.equal(stderr, `${cause}\n${LAST_LINE}\n`);
       assert.equal(code, 1);
     });
@@ -151,7 +151,7 @@ test("people at a terminal get the cause alone", async () => {
   const [port = 0] = await freePorts(1);
   const at = `--endpoints=127.0.0.1:${port}`;
   const { code, stdout } = await atTerminal(at, "--command-timeout=500ms", "get", "a");
-  const refused = /^Error: 127\.0\.0\.1:\d+: connection refused, no server listens there; .*\r\n$/;
+  const refused = /^Error: 127\.0\.0\.1:\d+: connection refused; .*\r\n$/;
   assert.match(stdout, refused);
   assert.equal(code, 1);
 });

@@ -60,7 +60,7 @@ function rangeOf(count: number): rpc.RangeResponse {
 
 test("a text in place of the list of endpoints is refused before anything is dialled", (t) => {
   const text = "127.0.0.1:2379" as unknown as string[];
-  const refused = { name: "TypeError", message: /^endpoints must be a list/ };
+  const refused = { name: "TypeError", message: /^endpoints must be an array/ };
   assert.throws(() => createClient({ endpoints: text }), refused);
   const client = connect(t, { endpoints: ["127.0.0.1:1"] });
   assert.throws(() => client.setEndpoints(text), refused);
@@ -216,7 +216,7 @@ describe("unary calls", () => {
     const { endpoint } = await start(t, server);
     const logged = await new Promise<unknown>((resolve) => {
       const log: ClientLog = (_level, message, fields) => {
-        if (message === "endpoints could not be synced") resolve(fields["error"]);
+        if (message === "failed to sync endpoints") resolve(fields["error"]);
       };
       connect(t, { endpoints: [endpoint], autoSyncIntervalMs: 10, log });
       // The client's own timer does not keep the process alive.
@@ -550,7 +550,7 @@ describe("lease keep-alive", () => {
     });
     const { endpoint } = await start(t, server);
     const client = connect(t, { endpoints: [endpoint] });
-    const responses = client.lease.keepAlive(3n, { firstAnswerMs: 3000 });
+    const responses = client.lease.keepAlive(3n, { firstResponseTimeoutMs: 3000 });
     assert.equal((await responses.next()).value?.TTL, 60);
     assert.equal(streams, 2);
   });
@@ -560,7 +560,7 @@ describe("lease keep-alive", () => {
     const responses = client.lease.keepAlive(3n);
     assert.equal((await responses.next()).value?.TTL, 1);
     await assert.rejects(responses.next(), (error: EtcdError) => {
-      assert.match(String(error.cause), /time to live/);
+      assert.match(String(error.cause), /within the lease TTL/);
       return error.is(EtcdErrors.leaseNotFound);
     });
   });

@@ -2,7 +2,7 @@ import type { MethodDefinition } from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
-import { Caller } from "./transport/invoker.ts";
+import { Invoker } from "./transport/invoker.ts";
 import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
 import type { RetryPolicy } from "./transport/retry.ts";
 import { toEtcdError } from "./transport/to-etcd-error.ts";
@@ -28,31 +28,31 @@ export interface ClientOptions extends TransportOptions {
 export class Client extends Namespace {
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #syncTimer: NodeJS.Timeout | undefined;
   #isSyncing = false;
 
   constructor(options: ClientOptions) {
-    const caller = new Caller(options);
-    super(caller, new Uint8Array());
-    this.#caller = caller;
-    this.cluster = new ClusterClient(caller);
-    this.maintenance = new MaintenanceClient(caller);
+    const invoker = new Invoker(options);
+    super(invoker, new Uint8Array());
+    this.#invoker = invoker;
+    this.cluster = new ClusterClient(invoker);
+    this.maintenance = new MaintenanceClient(invoker);
     const { authToken, autoSyncIntervalMs = 0, log } = options;
     if (autoSyncIntervalMs > 0) {
       this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();
     }
-    if (authToken !== undefined) caller.useTokens(() => authToken(this));
+    if (authToken !== undefined) invoker.useTokens(() => authToken(this));
   }
 
   /** The endpoints that calls go to: those of the options, or the last ones synced or set. */
   get endpoints(): readonly string[] {
-    return this.#caller.endpoints;
+    return this.#invoker.endpoints;
   }
 
   /** Sends new calls to these endpoints, of which there must be at least one. Running calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
-    this.#caller.setEndpoints(endpoints);
+    this.#invoker.setEndpoints(endpoints);
   }
 
   /**
@@ -63,7 +63,7 @@ export class Client extends Namespace {
     const { members } = await this.cluster.memberList(options);
     const usable = members.filter((member) => member.name !== "" && !member.isLearner);
     const endpoints = usable.flatMap((member) => member.clientURLs);
-    if (endpoints.length > 0) this.#caller.setEndpoints(endpoints);
+    if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }
 
   /** Any other unary call: auth, the server's locks and elections, health. */
@@ -72,7 +72,7 @@ export class Client extends Namespace {
     request: Partial<Request>,
     options?: CallOptions & { readonly retry?: RetryPolicy },
   ): Promise<Response> {
-    return this.#caller.unary(method, request, options?.retry ?? "nonRepeatable", options);
+    return this.#invoker.unary(method, request, options?.retry ?? "nonRepeatable", options);
   }
 
   /** Any other call with a stream of responses. */
@@ -81,7 +81,7 @@ export class Client extends Namespace {
     request: Partial<Request>,
     options?: CallOptions,
   ): AsyncGenerator<Response, void, void> {
-    return this.#caller.serverStream(method, request, options);
+    return this.#invoker.serverStream(method, request, options);
   }
 
   /**
@@ -90,7 +90,7 @@ export class Client extends Namespace {
    */
   close(): void {
     clearInterval(this.#syncTimer);
-    this.#caller.close();
+    this.#invoker.close();
   }
 
   /** Logs a failure instead of throwing it, because the next attempt follows soon. */
@@ -100,7 +100,7 @@ export class Client extends Namespace {
     try {
       await this.syncEndpoints({ timeoutMs: SYNC_TIMEOUT_MS });
     } catch (thrown) {
-      log?.("warn", "endpoints could not be synced", { error: toEtcdError(thrown).toRpcString() });
+      log?.("warn", "failed to sync endpoints", { error: toEtcdError(thrown).toRpcString() });
     } finally {
       this.#isSyncing = false;
     }

@@ -29,7 +29,11 @@ export type { GroupChange } from "./concurrency/group/group-state.ts";
 export type { Membership } from "./concurrency/group/membership.ts";
 export { Election } from "./concurrency/leader/election.ts";
 export { type LatchOptions, LeaderLatch } from "./concurrency/leader/leader-latch.ts";
-export type { LeaderWork, LeadOptions } from "./concurrency/leader/with-leadership.ts";
+export type {
+  LeadershipOptions,
+  LeaderWork,
+  LeadOptions,
+} from "./concurrency/leader/with-leadership.ts";
 export { Mutex } from "./concurrency/mutex.ts";
 export type { QueueLock } from "./concurrency/queue-lock.ts";
 export { Barrier, type HoldOptions } from "./concurrency/recipes/barrier.ts";

@@ -1,8 +1,8 @@
 import { type Bytes, toBytes } from "@kvorum/proto";
 import {
+  type LeadershipOptions,
   type LeaderWork,
-  type LeadOptions,
-  withLead,
+  withLeadership,
 } from "./concurrency/leader/with-leadership.ts";
 import { Mutex } from "./concurrency/mutex.ts";
 import { RwLock } from "./concurrency/recipes/rw-lock.ts";
@@ -13,7 +13,7 @@ import type { StmTransaction } from "./concurrency/stm-transaction.ts";
 import { type LockOptions, withLock } from "./concurrency/with-session.ts";
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import { LeaseClient } from "./rpc/lease-client.ts";
-import type { Caller } from "./transport/invoker.ts";
+import type { Invoker } from "./transport/invoker.ts";
 
 /** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */
 export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<Client>;
@@ -28,17 +28,17 @@ export const Session: typeof GenericSession = GenericSession;
  * and end with their client.
  */
 export class Namespace extends KeyspaceClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
 
-  constructor(caller: Caller, prefix: Uint8Array, parent?: LeaseClient) {
-    super(caller, prefix, parent);
-    this.#caller = caller;
+  constructor(invoker: Invoker, prefix: Uint8Array, parent?: LeaseClient) {
+    super(invoker, prefix, parent);
+    this.#invoker = invoker;
   }
 
   /** A namespace within this one, with a further prefix. */
   namespace(prefix: Bytes): Namespace {
     const bytes = Buffer.concat([this.prefix, toBytes(prefix)]);
-    return new Namespace(this.#caller, bytes, this.lease);
+    return new Namespace(this.#invoker, bytes, this.lease);
   }
 
   /** Creates a lease that is kept alive. Locks and elections need one. */
@@ -84,8 +84,21 @@ export class Namespace extends KeyspaceClient {
   }
 
   /** Runs `work` while it leads in the election `name`, with a session of its own; see withLead. */
-  withLead<Result>(name: Bytes, work: LeaderWork<Result>, options?: LeadOptions): Promise<Result> {
-    return withLead(this, name, work, options);
+  withLeadership<Result>(
+    name: Bytes,
+    work: LeaderWork<Result>,
+    options?: LeadershipOptions,
+  ): Promise<Result> {
+    return withLeadership(this, name, work, options);
+  }
+
+  /** @deprecated Use `withLeadership`. */
+  withLead<Result>(
+    name: Bytes,
+    work: LeaderWork<Result>,
+    options?: LeadershipOptions,
+  ): Promise<Result> {
+    return this.withLeadership(name, work, options);
   }
 
   /** Runs `apply` as one transaction, again after conflicts; see runStm. */

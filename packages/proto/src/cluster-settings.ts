@@ -8,7 +8,7 @@ export const CLUSTER_SETTINGS = [
   "max-txn-ops",
 ] as const;
 
-const ONLY_FLAGS = [
+const FLAG_ONLY_SETTINGS = [
   "heartbeat-interval",
   "election-timeout",
   "max-request-bytes",
@@ -17,10 +17,13 @@ const ONLY_FLAGS = [
 ] as const;
 
 export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
-export type ComparedSetting = ClusterSetting | (typeof ONLY_FLAGS)[number];
+export type ComparedSetting = ClusterSetting | (typeof FLAG_ONLY_SETTINGS)[number];
 
 /**
  * The flags that all members of a cluster should have alike, whether the cluster can set them or not. Each member tells
  * its own, and `kvorumctl doctor` compares them.
  */
-export const COMPARED_SETTINGS: readonly ComparedSetting[] = [...CLUSTER_SETTINGS, ...ONLY_FLAGS];
+export const COMPARED_SETTINGS: readonly ComparedSetting[] = [
+  ...CLUSTER_SETTINGS,
+  ...FLAG_ONLY_SETTINGS,
+];

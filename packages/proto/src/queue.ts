@@ -94,7 +94,7 @@ export function isInQueue(key: Uint8Array, createRevision: number): Compare {
 }
 
 /** Changes the value, if the key is still the one put at `createRevision`. */
-export function sayInQueue(
+export function updateInQueue(
   key: Uint8Array,
   createRevision: number,
   { value = "", ...options }: QueuePut,

@@ -1,12 +1,12 @@
 import { leaveQueue, type TxnResponse } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { untilAnswered } from "./retry.ts";
+import { retryTransient } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
 
 /** By session and key, because several objects can stand for the same place. */
-const leftovers = new WeakMap<Session, Map<string, Leftover>>();
+const cleaners = new WeakMap<Session, Map<string, KeyCleaner>>();
 
 /**
  * Deletes the key that a session may have left in a queue.
@@ -15,13 +15,13 @@ const leftovers = new WeakMap<Session, Map<string, Leftover>>();
  * has given up or has asked another member. A late deletion must not meet a key that is in use again, and nobody would
  * ever delete a key that is put late.
  */
-export class Leftover {
+export class KeyCleaner {
   readonly #session: Session;
   readonly #key: Uint8Array;
   /** True until the key that the session has given up is certainly gone. */
-  #mayRemain = false;
+  #mayExist = false;
   /** True when a member may still put the key. */
-  #mayReturn = false;
+  #expectsLatePut = false;
   #stop = new AbortController();
   /** Never rejects. */
   #cleaning: Promise<void> = Promise.resolve();
@@ -31,35 +31,35 @@ export class Leftover {
     this.#key = key;
   }
 
-  static of(session: Session, key: Uint8Array): Leftover {
-    const ofSession = leftovers.get(session) ?? new Map<string, Leftover>();
-    leftovers.set(session, ofSession);
+  static of(session: Session, key: Uint8Array): KeyCleaner {
+    const byKey = cleaners.get(session) ?? new Map<string, KeyCleaner>();
+    cleaners.set(session, byKey);
     const id = keyToString(key);
-    const leftover = ofSession.get(id) ?? new Leftover(session, key);
-    ofSession.set(id, leftover);
-    return leftover;
+    const cleaner = byKey.get(id) ?? new KeyCleaner(session, key);
+    byKey.set(id, cleaner);
+    return cleaner;
   }
 
   /** Says that a request to put the key had no answer. */
-  expectReturn(): void {
-    this.#mayReturn = true;
+  expectLatePut(): void {
+    this.#expectsLatePut = true;
   }
 
   /** Makes sure that no deletion meets the key that the session is about to put. */
   async settle(scope: CallScope): Promise<void> {
     this.#stop.abort();
     await this.#cleaning;
-    if (this.#mayRemain) await this.#remove(scope);
-    this.#forget();
+    if (this.#mayExist) await this.#remove(scope);
+    this.#evictIfIdle();
   }
 
   /** Deletes the key, if it is still the one put at `createRevision`. */
   async leave(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    this.#mayRemain = true;
+    this.#mayExist = true;
     const response = await this.#delete(createRevision, scope);
-    this.#mayRemain = false;
-    if (this.#mayReturn) this.clean();
-    this.#forget();
+    this.#mayExist = false;
+    if (this.#expectsLatePut) this.clean();
+    this.#evictIfIdle();
     return response;
   }
 
@@ -67,21 +67,21 @@ export class Leftover {
   clean(): void {
     this.#stop.abort();
     this.#stop = new AbortController();
-    this.#mayRemain = true;
+    this.#mayExist = true;
     const scope = new CallScope(undefined, this.#session.signal, this.#stop.signal);
-    this.#cleaning = this.#keepClean(scope, this.#cleaning);
+    this.#cleaning = this.#cleanLoop(scope, this.#cleaning);
   }
 
-  async #keepClean(scope: CallScope, before: Promise<void>): Promise<void> {
-    await before;
+  async #cleanLoop(scope: CallScope, previous: Promise<void>): Promise<void> {
+    await previous;
     try {
       for (;;) {
         scope.throwIfDone();
         const startRevision = (await this.#remove(scope)) + 1;
-        if (!this.#mayReturn) break;
+        if (!this.#expectsLatePut) break;
         await waitForChange(this.#session.client, [{ key: this.#key, startRevision }], scope);
       }
-      this.#forget();
+      this.#evictIfIdle();
     } catch {
       // The key then stays until the session enters again or ends.
     }
@@ -90,14 +90,14 @@ export class Leftover {
   /** Resolves to a revision at which the key was there no longer, or was found and then deleted. */
   async #remove(scope: CallScope): Promise<number> {
     const read = { key: this.#key, keysOnly: true };
-    const { kvs, header } = await untilAnswered(scope, (options) =>
+    const { kvs, header } = await retryTransient(scope, (options) =>
       this.#session.client.kv.range(read, options),
     );
     const [found] = kvs;
-    this.#mayRemain = found !== undefined;
+    this.#mayExist = found !== undefined;
     if (found !== undefined) {
-      await untilAnswered(scope, () => this.#delete(found.createRevision, scope));
-      this.#mayRemain = false;
+      await retryTransient(scope, () => this.#delete(found.createRevision, scope));
+      this.#mayExist = false;
     }
     return header?.revision ?? 0;
   }
@@ -107,8 +107,8 @@ export class Leftover {
     return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), options);
   }
 
-  #forget(): void {
-    if (this.#mayRemain || this.#mayReturn) return;
-    leftovers.get(this.#session)?.delete(keyToString(this.#key));
+  #evictIfIdle(): void {
+    if (this.#mayExist || this.#expectsLatePut) return;
+    cleaners.get(this.#session)?.delete(keyToString(this.#key));
   }
 }

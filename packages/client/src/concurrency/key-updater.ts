@@ -1,7 +1,7 @@
 import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
-import { Turns } from "./local-mutex.ts";
+import { LocalMutex } from "./local-mutex.ts";
 
 /**
  * The value of a key that a session has put, such as the address of a leader.
@@ -9,11 +9,11 @@ import { Turns } from "./local-mutex.ts";
  * A member that hung processes what it had received, even if another one has taken a newer value meanwhile. Each change
  * therefore replaces the one version that the client knows, and changes go one after another.
  */
-export class OwnValue {
+export class KeyUpdater {
   readonly #client: KeyspaceClient;
   readonly #key: Uint8Array;
   readonly #lease: bigint;
-  readonly #turns = new Turns();
+  readonly #mutex = new LocalMutex();
   /** The newest version that the client knows. */
   #modRevision = 0;
 
@@ -29,7 +29,7 @@ export class OwnValue {
     createRevision: number,
     scope: CallScope,
   ): Promise<TxnResponse | undefined> {
-    return this.#turns.run(scope, async () => {
+    return this.#mutex.run(scope, async () => {
       this.#modRevision = Math.max(this.#modRevision, createRevision);
       for (;;) {
         scope.throwIfDone();

@@ -1,7 +1,7 @@
 import { type Bytes, toBuffer, toBytes } from "@kvorum/proto";
 
 /** A key made of parts. */
-export function joinedKey(...parts: readonly Bytes[]): Uint8Array {
+export function joinKey(...parts: readonly Bytes[]): Uint8Array {
   return Buffer.concat(parts.map(toBytes));
 }
 

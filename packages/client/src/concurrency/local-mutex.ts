@@ -1,17 +1,17 @@
 import type { CallScope } from "../transport/call-scope.ts";
 
 /** Lets the callers of one process go one after another, in the order of their arrival. */
-export class Turns {
+export class LocalMutex {
   /** Resolves when the last one is done. Never rejects. */
-  #last: Promise<void> = Promise.resolve();
+  #tail: Promise<void> = Promise.resolve();
 
   /** Runs `work` when all earlier callers are done. Throws when the scope ends before. */
   async run<Result>(scope: CallScope, work: () => Promise<Result>): Promise<Result> {
-    const before = this.#last;
+    const previous = this.#tail;
     const done = new AbortController();
-    this.#last = Promise.all([before, aborted(done.signal)]).then(() => undefined);
+    this.#tail = Promise.all([previous, aborted(done.signal)]).then(() => undefined);
     try {
-      await untilEither(before, scope);
+      await waitWithinScope(previous, scope);
       scope.throwIfDone();
       return await work();
     } finally {
@@ -26,11 +26,11 @@ function aborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-function untilEither(turn: Promise<void>, scope: CallScope): Promise<void> {
+function waitWithinScope(previous: Promise<void>, scope: CallScope): Promise<void> {
   return new Promise((resolve) => {
-    const forget = scope.onEnd(resolve);
-    void turn.then(() => {
-      forget();
+    const unsubscribe = scope.onEnd(resolve);
+    void previous.then(() => {
+      unsubscribe();
       resolve();
     });
   });

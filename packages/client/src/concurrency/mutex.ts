@@ -1,6 +1,6 @@
 import type { Bytes } from "@kvorum/proto";
 import { QueueLock } from "./queue-lock.ts";
-import { QueuePlace } from "./queue-waiter.ts";
+import { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 
 /**
@@ -13,6 +13,6 @@ import type { Session } from "./session.ts";
  */
 export class Mutex extends QueueLock {
   constructor(session: Session, name: Bytes) {
-    super(session, new QueuePlace(session, name));
+    super(session, new QueueWaiter(session, name));
   }
 }

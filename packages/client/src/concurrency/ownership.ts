@@ -3,16 +3,16 @@ import { CallScope } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import type { WaitOptions } from "./wait.ts";
 
-const PAUSE_MS = 500;
+const RETRY_DELAY_MS = 500;
 
 /** Errors after which another attempt may do better: of the cluster, and of a session that has ended. */
-const PASSING_CODES: ReadonlySet<number> = new Set([
+const TRANSIENT_CODES: ReadonlySet<number> = new Set([
   GrpcCode.DeadlineExceeded,
   GrpcCode.Internal,
   GrpcCode.ResourceExhausted,
   GrpcCode.Unavailable,
 ]);
-const PASSING_ERRORS: ReadonlySet<EtcdStatus | undefined> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<EtcdStatus | undefined> = new Set([
   EtcdErrors.electionNotLeader,
   EtcdErrors.leaseNotFound,
   EtcdErrors.sessionExpired,
@@ -20,14 +20,14 @@ const PASSING_ERRORS: ReadonlySet<EtcdStatus | undefined> = new Set([
 ]);
 
 /** Work that must stop when `held` aborts, because what it holds is lost. */
-export type HeldWork<Result, More extends unknown[]> = (
+export type HeldWork<Result, Args extends unknown[]> = (
   held: AbortSignal,
-  ...more: More
+  ...args: Args
 ) => Promise<Result>;
 
 /** Waits within the limits until something is held, and runs `work` meanwhile. */
-export type Hold<Result, More extends unknown[]> = (
-  work: HeldWork<Result, More>,
+export type Acquire<Result, Args extends unknown[]> = (
+  work: HeldWork<Result, Args>,
   limits: WaitOptions,
 ) => Promise<Result>;
 
@@ -35,43 +35,43 @@ export type Hold<Result, More extends unknown[]> = (
  * Holds something again after each loss, until `work` ends while it is held. The limits apply to each wait. While the
  * cluster does not answer, it is asked again. Throws what `work` throws, and errors that no other attempt can cure.
  */
-export async function holdAgain<Result, More extends unknown[]>(
-  hold: Hold<Result, More>,
-  work: HeldWork<Result, More>,
+export async function reacquireLoop<Result, Args extends unknown[]>(
+  acquire: Acquire<Result, Args>,
+  work: HeldWork<Result, Args>,
   { timeoutMs, signal }: WaitOptions,
 ): Promise<Result> {
   let scope = new CallScope(timeoutMs, signal);
   for (;;) {
-    const state = { hasBegun: false, isLost: false };
-    const observed: HeldWork<Result, More> = async (held, ...more) => {
-      state.hasBegun = true;
+    const state = { hasStarted: false, isLost: false };
+    const observed: HeldWork<Result, Args> = async (held, ...args) => {
+      state.hasStarted = true;
       try {
-        return await work(held, ...more);
+        return await work(held, ...args);
       } finally {
         state.isLost = held.aborted;
       }
     };
     try {
-      const result = await hold(observed, scope.callOptions());
+      const result = await acquire(observed, scope.callOptions());
       if (!state.isLost) return result;
     } catch (thrown) {
-      const mayPass = !scope.isAborted && !scope.isOver && isPassing(toEtcdError(thrown));
-      if (!state.isLost && (state.hasBegun || !mayPass)) throw thrown;
+      const canRetry = !scope.isAborted && !scope.isExpired && isTransient(toEtcdError(thrown));
+      if (!state.isLost && (state.hasStarted || !canRetry)) throw thrown;
     }
     if (state.isLost) scope = new CallScope(timeoutMs, signal);
-    else await scope.sleep(PAUSE_MS);
+    else await scope.sleep(RETRY_DELAY_MS);
   }
 }
 
-function isPassing({ code, status }: EtcdError): boolean {
-  return PASSING_CODES.has(code) || PASSING_ERRORS.has(status);
+function isTransient({ code, status }: EtcdError): boolean {
+  return TRANSIENT_CODES.has(code) || TRANSIENT_ERRORS.has(status);
 }
 
 /**
  * Something that is held again after each loss, until it is closed: a candidacy or a membership. Each time it has a
  * session of its own.
  */
-export class Standing {
+export class Ownership {
   /**
    * Resolves when it is closed, or after an error that no other attempt can cure, such as a missing permission: with
    * that error. Never rejects.
@@ -81,8 +81,8 @@ export class Standing {
   readonly #listeners = new Set<(isHeld: boolean) => void>();
   #held: AbortSignal | undefined;
 
-  constructor(hold: Hold<void, []>) {
-    this.done = this.#run(hold);
+  constructor(acquire: Acquire<void, []>) {
+    this.done = this.#run(acquire);
   }
 
   /** Aborts at the loss. Undefined while nothing is held. */
@@ -102,7 +102,7 @@ export class Standing {
     for (;;) {
       scope.throwIfDone();
       if (this.held !== undefined) return this.held;
-      const failure = await this.#change(scope);
+      const failure = await this.#nextChange(scope);
       if (failure !== undefined) throw failure;
     }
   }
@@ -113,10 +113,10 @@ export class Standing {
     await this.done;
   }
 
-  async #run(hold: Hold<void, []>): Promise<Error | undefined> {
+  async #run(acquire: Acquire<void, []>): Promise<Error | undefined> {
     const { signal } = this.#closed;
     try {
-      await holdAgain(hold, (held) => this.#keep(held), { signal });
+      await reacquireLoop(acquire, (held) => this.#holdUntilLost(held), { signal });
     } catch (thrown) {
       if (!signal.aborted) return thrown as Error;
     }
@@ -124,32 +124,32 @@ export class Standing {
   }
 
   /** Resolves at the loss, or when this is closed. */
-  async #keep(held: AbortSignal): Promise<void> {
+  async #holdUntilLost(held: AbortSignal): Promise<void> {
     const both = AbortSignal.any([held, this.#closed.signal]);
     if (both.aborted) return;
     this.#held = both;
-    this.#tell(true);
+    this.#notify(true);
     await new Promise<void>((resolve) => {
       both.addEventListener("abort", () => resolve(), { once: true });
     });
-    this.#tell(false);
+    this.#notify(false);
   }
 
   // A listener that throws must not end the loop. Its error is the process's, like that of any event.
-  #tell(isHeld: boolean): void {
+  #notify(isHeld: boolean): void {
     for (const listener of this.#listeners) queueMicrotask(() => listener(isHeld));
   }
 
   /** Resolves at the next change, at the end of the scope, or with the error that has ended everything. */
-  #change(scope: CallScope): Promise<Error | undefined> {
+  #nextChange(scope: CallScope): Promise<Error | undefined> {
     return new Promise((resolve) => {
       const finish = (failure?: Error): void => {
-        forgetChange();
-        forgetEnd();
+        unsubscribeChange();
+        unsubscribeEnd();
         resolve(failure);
       };
-      const forgetChange = this.onChange(() => finish());
-      const forgetEnd = scope.onEnd(() => finish());
+      const unsubscribeChange = this.onChange(() => finish());
+      const unsubscribeEnd = scope.onEnd(() => finish());
       void this.done.then(finish);
     });
   }

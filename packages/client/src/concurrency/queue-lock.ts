@@ -1,5 +1,5 @@
 import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
-import type { QueuePlace } from "./queue-waiter.ts";
+import type { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
@@ -9,18 +9,18 @@ const NONE = -1;
 /** A lock that a session gets when its place in a queue comes first. Mutex and RwLock say who queues with whom. */
 export class QueueLock {
   readonly #session: Session;
-  readonly #place: QueuePlace;
+  readonly #waiter: QueueWaiter;
   #createRevision = NONE;
   #header: ResponseHeader | undefined;
 
-  constructor(session: Session, place: QueuePlace) {
+  constructor(session: Session, waiter: QueueWaiter) {
     this.#session = session;
-    this.#place = place;
+    this.#waiter = waiter;
   }
 
   /** The key that exists while this session waits for the lock or holds it. */
   get key(): Uint8Array {
-    return this.#place.key;
+    return this.#waiter.key;
   }
 
   /** True after a successful `lock` or `tryLock`, until the lock is released or the session ends. */
@@ -39,21 +39,21 @@ export class QueueLock {
    * lock, even if it held it before.
    */
   lock(options: WaitOptions = {}): Promise<void> {
-    return this.#place.attempt(options, async (scope) => {
+    return this.#waiter.attempt(options, async (scope) => {
       this.#createRevision = NONE;
-      const entry = await this.#place.enter(new Uint8Array(), scope);
-      this.#header = await this.#place.waitForHead(entry, scope);
+      const entry = await this.#waiter.enter(new Uint8Array(), scope);
+      this.#header = await this.#waiter.waitForHead(entry, scope);
       this.#createRevision = entry.createRevision;
     });
   }
 
   /** Takes the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
   tryLock(options: WaitOptions = {}): Promise<boolean> {
-    return this.#place.attempt(options, async (scope) => {
+    return this.#waiter.attempt(options, async (scope) => {
       this.#createRevision = NONE;
-      const entry = await this.#place.enter(new Uint8Array(), scope);
+      const entry = await this.#waiter.enter(new Uint8Array(), scope);
       if (!entry.isHead) {
-        await this.#place.leave(entry.createRevision, scope);
+        await this.#waiter.leave(entry.createRevision, scope);
         return false;
       }
       this.#header = entry.header;
@@ -70,7 +70,7 @@ export class QueueLock {
   async unlock(options: WaitOptions = {}): Promise<void> {
     if (this.#createRevision === NONE) throw EtcdError.from(EtcdErrors.lockReleased);
     if (this.#session.isAlive) {
-      await this.#place.leave(this.#createRevision, this.#place.scope(options));
+      await this.#waiter.leave(this.#createRevision, this.#waiter.scope(options));
     }
     this.#createRevision = NONE;
   }
@@ -79,6 +79,6 @@ export class QueueLock {
    * A condition for transactions that only the lock's owner may make. It holds as long as the lock is held.
    */
   isOwner(): Compare {
-    return this.#place.isHeld(this.#createRevision);
+    return this.#waiter.isHeld(this.#createRevision);
   }
 }

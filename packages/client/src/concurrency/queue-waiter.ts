@@ -23,35 +23,35 @@ import {
 } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
-import { Leftover } from "./key-cleaner.ts";
+import { KeyCleaner } from "./key-cleaner.ts";
 import type { Session } from "./session.ts";
-import { waitForDeletes, waitForFewer, type WaitOptions } from "./wait.ts";
+import { waitForDeletes, waitForPermit, type WaitOptions } from "./wait.ts";
 
-export interface QueueRules {
+export interface QueueOptions {
   /** Only older keys that begin with this count. Default: all keys of the same name. */
-  readonly rivals?: Uint8Array | undefined;
+  readonly competitors?: Uint8Array | undefined;
   /** The place is at the head when fewer older keys than this are left. Default: 1. */
   readonly limit?: number | undefined;
 }
 
 /** Errors of calls that a member may have received nevertheless. */
-const UNANSWERED: ReadonlySet<number> = new Set([
+const AMBIGUOUS_CODES: ReadonlySet<number> = new Set([
   GrpcCode.Canceled,
   GrpcCode.DeadlineExceeded,
   GrpcCode.Unavailable,
 ]);
 
-export class QueuePlace {
+export class QueueWaiter {
   readonly key: Uint8Array;
   readonly prefix: Uint8Array;
   readonly #session: Session;
-  readonly #rivals: Uint8Array;
+  readonly #competitors: Uint8Array;
   readonly #limit: number;
 
-  constructor(session: Session, name: Bytes, { rivals, limit = 1 }: QueueRules = {}) {
+  constructor(session: Session, name: Bytes, { competitors, limit = 1 }: QueueOptions = {}) {
     this.#session = session;
     this.prefix = queuePrefix(name);
-    this.#rivals = rivals ?? this.prefix;
+    this.#competitors = competitors ?? this.prefix;
     this.#limit = limit;
     this.key = queueKey(this.prefix, session.leaseId);
   }
@@ -73,11 +73,11 @@ export class QueuePlace {
     const scope = this.scope(options);
     try {
       scope.throwIfDone();
-      await this.#leftover.settle(scope);
+      await this.#cleaner.settle(scope);
       return await work(scope);
     } catch (error) {
       if (!this.#session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
-      this.#leftover.clean();
+      this.#cleaner.clean();
       throw error;
     }
   }
@@ -85,10 +85,10 @@ export class QueuePlace {
   /** Puts the key. A key that the session already has keeps its place and its value. */
   async enter(value: Uint8Array, scope: CallScope): Promise<QueueEntry> {
     const { client, leaseId: lease } = this.#session;
-    const request = enterQueue(this.#rivals, this.key, { value, lease });
+    const request = enterQueue(this.#competitors, this.key, { value, lease });
     const entry = toQueueEntry(await this.#put(request, scope));
     if (entry.isHead || this.#limit === 1) return entry;
-    const older = { ...queueBefore(this.#rivals, entry.createRevision), limit: this.#limit };
+    const older = { ...queueBefore(this.#competitors, entry.createRevision), limit: this.#limit };
     const { kvs } = await client.kv.range({ ...older, keysOnly: true }, scope.callOptions());
     return { ...entry, isHead: kvs.length < this.#limit };
   }
@@ -101,9 +101,9 @@ export class QueuePlace {
     const { createRevision } = entry;
     if (entry.isHead) return entry.header;
     const { client } = this.#session;
-    const [rivals, limit] = [this.#rivals, this.#limit];
-    if (limit === 1) await waitForDeletes(client, rivals, createRevision, scope);
-    else await waitForFewer(client, rivals, { createRevision, limit }, scope);
+    const [competitors, limit] = [this.#competitors, this.#limit];
+    if (limit === 1) await waitForDeletes(client, competitors, createRevision, scope);
+    else await waitForPermit(client, competitors, { createRevision, limit }, scope);
     const { kvs, header } = await client.kv.range({ key: this.key }, scope.callOptions());
     if (kvs[0]?.createRevision !== createRevision) throw EtcdError.from(EtcdErrors.sessionExpired);
     return header;
@@ -116,7 +116,7 @@ export class QueuePlace {
 
   /** Deletes the key, if it is still the one put at `createRevision`. */
   leave(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    return this.#leftover.leave(createRevision, scope);
+    return this.#cleaner.leave(createRevision, scope);
   }
 
   /** Repeats the request like any other, but takes note when a member may process it late. */
@@ -126,14 +126,14 @@ export class QueuePlace {
       return await kv.txn(request, scope.callOptions());
     } catch (thrown) {
       const { code } = toEtcdError(thrown);
-      if (UNANSWERED.has(code)) this.#leftover.expectReturn();
+      if (AMBIGUOUS_CODES.has(code)) this.#cleaner.expectLatePut();
       if (code !== GrpcCode.Unavailable) throw thrown;
     }
     return kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
   }
 
   /** Found anew each time, because only those that matter are kept. */
-  get #leftover(): Leftover {
-    return Leftover.of(this.#session, this.key);
+  get #cleaner(): KeyCleaner {
+    return KeyCleaner.of(this.#session, this.key);
   }
 }

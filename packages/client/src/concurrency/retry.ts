@@ -3,16 +3,16 @@ import { UnreachableError } from "../diagnostics/errors.ts";
 import { WatchCompactedError } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
-import { mayLackLeader } from "../transport/retry.ts";
+import { suggestsNoLeader } from "../transport/retry.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
  * Makes a call that does no harm if it is processed twice. Repeats it while members die, hang or elect a leader,
  * until the scope ends.
  */
-export async function untilAnswered<Result>(
+export async function retryTransient<Result>(
   scope: CallScope,
   call: (options: WriteOptions) => Promise<Result>,
 ): Promise<Result> {
@@ -20,24 +20,24 @@ export async function untilAnswered<Result>(
     try {
       return await call({ ...scope.callOptions(), retry: "repeatable" });
     } catch (error) {
-      if (scope.isAborted || scope.isOver || !mayPass(error)) throw error;
+      if (scope.isAborted || scope.isExpired || !isTransient(error)) throw error;
     }
-    await scope.sleep(PAUSE_MS);
+    await scope.sleep(RETRY_DELAY_MS);
   }
 }
 
-function mayPass(thrown: unknown): boolean {
+function isTransient(thrown: unknown): boolean {
   const error = toEtcdError(thrown);
   return error.cause instanceof UnreachableError
-    ? error.cause.failures.some((failure) => failure.mayPass)
-    : mayLackLeader(error);
+    ? error.cause.failures.some((failure) => failure.isTransient)
+    : suggestsNoLeader(error);
 }
 
 /**
  * Throws unless the watch of a wait failed for a passing reason, because its history was compacted or its member had
  * no leader. The wait then goes on with a new read.
  */
-export function throwUnlessPassing(thrown: unknown): void {
+export function throwUnlessTransient(thrown: unknown): void {
   const error = toEtcdError(thrown);
   if (!(error instanceof WatchCompactedError) && !error.is(EtcdErrors.noLeader)) throw error;
 }

@@ -74,12 +74,12 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
    * not count as a loss. Returns a function that removes the listener.
    */
   onLost(listener: (reason: EtcdError) => void): () => void {
-    let isWanted = true;
+    let isSubscribed = true;
     void this.done.then((reason) => {
-      if (isWanted && reason !== undefined) listener(reason);
+      if (isSubscribed && reason !== undefined) listener(reason);
     });
     return () => {
-      isWanted = false;
+      isSubscribed = false;
     };
   }
 
@@ -104,8 +104,8 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   }
 
   async #keepAlive({ id, validUntil, graceMs }: GrantedLease): Promise<EtcdError | undefined> {
-    const firstAnswerMs = validUntil - performance.now();
-    const options = { signal: this.#stop.signal, firstAnswerMs, graceMs };
+    const firstResponseTimeoutMs = validUntil - performance.now();
+    const options = { signal: this.#stop.signal, firstResponseTimeoutMs, graceMs };
     try {
       for await (const response of this.client.lease.keepAlive(id, options)) {
         void response;
@@ -128,11 +128,11 @@ interface GrantedLease {
 
 async function obtainLease(client: KeyspaceClient, options: SessionOptions): Promise<GrantedLease> {
   const { ttlSeconds = TTL_SECONDS, graceSeconds = 0, leaseId, ...call } = options;
-  const askedAt = performance.now();
+  const sentAt = performance.now();
   const { ID, TTL } =
     leaseId === undefined
       ? await client.lease.grant({ TTL: ttlSeconds + graceSeconds }, call)
       : await client.lease.keepAliveOnce(leaseId, call);
   const graceMs = 1000 * (leaseId === undefined ? graceSeconds : Math.min(graceSeconds, TTL / 2));
-  return { id: ID, ttlSeconds: TTL, validUntil: askedAt + TTL * 1000 - graceMs, graceMs };
+  return { id: ID, ttlSeconds: TTL, validUntil: sentAt + TTL * 1000 - graceMs, graceMs };
 }

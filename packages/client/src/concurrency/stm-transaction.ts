@@ -65,7 +65,7 @@ export class StmTransaction {
   readonly #context: StmContext;
   readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
   readonly #writes = new Map<string, Write>();
-  readonly #known: StmSnapshot | undefined;
+  readonly #prefetched: StmSnapshot | undefined;
   /** The revision at which a pinned transaction reads. Its first read determines it. */
   #base: Promise<number> | undefined;
   #isStale = false;
@@ -74,10 +74,10 @@ export class StmTransaction {
    * `known` holds the keys that the last attempt read when its commit failed. A pinned transaction
    * continues at their revision.
    */
-  constructor(context: StmContext, known?: StmSnapshot) {
+  constructor(context: StmContext, prefetched?: StmSnapshot) {
     this.#context = context;
-    this.#known = known;
-    if (known !== undefined) this.#base = Promise.resolve(known.revision);
+    this.#prefetched = prefetched;
+    if (prefetched !== undefined) this.#base = Promise.resolve(prefetched.revision);
   }
 
   /** True when the revision that it reads at has been compacted. Another attempt can succeed. */
@@ -168,8 +168,8 @@ export class StmTransaction {
    */
   async #read(keys: readonly Bytes[]): Promise<void> {
     const names = [...new Set(keys.map(keyToString))].filter((name) => !this.#reads.has(name));
-    for (const name of names.filter((each) => this.#known?.kvs.has(each))) {
-      this.#reads.set(name, Promise.resolve(this.#known?.kvs.get(name)));
+    for (const name of names.filter((each) => this.#prefetched?.kvs.has(each))) {
+      this.#reads.set(name, Promise.resolve(this.#prefetched?.kvs.get(name)));
     }
     const missing = names.filter((name) => !this.#reads.has(name));
     if (missing.length > 0) {
@@ -201,8 +201,8 @@ export class StmTransaction {
   // because a member that lags may not have their revision yet.
   async #fetchAt(revision: number, names: readonly string[]): Promise<StmSnapshot> {
     const { client, scope, isolation, attempt } = this.#context;
-    const isLax = isolation === "readCommitted" || attempt === 0;
-    const serializable = !isPinned(isolation) && isLax;
+    const allowsStale = isolation === "readCommitted" || attempt === 0;
+    const serializable = !isPinned(isolation) && allowsStale;
     const success = names.map((name) => getOp(keyOf(name), { revision, serializable }));
     const options = { ...scope.callOptions(), retry: "repeatable" } as const;
     try {

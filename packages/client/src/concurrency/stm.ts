@@ -44,18 +44,18 @@ export async function runStm<Value>(
 ): Promise<StmResult<Value>> {
   const { isolation = "serializableSnapshot", prefetch = [], attemptsMax = Infinity } = options;
   const scope = new CallScope(options.timeoutMs, options.signal);
-  let known: StmSnapshot | undefined;
+  let snapshot: StmSnapshot | undefined;
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     scope.throwIfDone();
-    const transaction = new StmTransaction({ client, isolation, scope, attempt }, known);
-    known = undefined;
+    const transaction = new StmTransaction({ client, isolation, scope, attempt }, snapshot);
+    snapshot = undefined;
     const applied = await tryToApply(transaction, apply, prefetch);
     if (applied !== undefined) {
       const outcome = await transaction.commit();
       if (outcome !== undefined && "succeeded" in outcome) {
         return { value: applied.value, response: outcome };
       }
-      known = outcome;
+      snapshot = outcome;
     }
   }
   throw new StmConflictError(attemptsMax);

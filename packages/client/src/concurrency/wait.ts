@@ -12,9 +12,9 @@ import type { Watcher, WatchOptions } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { keyToString } from "./keys.ts";
-import { throwUnlessPassing } from "./retry.ts";
+import { throwUnlessTransient } from "./retry.ts";
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /** Limits of the whole wait. Without a timeout it is unlimited, whatever the client's default. */
 export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
@@ -30,10 +30,10 @@ export async function waitForDeletes(
   createRevision: number,
   scope: CallScope,
 ): Promise<void> {
-  const youngest = queueBefore(prefix, createRevision);
+  const newest = queueBefore(prefix, createRevision);
   for (;;) {
     scope.throwIfDone();
-    const { kvs, header } = await client.kv.range(youngest, scope.callOptions());
+    const { kvs, header } = await client.kv.range(newest, scope.callOptions());
     const [before] = kvs;
     if (before === undefined) return;
     await waitForDelete(client, before, header?.revision ?? 0, scope);
@@ -44,7 +44,7 @@ export async function waitForDeletes(
  * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be the next to
  * go, so every waiter follows all deletions, but reads the queue only once. Throws when the scope ends.
  */
-export async function waitForFewer(
+export async function waitForPermit(
   client: KeyspaceClient,
   prefix: Uint8Array,
   { createRevision, limit }: { readonly createRevision: number; readonly limit: number },
@@ -54,12 +54,12 @@ export async function waitForFewer(
   for (;;) {
     scope.throwIfDone();
     const { kvs, header } = await client.kv.range(older, scope.callOptions());
-    const left = new Set(kvs.map(({ key }) => keyToString(key)));
-    if (left.size < limit) return;
+    const remaining = new Set(kvs.map(({ key }) => keyToString(key)));
+    if (remaining.size < limit) return;
     const range = prefixRange(prefix);
     for await (const key of deletedKeys(client, range, header?.revision ?? 0, scope)) {
-      left.delete(keyToString(key));
-      if (left.size < limit) return;
+      remaining.delete(keyToString(key));
+      if (remaining.size < limit) return;
     }
   }
 }
@@ -89,16 +89,16 @@ async function* deletedKeys(
   const filters = [WatchCreateRequest_FilterType.NOPUT];
   const startRevision = revision + 1;
   const watcher = client.watch({ ...range, startRevision, filters, hasLeader: true });
-  const forget = scope.onEnd(() => watcher.cancel());
+  const unsubscribe = scope.onEnd(() => watcher.cancel());
   try {
     for await (const { kv } of watcher.events()) {
       if (kv !== undefined) yield kv.key;
     }
   } catch (thrown) {
-    throwUnlessPassing(thrown);
-    await scope.sleep(PAUSE_MS);
+    throwUnlessTransient(thrown);
+    await scope.sleep(RETRY_DELAY_MS);
   } finally {
-    forget();
+    unsubscribe();
   }
 }
 
@@ -115,14 +115,14 @@ export async function waitForChange(
   const cancel = (): void => {
     for (const watcher of watchers) watcher.cancel();
   };
-  const forget = scope.onEnd(cancel);
+  const unsubscribe = scope.onEnd(cancel);
   try {
     await Promise.race(watchers.map(firstEvent));
   } catch (thrown) {
-    throwUnlessPassing(thrown);
-    await scope.sleep(PAUSE_MS);
+    throwUnlessTransient(thrown);
+    await scope.sleep(RETRY_DELAY_MS);
   } finally {
-    forget();
+    unsubscribe();
     cancel();
   }
 }

@@ -4,7 +4,7 @@ import { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
 /** Options of a call that has a session of its own. */
-export interface OwnSessionOptions extends WaitOptions {
+export interface ScopedSessionOptions extends WaitOptions {
   /** How long others wait if this process dies while it holds something. Default: 60. */
   readonly ttlSeconds?: number | undefined;
   /**
@@ -20,14 +20,14 @@ export interface OwnSessionOptions extends WaitOptions {
  */
 export async function withSession<Result>(
   client: KeyspaceClient,
-  { ttlSeconds, graceSeconds, timeoutMs, signal }: OwnSessionOptions,
+  { ttlSeconds, graceSeconds, timeoutMs, signal }: ScopedSessionOptions,
   work: (session: Session, limits: WaitOptions) => Promise<Result>,
 ): Promise<Result> {
   const started = performance.now();
   const session = await Session.create(client, { ttlSeconds, graceSeconds, timeoutMs, signal });
   try {
-    const left = timeoutMs && Math.max(1, timeoutMs - (performance.now() - started));
-    return await work(session, { timeoutMs: left, signal });
+    const remaining = timeoutMs && Math.max(1, timeoutMs - (performance.now() - started));
+    return await work(session, { timeoutMs: remaining, signal });
   } finally {
     await closeQuietly(session);
   }
@@ -44,7 +44,7 @@ export async function closeQuietly(session: Session): Promise<void> {
   }
 }
 
-export type LockOptions = OwnSessionOptions;
+export type LockOptions = ScopedSessionOptions;
 
 /**
  * Waits for a lock within the limits of the options, runs `work`, and releases the lock, even if `work` fails.

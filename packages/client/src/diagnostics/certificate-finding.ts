@@ -2,7 +2,7 @@
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls";
 import type { Finding } from "./errors.ts";
 
-const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
+const UNKNOWN_CA_CODES: ReadonlySet<string> = new Set([
   "CERT_SIGNATURE_FAILURE",
   "DEPTH_ZERO_SELF_SIGNED_CERT",
   "SELF_SIGNED_CERT_IN_CHAIN",
@@ -27,27 +27,29 @@ function chainOf(first: DetailedPeerCertificate): readonly DetailedPeerCertifica
 }
 
 function commonNameOf({ CN }: PeerCertificate["subject"]): string {
-  return String(CN ?? "without a name");
+  return String(CN ?? "unnamed");
 }
 
 function expired(chain: readonly DetailedPeerCertificate[]): Finding {
   const index = chain.findIndex(({ valid_to: end }) => Date.parse(end) < Date.now());
   const { valid_to: end, subject } = chain[Math.max(0, index)] as DetailedPeerCertificate;
-  const whose =
-    index > 0 ? `certificate of its authority "${commonNameOf(subject)}"` : "certificate";
-  return { reason: "certificateExpired", text: `${whose} expired on ${dateOf(Date.parse(end))}` };
+  const which = index > 0 ? `CA certificate "${commonNameOf(subject)}"` : "certificate";
+  return { reason: "certificateExpired", text: `${which} expired on ${dateOf(Date.parse(end))}` };
 }
 
 function notYetValid(chain: readonly DetailedPeerCertificate[]): Finding {
   const start = Math.max(...chain.map(({ valid_from: from }) => Date.parse(from)));
-  const text = `certificate is valid from ${dateOf(start)} on; the clock here says ${dateOf(Date.now())}`;
+  const text = `certificate is not valid before ${dateOf(start)}; the local date is ${dateOf(Date.now())}`;
   return { reason: "certificateNotYetValid", text };
 }
 
-function forOthers({ subjectaltname = "" }: PeerCertificate, host: string): Finding {
+function hostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): Finding {
   const names = subjectaltname.replaceAll(/(?:DNS|IP Address):/g, "");
-  const whom = names === "" ? "it names no host" : `it is for ${names}`;
-  return { reason: "certificateForOthers", text: `certificate is not for ${host}: ${whom}` };
+  const detail = names === "" ? "it has no subject alternative names" : `it is valid for ${names}`;
+  return {
+    reason: "certificateForOthers",
+    text: `certificate is not valid for ${host}: ${detail}`,
+  };
 }
 
 /** `code` is the reason why the certificate is not accepted for `host`. */
@@ -56,13 +58,13 @@ export function certificateFinding(
   certificate: DetailedPeerCertificate,
   host: string,
 ): Finding {
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return forOthers(certificate, host);
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return hostMismatch(certificate, host);
   if (code === "CERT_HAS_EXPIRED") return expired(chainOf(certificate));
   if (code === "CERT_NOT_YET_VALID") return notYetValid(chainOf(certificate));
-  if (UNKNOWN_AUTHORITY.has(code)) {
+  if (UNKNOWN_CA_CODES.has(code)) {
     const issuer = commonNameOf(certificate.issuer);
-    const text = `certificate is signed by an authority that is not trusted, "${issuer}"`;
+    const text = `certificate is signed by untrusted CA "${issuer}"`;
     return { reason: "authorityUnknown", text };
   }
-  return { reason: "other", text: `certificate is not accepted: ${code}` };
+  return { reason: "other", text: `certificate verification failed: ${code}` };
 }

@@ -2,27 +2,25 @@
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
 import { addressOf, type Endpoint, PORT_DEFAULT } from "../net/endpoint.ts";
 import { type Proxy, proxyFor } from "../net/proxy.ts";
-import type { Finding } from "./errors.ts";
+import { type Finding, NO_RESPONSE } from "./errors.ts";
 
 /** How long to wait for each answer of a server. */
-export const PATIENCE_MS = 1000;
+export const PROBE_TIMEOUT_MS = 1000;
 
 const HTTP_OK = 200;
 const HTTP_SERVER_ERROR = 500;
 
-const CONNECTION_REFUSED = { reason: "connectionRefused", mayPass: true } as const;
+const CONNECTION_REFUSED = { reason: "connectionRefused", isTransient: true } as const;
 
 const FINDINGS: Readonly<Record<string, Finding>> = {
   EACCES: { reason: "other", text: "permission denied" },
-  EAI_AGAIN: { reason: "hostUnknown", text: "no name server answers", mayPass: true },
-  ECONNREFUSED: { ...CONNECTION_REFUSED, text: "connection refused, no server listens there" },
+  EAI_AGAIN: { reason: "hostUnknown", text: "DNS server did not respond", isTransient: true },
+  ECONNREFUSED: { ...CONNECTION_REFUSED, text: "connection refused" },
   ENOENT: { ...CONNECTION_REFUSED, text: "no such socket" },
   ENOTFOUND: { reason: "hostUnknown", text: "no such host" },
-  EHOSTUNREACH: { reason: "noAnswer", text: "no route to host", mayPass: true },
-  ENETUNREACH: { reason: "noAnswer", text: "network is unreachable", mayPass: true },
+  EHOSTUNREACH: { reason: "noAnswer", text: "no route to host", isTransient: true },
+  ENETUNREACH: { reason: "noAnswer", text: "network is unreachable", isTransient: true },
 };
-
-export const NO_ANSWER: Finding = { reason: "noAnswer", text: "no answer", mayPass: true };
 
 /** Resolves to a connection, or to the reason why there is none. The caller destroys the socket. */
 function openSocket(options: NetConnectOpts): Promise<Socket | Finding> {
@@ -33,10 +31,10 @@ function openSocket(options: NetConnectOpts): Promise<Socket | Finding> {
       resolve(finding);
     };
     const onError = ({ code = "", message }: NodeJS.ErrnoException): void =>
-      fail(FINDINGS[code] ?? { reason: "other", text: message || code, mayPass: true });
-    const onTimeout = (): void => fail(NO_ANSWER);
+      fail(FINDINGS[code] ?? { reason: "other", text: message || code, isTransient: true });
+    const onTimeout = (): void => fail(NO_RESPONSE);
     socket.once("error", onError);
-    socket.setTimeout(PATIENCE_MS, onTimeout);
+    socket.setTimeout(PROBE_TIMEOUT_MS, onTimeout);
     socket.once("connect", () => {
       socket.off("error", onError);
       socket.off("timeout", onTimeout);
@@ -55,26 +53,26 @@ export async function dial(endpoint: Endpoint): Promise<Socket | Finding> {
   if (proxy !== undefined) return dialThrough(proxy, host, port);
   const socket = await openSocket({ host, port });
   if (hasPort || !("reason" in socket)) return socket;
-  return { ...socket, text: `${socket.text}; no port is given, so ${PORT_DEFAULT} was tried` };
+  return { ...socket, text: `${socket.text}; no port was specified, so ${PORT_DEFAULT} was tried` };
 }
 
 /** Asks the proxy for a connection to the host. The caller destroys the socket. */
 async function dialThrough(proxy: Proxy, host: string, port: number): Promise<Socket | Finding> {
   const { request } = await import("node:http");
   const name = `proxy ${proxy.host}:${proxy.port}`;
-  const fail = (text: string, mayPass: boolean): Finding => ({
+  const fail = (text: string, isTransient: boolean): Finding => ({
     reason: "proxyFailed",
     text: `${name}: ${text}`,
-    mayPass,
+    isTransient,
   });
   const tunnel = await openSocket({ host: proxy.host, port: proxy.port });
-  if ("reason" in tunnel) return fail(tunnel.text, tunnel.mayPass === true);
+  if ("reason" in tunnel) return fail(tunnel.text, tunnel.isTransient === true);
   const path = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
   const basic = `Basic ${Buffer.from(proxy.credentials).toString("base64")}`;
   const headers = { Host: path, ...(proxy.credentials && { "Proxy-Authorization": basic }) };
   return new Promise((resolve) => {
     const call = request({ method: "CONNECT", path, headers, createConnection: () => tunnel });
-    call.setTimeout(PATIENCE_MS, () => call.destroy(new Error("no answer")));
+    call.setTimeout(PROBE_TIMEOUT_MS, () => call.destroy(new Error("no response")));
     call.once("connect", ({ statusCode = 0, statusMessage = "" }, socket, head) => {
       if (statusCode === HTTP_OK) {
         if (head.length > 0) socket.unshift(head);

@@ -1,3 +1,5 @@
+import { type Endpoint, shortAddress } from "../net/endpoint.ts";
+
 /** Why an endpoint cannot be reached. */
 export type UnreachableReason =
   | "addressInvalid"
@@ -25,6 +27,8 @@ export interface EndpointFailure {
   /** For people, on one line: "certificate expired on 2026-12-01". */
   readonly text: string;
   /** True when the failure may pass by itself, as during a member's restart. */
+  readonly isTransient: boolean;
+  /** @deprecated Use `isTransient`. */
   readonly mayPass: boolean;
 }
 
@@ -33,7 +37,17 @@ export interface Finding {
   readonly reason: UnreachableReason;
   readonly text: string;
   /** True when the fault may pass by itself, so that waiting helps. Default: false. */
-  readonly mayPass?: boolean;
+  readonly isTransient?: boolean;
+}
+
+export const NO_RESPONSE: Finding = { reason: "noAnswer", text: "no response", isTransient: true };
+
+export function toFailure(
+  endpoint: Endpoint,
+  { reason, text, isTransient = false }: Finding,
+): EndpointFailure {
+  const address = shortAddress(endpoint);
+  return { endpoint: endpoint.text, address, reason, text, isTransient, mayPass: isTransient };
 }
 
 /** The cause of a call's error when no endpoint could be reached. */
@@ -58,8 +72,8 @@ export class NoLeaderError extends Error {
   readonly missing: readonly string[];
 
   constructor(memberCount: number, missing: readonly string[]) {
-    const there = memberCount - missing.length;
-    const count = `${there} of ${memberCount} members ${there === 1 ? "answers" : "answer"}`;
+    const reachable = memberCount - missing.length;
+    const count = `${reachable} of ${memberCount} members reachable`;
     const others = missing.length === 0 ? "" : ` (missing: ${missing.join(", ")})`;
     super(`no leader: ${count}${others}`);
     this.memberCount = memberCount;

@@ -4,35 +4,35 @@
  */
 import { isIP, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
-import { addressOf, type Endpoint, shortAddress } from "../net/endpoint.ts";
+import { addressOf, type Endpoint } from "../net/endpoint.ts";
 import { type TlsOptions, verifyHost } from "../net/tls.ts";
 import { certificateFinding } from "./certificate-finding.ts";
-import { dial, NO_ANSWER, PATIENCE_MS } from "./dial.ts";
-import type { EndpointFailure, Finding } from "./errors.ts";
+import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
+import { type EndpointFailure, type Finding, NO_RESPONSE, toFailure } from "./errors.ts";
 
 /** The first bytes of an HTTP/2 client: the preface and an empty SETTINGS frame. */
-const GREETING = Buffer.concat([
+const CLIENT_PREFACE = Buffer.concat([
   Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
 ]);
-const FRAME_TYPE_AT = 3;
+const FRAME_TYPE_OFFSET = 3;
 const SETTINGS_FRAME = 4;
 const TLS_ALERT = 0x15;
 
 const CERTIFICATE_REQUIRED: Finding = {
   reason: "clientCertificateRequired",
-  text: "the server asks for a client certificate",
+  text: "the server requires a client certificate",
 };
 
 /** The server's first reaction to the greeting. */
-interface Answer {
+interface Reply {
   /** Empty when the server sent nothing. */
   readonly bytes: Buffer;
   readonly isClosed: boolean;
   readonly errorCode: string;
 }
 
-function greet(socket: Socket): Promise<Answer> {
+function sendPreface(socket: Socket): Promise<Reply> {
   return new Promise((resolve) => {
     let errorCode = "";
     const finish = (bytes: Buffer, isClosed: boolean): void => {
@@ -42,22 +42,22 @@ function greet(socket: Socket): Promise<Answer> {
     socket.once("data", (bytes: Buffer) => finish(bytes, false));
     socket.on("error", ({ code = "" }: NodeJS.ErrnoException) => (errorCode ||= code));
     socket.once("close", () => finish(Buffer.alloc(0), true));
-    socket.setTimeout(PATIENCE_MS, () => finish(Buffer.alloc(0), false));
-    socket.write(GREETING);
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(Buffer.alloc(0), false));
+    socket.write(CLIENT_PREFACE);
   });
 }
 
-function speaksHttp2({ bytes }: Answer): boolean {
-  return bytes[FRAME_TYPE_AT] === SETTINGS_FRAME;
+function speaksHttp2({ bytes }: Reply): boolean {
+  return bytes[FRAME_TYPE_OFFSET] === SETTINGS_FRAME;
 }
 
 /** Explains an answer that does not come from a gRPC server. */
-function strangeAnswer({ bytes, isClosed }: Answer): Finding {
+function unexpectedReply({ bytes, isClosed }: Reply): Finding {
   if (bytes.length > 0) {
-    return { reason: "notGrpc", text: "no member serves clients there; is it another port?" };
+    return { reason: "notGrpc", text: "not a gRPC server; check that this is the client port" };
   }
-  if (!isClosed) return NO_ANSWER;
-  return { reason: "noAnswer", text: "the server closes the connection", mayPass: true };
+  if (!isClosed) return NO_RESPONSE;
+  return { reason: "noAnswer", text: "the server closed the connection", isTransient: true };
 }
 
 interface Handshake {
@@ -69,7 +69,7 @@ interface Handshake {
 /**
  * Makes a TLS handshake even with an untrusted certificate. The verdict is in `socket.authorizationError`.
  */
-function shakeHands(raw: Socket, host: string, tls: TlsOptions): Promise<Handshake> {
+function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshake> {
   return new Promise((resolve) => {
     const socket = connect({
       socket: raw,
@@ -85,13 +85,13 @@ function shakeHands(raw: Socket, host: string, tls: TlsOptions): Promise<Handsha
     const finish = (error?: Error): void => resolve({ socket, error });
     socket.once("secureConnect", () => finish());
     socket.on("error", finish);
-    socket.once("close", () => finish(new Error("the server closes the connection")));
-    socket.setTimeout(PATIENCE_MS, () => finish(new Error("no answer")));
+    socket.once("close", () => finish(new Error("the server closed the connection")));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(new Error("no response")));
   });
 }
 
 /** The examination of one endpoint. */
-class Look {
+class Probe {
   readonly #endpoint: Endpoint;
   readonly #tls: TlsOptions;
 
@@ -108,13 +108,13 @@ class Look {
   /** True when the server speaks HTTP/2 without TLS. */
   async #speaksPlainText(): Promise<boolean> {
     const socket = await dial(this.#endpoint);
-    return !("reason" in socket) && speaksHttp2(await greet(socket));
+    return !("reason" in socket) && speaksHttp2(await sendPreface(socket));
   }
 
   async #speaksTls(): Promise<boolean> {
     const raw = await dial(this.#endpoint);
     if ("reason" in raw) return false;
-    const { socket, error } = await shakeHands(raw, "", {});
+    const { socket, error } = await handshake(raw, "", {});
     socket.destroy();
     return error === undefined || isAlert(error.code);
   }
@@ -130,27 +130,27 @@ class Look {
   async plain(): Promise<Finding | undefined> {
     const socket = await dial(this.#endpoint);
     if ("reason" in socket) return socket;
-    const answer = await greet(socket);
-    if (speaksHttp2(answer)) return undefined;
-    if (answer.bytes[0] === TLS_ALERT || (await this.#speaksTls())) {
-      const text = `the server speaks TLS, write ${this.#urlWith(true)}`;
+    const reply = await sendPreface(socket);
+    if (speaksHttp2(reply)) return undefined;
+    if (reply.bytes[0] === TLS_ALERT || (await this.#speaksTls())) {
+      const text = `the server requires TLS; use ${this.#urlWith(true)}`;
       return { reason: "serverSpeaksTls", text };
     }
-    return strangeAnswer(answer);
+    return unexpectedReply(reply);
   }
 
   async secure(): Promise<Finding | undefined> {
     const raw = await dial(this.#endpoint);
     if ("reason" in raw) return raw;
     const host = this.#tls.serverName ?? this.#endpoint.serverName ?? this.#host();
-    const { socket, error } = await shakeHands(raw, host, this.#tls);
+    const { socket, error } = await handshake(raw, host, this.#tls);
     try {
       if (error !== undefined) return await this.#failedHandshake(error);
-      const wrong = socket.authorizationError as Error | string | null;
-      if (wrong !== null && this.#tls.insecureSkipVerify !== true) {
-        return certificateFinding(String(wrong), socket.getPeerCertificate(true), host);
+      const verifyError = socket.authorizationError as Error | string | null;
+      if (verifyError !== null && this.#tls.insecureSkipVerify !== true) {
+        return certificateFinding(String(verifyError), socket.getPeerCertificate(true), host);
       }
-      return this.#afterHandshake(await greet(socket));
+      return this.#afterHandshake(await sendPreface(socket));
     } finally {
       socket.destroy();
     }
@@ -158,32 +158,38 @@ class Look {
 
   async #failedHandshake({ code = "", message }: NodeJS.ErrnoException): Promise<Finding> {
     if (await this.#speaksPlainText()) {
-      const text = `the server speaks no TLS, write ${this.#urlWith(false)}`;
+      const text = `the server does not use TLS; use ${this.#urlWith(false)}`;
       return { reason: "serverSpeaksPlainText", text };
     }
-    return this.#alert(code) ?? { reason: "other", text: `no TLS: ${message}`, mayPass: true };
+    return (
+      this.#alert(code) ?? {
+        reason: "other",
+        text: `TLS handshake failed: ${message}`,
+        isTransient: true,
+      }
+    );
   }
 
   /** In TLS 1.3 a server checks the client's certificate after the client has finished its handshake. */
-  #afterHandshake(answer: Answer): Finding | undefined {
-    if (speaksHttp2(answer)) return undefined;
-    const alert = this.#alert(answer.errorCode);
-    if (alert !== undefined || !answer.isClosed || this.#tls.cert === undefined) {
-      return alert ?? strangeAnswer(answer);
+  #afterHandshake(reply: Reply): Finding | undefined {
+    if (speaksHttp2(reply)) return undefined;
+    const alert = this.#alert(reply.errorCode);
+    if (alert !== undefined || !reply.isClosed || this.#tls.cert === undefined) {
+      return alert ?? unexpectedReply(reply);
     }
     // Some servers, Node's among them, close the connection without an alert.
-    const text = "the server closes the connection when it has seen the client certificate";
+    const text = "the server closed the connection after receiving the client certificate";
     return { reason: "clientCertificateRefused", text };
   }
 
   #alert(code: string): Finding | undefined {
     if (!isAlert(code)) return undefined;
     if (this.#tls.cert === undefined) return CERTIFICATE_REQUIRED;
-    const why = code
+    const description = code
       .replace(/^.*_ALERT_/, "")
       .toLowerCase()
       .replaceAll("_", " ");
-    const text = `the server refuses the client certificate (${why})`;
+    const text = `the server rejected the client certificate (${description})`;
     return { reason: "clientCertificateRefused", text };
   }
 }
@@ -193,15 +199,14 @@ function isAlert(code: string | undefined): boolean {
 }
 
 /** Resolves to undefined when the endpoint can be reached after all. Never rejects. */
-export async function findFailure(
+export async function probeEndpoint(
   endpoint: Endpoint,
   tls: TlsOptions = {},
 ): Promise<EndpointFailure | undefined> {
-  const look = new Look(endpoint, tls);
-  const looking = endpoint.isSecure ? look.secure() : look.plain();
-  const finding = await looking.catch(
-    (error: unknown): Finding => ({ reason: "other", text: String(error), mayPass: true }),
+  const probe = new Probe(endpoint, tls);
+  const probing = endpoint.isSecure ? probe.secure() : probe.plain();
+  const finding = await probing.catch(
+    (error: unknown): Finding => ({ reason: "other", text: String(error), isTransient: true }),
   );
-  if (finding === undefined) return undefined;
-  return { mayPass: false, ...finding, endpoint: endpoint.text, address: shortAddress(endpoint) };
+  return finding && toFailure(endpoint, finding);
 }

@@ -39,10 +39,10 @@ function isWithin(host: string, range: string): boolean {
   const [address = "", bits] = range.split("/");
   const family = isIP(address);
   if (family === 0 || isIP(host) !== family) return false;
-  const [type, most] =
+  const [type, bitsMax] =
     family === 6 ? (["ipv6", IPV6_BITS] as const) : (["ipv4", IPV4_BITS] as const);
-  const prefix = Number(bits ?? most);
-  if (!Number.isInteger(prefix) || prefix < 0 || prefix > most) return false;
+  const prefix = Number(bits ?? bitsMax);
+  if (!Number.isInteger(prefix) || prefix < 0 || prefix > bitsMax) return false;
   const list = new BlockList();
   list.addSubnet(address, prefix, type);
   return list.check(host, type);
@@ -58,7 +58,7 @@ function isInDomain(host: string, pattern: string): boolean {
  * True when an entry of NO_PROXY matches the host. An entry is `*`, a range, or an address or a domain with
  * an optional port.
  */
-function isExcepted(entry: string, host: string, port: number): boolean {
+function matchesNoProxy(entry: string, host: string, port: number): boolean {
   if (entry === "*" || isWithin(host, entry)) return true;
   const parts = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(entry);
   const name = parts?.[1] ?? parts?.[2];
@@ -80,6 +80,6 @@ export function proxyFor(
   const name = host.toLowerCase().replace(/^::ffff:(?=\d+\.)/, "");
   if (proxy === undefined || isLoopback(name)) return undefined;
   const exceptions = variable(env, "NO_PROXY").toLowerCase().split(",");
-  const isDirect = exceptions.some((entry) => isExcepted(entry.trim(), name, port));
+  const isDirect = exceptions.some((entry) => matchesNoProxy(entry.trim(), name, port));
   return isDirect ? undefined : proxy;
 }

@@ -57,6 +57,6 @@ test("records become addresses, the preferred one first, without the root", asyn
 test("a domain may say that it does not have a service", async (t) => {
   const resolver = await resolverFor(t, ["."]);
   await assert.rejects(lookUpService("etcd-server", "example", resolver), {
-    message: "lookup _etcd-server._tcp.example: the domain says that it does not have this service",
+    message: "lookup _etcd-server._tcp.example: the domain does not offer this service",
   });
 });

@@ -39,10 +39,10 @@ export async function lookUpService(
   const records = await recordsOf(name, resolver);
   // A record whose target is the root, `.`, means that the domain does not have the service (RFC 2782).
   // Node leaves out the dot.
-  const offered = records.filter((record) => record.name !== "" && record.name !== ".");
-  if (offered.length === 0) {
-    throw new Error(`lookup ${name}: the domain says that it does not have this service`);
+  const available = records.filter((record) => record.name !== "" && record.name !== ".");
+  if (available.length === 0) {
+    throw new Error(`lookup ${name}: the domain does not offer this service`);
   }
-  offered.sort((a, b) => a.priority - b.priority || b.weight - a.weight);
-  return offered.map(({ name: host, port }) => ({ host, port }));
+  available.sort((a, b) => a.priority - b.priority || b.weight - a.weight);
+  return available.map(({ name: host, port }) => ({ host, port }));
 }

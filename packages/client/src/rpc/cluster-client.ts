@@ -20,7 +20,7 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from "@kvorum/proto";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
 
@@ -31,10 +31,10 @@ export interface Identity extends ResponseHeader {
 
 /** The members of the cluster. */
 export class ClusterClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
 
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
   }
 
   /** The ids of the cluster and of the member that answers. Needs no user and sends no token. */
@@ -42,9 +42,9 @@ export class ClusterClient {
     // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
     // watch is denied, so it needs neither credentials nor a leader.
     const options = { ...given, withoutToken: true };
-    const scope = this.#caller.scope(options, this.#caller.commandTimeoutMs);
+    const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
     const { path } = Watch.watch;
-    return this.#caller.attempts(
+    return this.#invoker.attempts(
       path,
       "repeatable",
       scope,
@@ -56,34 +56,34 @@ export class ClusterClient {
         for await (const { header = ResponseHeader.create() } of readStream(stream, scope)) {
           return { ...header, endpoint: connection.endpoint.text };
         }
-        throw new EtcdError(GrpcCode.Unavailable, "the watch stream ended without an answer");
+        throw new EtcdError(GrpcCode.Unavailable, "the watch stream ended without a response");
       },
     );
   }
 
   memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {
-    return this.#caller.unary(Cluster.memberAdd, request, "nonRepeatable", options);
+    return this.#invoker.unary(Cluster.memberAdd, request, "nonRepeatable", options);
   }
 
   memberRemove(ID: bigint, options?: CallOptions): Promise<MemberRemoveResponse> {
-    return this.#caller.unary(Cluster.memberRemove, { ID }, "nonRepeatable", options);
+    return this.#invoker.unary(Cluster.memberRemove, { ID }, "nonRepeatable", options);
   }
 
   memberUpdate(
     request: Partial<MemberUpdateRequest>,
     options?: CallOptions,
   ): Promise<MemberUpdateResponse> {
-    return this.#caller.unary(Cluster.memberUpdate, request, "nonRepeatable", options);
+    return this.#invoker.unary(Cluster.memberUpdate, request, "nonRepeatable", options);
   }
 
   /** Linearizable by default. */
   memberList(options?: CallOptions & { linearizable?: boolean }): Promise<MemberListResponse> {
     const request = { linearizable: options?.linearizable ?? true };
-    return this.#caller.unary(Cluster.memberList, request, "repeatable", options);
+    return this.#invoker.unary(Cluster.memberList, request, "repeatable", options);
   }
 
   memberPromote(ID: bigint, options?: CallOptions): Promise<MemberPromoteResponse> {
-    return this.#caller.unary(Cluster.memberPromote, { ID }, "nonRepeatable", options);
+    return this.#invoker.unary(Cluster.memberPromote, { ID }, "nonRepeatable", options);
   }
 
   /**
@@ -95,7 +95,7 @@ export class ClusterClient {
     { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},
     options?: CallOptions,
   ): Promise<InvitationCreateResponse> {
-    return this.#caller.unary(
+    return this.#invoker.unary(
       Invitations.create,
       { name, ttl: ttlSeconds },
       "nonRepeatable",
@@ -116,11 +116,11 @@ export class ClusterClient {
   ): Promise<SettingsChangeResponse> {
     const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
     const request = { set: pairs, unset: [...unset] };
-    return this.#caller.unary(Settings.change, request, "repeatable", options);
+    return this.#invoker.unary(Settings.change, request, "repeatable", options);
   }
 
   /** Lists what the cluster has set, beside the flags of the member that answers. */
   settings(options?: CallOptions): Promise<SettingsListResponse> {
-    return this.#caller.unary(Settings.list, {}, "repeatable", options);
+    return this.#invoker.unary(Settings.list, {}, "repeatable", options);
   }
 }

@@ -13,7 +13,7 @@ import {
   type RevisionAtResponse,
   type WithText,
 } from "@kvorum/proto";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
@@ -25,11 +25,11 @@ export type RangeAtInput = WithText<RangeAtRequest>;
  * far back the history of the answering member reaches.
  */
 export class HistoryClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
 
-  constructor(caller: Caller, prefix: KeyPrefix) {
-    this.#caller = caller;
+  constructor(invoker: Invoker, prefix: KeyPrefix) {
+    this.#invoker = invoker;
     this.#prefix = prefix;
   }
 
@@ -41,24 +41,24 @@ export class HistoryClient {
     options?: CallOptions,
   ): AsyncGenerator<ChangesResponse, void, void> {
     const request = this.#prefix.add(ChangesRequest.create({ ...input, ...rangeOf(input) }));
-    for await (const part of this.#caller.serverStream(History.changes, request, options)) {
-      this.#prefix.stripEvents(part.changes.flatMap(({ event }) => event ?? []));
-      yield part;
+    for await (const chunk of this.#invoker.serverStream(History.changes, request, options)) {
+      this.#prefix.stripEvents(chunk.changes.flatMap(({ event }) => event ?? []));
+      yield chunk;
     }
   }
 
   /** A range of keys as it was at a revision or a time. Within `unknown`, an absent key may have existed. */
   async rangeAt(input: RangeAtInput, options?: CallOptions): Promise<RangeAtResponse> {
-    const whole = RangeAtResponse.create();
-    for await (const part of this.rangeAtStream(input, options)) {
-      const { header, reach, revision, time, unknown, kvs, origins, more, count } = part;
-      if (header !== undefined) Object.assign(whole, { header, reach, revision, time, unknown });
-      for (const kv of kvs) whole.kvs.push(kv);
-      for (const origin of origins) whole.origins.push(origin);
-      whole.more = more;
-      whole.count = count;
+    const merged = RangeAtResponse.create();
+    for await (const chunk of this.rangeAtStream(input, options)) {
+      const { header, reach, revision, time, unknown, kvs, origins, more, count } = chunk;
+      if (header !== undefined) Object.assign(merged, { header, reach, revision, time, unknown });
+      for (const kv of kvs) merged.kvs.push(kv);
+      for (const origin of origins) merged.origins.push(origin);
+      merged.more = more;
+      merged.count = count;
     }
-    return whole;
+    return merged;
   }
 
   /**
@@ -70,10 +70,10 @@ export class HistoryClient {
     options?: CallOptions,
   ): AsyncGenerator<RangeAtResponse, void, void> {
     const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...rangeOf(input) }));
-    for await (const part of this.#caller.serverStream(History.rangeAt, request, options)) {
-      this.#prefix.stripKeys(part.kvs);
-      part.unknown = part.unknown.map((range) => this.#prefix.stripInterval(range));
-      yield part;
+    for await (const chunk of this.#invoker.serverStream(History.rangeAt, request, options)) {
+      this.#prefix.stripKeys(chunk.kvs);
+      chunk.unknown = chunk.unknown.map((range) => this.#prefix.stripInterval(range));
+      yield chunk;
     }
   }
 
@@ -82,7 +82,7 @@ export class HistoryClient {
     request: Partial<RevisionAtRequest>,
     options?: CallOptions,
   ): Promise<RevisionAtResponse> {
-    return this.#caller.unary(History.revisionAt, request, "repeatable", options);
+    return this.#invoker.unary(History.revisionAt, request, "repeatable", options);
   }
 
   /** Removes the past of a range of keys for good, on all members. Their present stays. */
@@ -90,7 +90,7 @@ export class HistoryClient {
     range: { readonly key: Bytes; readonly rangeEnd?: Bytes },
     options?: CallOptions,
   ): Promise<PurgeResponse> {
-    return this.#caller.unary(
+    return this.#invoker.unary(
       History.purge,
       this.#prefix.add(rangeOf(range)),
       "repeatable",
@@ -106,6 +106,6 @@ export class HistoryClient {
     request: Partial<EraseRequest> = {},
     options?: CallOptions,
   ): AsyncGenerator<EraseResponse, void, void> {
-    return this.#caller.serverStream(History.erase, request, options);
+    return this.#invoker.serverStream(History.erase, request, options);
   }
 }

@@ -15,96 +15,106 @@ import {
   type LeaseKeepAliveResponse,
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import { ResponseQueue } from "./response-queue.ts";
 
 const TICK_MS = 250;
-const ASK_AGAIN_MS = 1000;
+const RESEND_MS = 1000;
 const REOPEN_MS = 500;
 /** How long to wait for the first answer, while the time to live is unknown. */
-const FIRST_ANSWER_MS = 10_000;
-const RESPONSES_KEPT = 16;
+const FIRST_RESPONSE_TIMEOUT_MS = 10_000;
+const RESPONSE_BUFFER_SIZE = 16;
 
 export interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
   /** How long to wait for the first answer before the lease counts as lost. Default: 10 s. */
+  readonly firstResponseTimeoutMs?: number | undefined;
+  /** @deprecated Use `firstResponseTimeoutMs`. */
   readonly firstAnswerMs?: number | undefined;
   /** The lease counts as lost so long before it can expire; less than its time to live. Default: 0. */
   readonly graceMs?: number | undefined;
 }
 
-interface KeptLease {
+interface LeaseState {
   /** The time to live without the grace period. */
   ttlMs: number;
   graceMs: number;
-  askAt: number;
+  nextSendAt: number;
   /** When the oldest unanswered request was sent, or the newest request if all are answered. */
-  askedAt: number;
-  isAnswered: boolean;
-  lostAt: number;
+  sentAt: number;
+  isAcked: boolean;
+  expiresAt: number;
   readonly queues: Set<ResponseQueue<LeaseKeepAliveResponse>>;
 }
 
 type KeepAliveStream = ClientDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 
 export class KeepAliveLoop {
-  readonly #caller: Caller;
-  readonly #leases = new Map<bigint, KeptLease>();
+  readonly #invoker: Invoker;
+  readonly #leases = new Map<bigint, LeaseState>();
   #stream: KeepAliveStream | undefined;
   #stop: AbortController | undefined;
 
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
   }
 
   /** Starts at once. Ends when the generator is left or `signal` aborts. */
   keep(
     ID: bigint,
-    { signal, firstAnswerMs = FIRST_ANSWER_MS, graceMs = 0 }: KeepAliveOptions,
+    {
+      signal,
+      firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,
+      firstResponseTimeoutMs = firstAnswerMs,
+      graceMs = 0,
+    }: KeepAliveOptions,
   ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
-    const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSES_KEPT);
+    const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSE_BUFFER_SIZE);
     const end = (): void => {
       queue.end();
-      this.#leave(ID, queue);
+      this.#removeConsumer(ID, queue);
     };
     signal?.addEventListener("abort", end, { once: true });
-    const forget = (): void => signal?.removeEventListener("abort", end);
+    const unsubscribe = (): void => signal?.removeEventListener("abort", end);
     if (signal?.aborted === true) {
       queue.end();
     } else {
-      this.#join(ID, queue, { firstAnswerMs, graceMs });
+      this.#addConsumer(ID, queue, { firstResponseTimeoutMs, graceMs });
     }
-    return this.#responses(ID, queue, forget);
+    return this.#responses(ID, queue, unsubscribe);
   }
 
   async *#responses(
     ID: bigint,
     queue: ResponseQueue<LeaseKeepAliveResponse>,
-    forget: () => void,
+    unsubscribe: () => void,
   ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
     try {
       yield* queue;
     } finally {
-      forget();
-      this.#leave(ID, queue);
+      unsubscribe();
+      this.#removeConsumer(ID, queue);
     }
   }
 
-  #join(
+  #addConsumer(
     ID: bigint,
     queue: ResponseQueue<LeaseKeepAliveResponse>,
-    { firstAnswerMs, graceMs }: { readonly firstAnswerMs: number; readonly graceMs: number },
+    {
+      firstResponseTimeoutMs,
+      graceMs,
+    }: { readonly firstResponseTimeoutMs: number; readonly graceMs: number },
   ): void {
     const now = performance.now();
     let lease = this.#leases.get(ID);
     if (lease === undefined) {
       lease = {
-        ttlMs: firstAnswerMs,
+        ttlMs: firstResponseTimeoutMs,
         graceMs,
-        askAt: now,
-        askedAt: now,
-        isAnswered: true,
-        lostAt: now + firstAnswerMs,
+        nextSendAt: now,
+        sentAt: now,
+        isAcked: true,
+        expiresAt: now + firstResponseTimeoutMs,
         queues: new Set(),
       };
       this.#leases.set(ID, lease);
@@ -114,32 +124,32 @@ export class KeepAliveLoop {
     if (this.#stop === undefined) {
       this.#start();
     } else {
-      this.#askDue(now);
+      this.#sendDue(now);
     }
   }
 
-  #leave(ID: bigint, queue: ResponseQueue<LeaseKeepAliveResponse>): void {
+  #removeConsumer(ID: bigint, queue: ResponseQueue<LeaseKeepAliveResponse>): void {
     const lease = this.#leases.get(ID);
     lease?.queues.delete(queue);
-    if (lease?.queues.size === 0) this.#forget(ID);
+    if (lease?.queues.size === 0) this.#remove(ID);
   }
 
-  #forget(ID: bigint): void {
+  #remove(ID: bigint): void {
     this.#leases.delete(ID);
     if (this.#leases.size === 0) this.#stop?.abort();
   }
 
-  #lose(ID: bigint, error: EtcdError): void {
+  #fail(ID: bigint, error: EtcdError): void {
     for (const queue of this.#leases.get(ID)?.queues ?? []) {
       queue.fail(error);
     }
-    this.#forget(ID);
+    this.#remove(ID);
   }
 
   #start(): void {
     const stop = new AbortController();
     this.#stop = stop;
-    const scope = this.#caller.scope({ signal: stop.signal });
+    const scope = this.#invoker.scope({ signal: stop.signal });
     const timer = setInterval(() => this.#tick(), TICK_MS);
     scope.onAbort(() => {
       clearInterval(timer);
@@ -151,27 +161,27 @@ export class KeepAliveLoop {
 
   // A regular stop leaves no leases. When the client closes, the remaining leases end with an error.
   #failAll(): void {
-    if (!this.#caller.isClosed) return;
+    if (!this.#invoker.isClosed) return;
     for (const ID of [...this.#leases.keys()]) {
-      this.#lose(ID, EtcdError.from(EtcdErrors.contextCanceled));
+      this.#fail(ID, EtcdError.from(EtcdErrors.contextCanceled));
     }
   }
 
   async #run(scope: CallScope): Promise<void> {
     while (!scope.isAborted) {
       try {
-        await this.#session(scope);
+        await this.#runStream(scope);
       } catch (error) {
-        if (!scope.isAborted) this.#caller.reportStream(Lease.leaseKeepAlive.path, error);
+        if (!scope.isAborted) this.#invoker.logStreamFailure(Lease.leaseKeepAlive.path, error);
       }
       await scope.sleep(REOPEN_MS);
     }
   }
 
-  async #session(scope: CallScope): Promise<void> {
-    const open = await this.#caller.bidiStream(Lease.leaseKeepAlive, scope, {});
+  async #runStream(scope: CallScope): Promise<void> {
+    const open = await this.#invoker.bidiStream(Lease.leaseKeepAlive, scope, {});
     this.#stream = open.stream;
-    this.#askAll();
+    this.#sendAll();
     try {
       for await (const response of open.responses) {
         this.#onResponse(response);
@@ -189,14 +199,14 @@ export class KeepAliveLoop {
     const lease = this.#leases.get(response.ID);
     if (lease === undefined) return;
     if (response.TTL <= 0) {
-      this.#lose(response.ID, EtcdError.from(EtcdErrors.leaseNotFound));
+      this.#fail(response.ID, EtcdError.from(EtcdErrors.leaseNotFound));
       return;
     }
     const ttlMs = response.TTL * 1000 - lease.graceMs;
     lease.ttlMs = ttlMs;
-    lease.askAt = lease.askedAt + ttlMs / 3;
-    lease.lostAt = lease.askedAt + ttlMs;
-    lease.isAnswered = true;
+    lease.nextSendAt = lease.sentAt + ttlMs / 3;
+    lease.expiresAt = lease.sentAt + ttlMs;
+    lease.isAcked = true;
     for (const queue of lease.queues) {
       queue.push(response);
     }
@@ -205,42 +215,42 @@ export class KeepAliveLoop {
   #tick(): void {
     const now = performance.now();
     for (const [ID, lease] of this.#leases) {
-      if (now >= lease.lostAt) {
-        const cause = new Error("no server answered during its time to live");
-        this.#lose(ID, EtcdError.from(EtcdErrors.leaseNotFound, { cause }));
+      if (now >= lease.expiresAt) {
+        const cause = new Error("no keep-alive response within the lease TTL");
+        this.#fail(ID, EtcdError.from(EtcdErrors.leaseNotFound, { cause }));
       }
     }
-    this.#giveUpIfMute(now);
-    this.#askDue(now);
+    this.#cancelIfUnresponsive(now);
+    this.#sendDue(now);
   }
 
-  #giveUpIfMute(now: number): void {
-    const isMute = [...this.#leases.values()].some(
-      (lease) => !lease.isAnswered && now - lease.askedAt > lease.ttlMs / 3,
+  #cancelIfUnresponsive(now: number): void {
+    const isUnresponsive = [...this.#leases.values()].some(
+      (lease) => !lease.isAcked && now - lease.sentAt > lease.ttlMs / 3,
     );
-    if (isMute) {
+    if (isUnresponsive) {
       this.#stream?.cancel();
       this.#stream = undefined;
     }
   }
 
-  #askAll(): void {
+  #sendAll(): void {
     for (const lease of this.#leases.values()) {
-      lease.askAt = 0;
-      lease.isAnswered = true;
+      lease.nextSendAt = 0;
+      lease.isAcked = true;
     }
-    this.#askDue(performance.now());
+    this.#sendDue(performance.now());
   }
 
-  #askDue(now: number): void {
+  #sendDue(now: number): void {
     const stream = this.#stream;
     if (stream === undefined) return;
     for (const [ID, lease] of this.#leases) {
       if (stream.writableNeedDrain) return;
-      if (now >= lease.askAt) {
-        lease.askedAt = lease.isAnswered ? now : lease.askedAt;
-        lease.isAnswered = false;
-        lease.askAt = now + ASK_AGAIN_MS;
+      if (now >= lease.nextSendAt) {
+        lease.sentAt = lease.isAcked ? now : lease.sentAt;
+        lease.isAcked = false;
+        lease.nextSendAt = now + RESEND_MS;
         stream.write(LeaseKeepAliveRequest.create({ ID }));
       }
     }

@@ -1,4 +1,4 @@
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import { HistoryClient } from "./history-client.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 import { KvClient } from "./kv-client.ts";
@@ -11,15 +11,15 @@ export class KeyspaceClient {
   readonly kv: KvClient;
   readonly lease: LeaseClient;
   readonly history: HistoryClient;
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
 
-  constructor(caller: Caller, prefix: Uint8Array, parent?: LeaseClient) {
-    this.#caller = caller;
+  constructor(invoker: Invoker, prefix: Uint8Array, parent?: LeaseClient) {
+    this.#invoker = invoker;
     this.#prefix = new KeyPrefix(prefix);
-    this.kv = new KvClient(caller, this.#prefix);
-    this.history = new HistoryClient(caller, this.#prefix);
-    this.lease = parent?.within(this.#prefix) ?? new LeaseClient(caller, this.#prefix);
+    this.kv = new KvClient(invoker, this.#prefix);
+    this.history = new HistoryClient(invoker, this.#prefix);
+    this.lease = parent?.within(this.#prefix) ?? new LeaseClient(invoker, this.#prefix);
   }
 
   /** The prefix of the stored keys. */
@@ -29,12 +29,12 @@ export class KeyspaceClient {
 
   /** The timeout of calls that do not set their own; undefined: no limit. */
   get commandTimeoutMs(): number | undefined {
-    return this.#caller.commandTimeoutMs;
+    return this.#invoker.commandTimeoutMs;
   }
 
   /** Watches a key or a range. `Watcher` describes when the watch starts and how it ends. */
   watch(options: WatchOptions): Watcher {
-    return new Watcher(this.#caller, this.#prefix, options);
+    return new Watcher(this.#invoker, this.#prefix, options);
   }
 
   /** Starts to build a transaction. */

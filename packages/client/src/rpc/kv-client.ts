@@ -16,7 +16,7 @@ import {
   TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 
@@ -28,12 +28,12 @@ const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
  * are repeated only if the caller declares them repeatable.
  */
 export class KvClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
 
   /** Adds `prefix` to the keys of requests, and removes it from the keys of responses. */
-  constructor(caller: Caller, prefix: KeyPrefix = NO_PREFIX) {
-    this.#caller = caller;
+  constructor(invoker: Invoker, prefix: KeyPrefix = NO_PREFIX) {
+    this.#invoker = invoker;
     this.#prefix = prefix;
   }
 
@@ -49,7 +49,7 @@ export class KvClient {
 
   async range(input: RangeInput, options?: CallOptions): Promise<RangeResponse> {
     const request = this.#prefix.add(toRangeRequest(input));
-    const response = await this.#caller.unary(KV.range, request, "repeatable", options);
+    const response = await this.#invoker.unary(KV.range, request, "repeatable", options);
     return this.#prefix.stripRange(response);
   }
 
@@ -59,30 +59,30 @@ export class KvClient {
     options?: CallOptions,
   ): AsyncGenerator<RangeResponse, void, void> {
     const request = this.#prefix.add(toRangeRequest(input));
-    for await (const chunk of this.#caller.serverStream(KV.rangeStream, request, options)) {
+    for await (const chunk of this.#invoker.serverStream(KV.rangeStream, request, options)) {
       if (chunk.rangeResponse !== undefined) yield this.#prefix.stripRange(chunk.rangeResponse);
     }
   }
 
   async put(input: PutInput, options?: WriteOptions): Promise<PutResponse> {
     const request = this.#prefix.addToPut(toPutRequest(input));
-    return this.#prefix.stripPut(await this.#caller.unary(KV.put, request, ...write(options)));
+    return this.#prefix.stripPut(await this.#invoker.unary(KV.put, request, ...write(options)));
   }
 
   async deleteRange(input: DeleteRangeInput, options?: WriteOptions): Promise<DeleteRangeResponse> {
     const request = this.#prefix.add(toDeleteRangeRequest(input));
-    const response = await this.#caller.unary(KV.deleteRange, request, ...write(options));
+    const response = await this.#invoker.unary(KV.deleteRange, request, ...write(options));
     return this.#prefix.stripDeleteRange(response);
   }
 
   async txn(input: Partial<TxnRequest>, options?: WriteOptions): Promise<TxnResponse> {
     const request = this.#prefix.addToTxn(TxnRequest.create(input));
-    return this.#prefix.stripTxn(await this.#caller.unary(KV.txn, request, ...write(options)));
+    return this.#prefix.stripTxn(await this.#invoker.unary(KV.txn, request, ...write(options)));
   }
 
   /** Compacts the history of all keys, also when called in a namespace. */
   compact(request: Partial<CompactionRequest>, options?: CallOptions): Promise<CompactionResponse> {
-    return this.#caller.unary(KV.compact, request, "nonRepeatable", options);
+    return this.#invoker.unary(KV.compact, request, "nonRepeatable", options);
   }
 }
 

@@ -15,7 +15,7 @@ import {
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
 import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
@@ -23,16 +23,16 @@ import { KeyPrefix } from "./key-prefix.ts";
 
 /** Leases. When a lease expires or is revoked, its keys are deleted. */
 export class LeaseClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #keepAlives: KeepAliveLoop;
   readonly #prefix: KeyPrefix;
 
   constructor(
-    caller: Caller,
+    invoker: Invoker,
     prefix: KeyPrefix = new KeyPrefix(new Uint8Array()),
-    keepAlives: KeepAliveLoop = new KeepAliveLoop(caller),
+    keepAlives: KeepAliveLoop = new KeepAliveLoop(invoker),
   ) {
-    this.#caller = caller;
+    this.#invoker = invoker;
     this.#prefix = prefix;
     this.#keepAlives = keepAlives;
   }
@@ -42,7 +42,7 @@ export class LeaseClient {
    * namespace.
    */
   within(prefix: KeyPrefix): LeaseClient {
-    return new LeaseClient(this.#caller, prefix, this.#keepAlives);
+    return new LeaseClient(this.#invoker, prefix, this.#keepAlives);
   }
 
   /**
@@ -51,11 +51,11 @@ export class LeaseClient {
    */
   grant(request: Partial<LeaseGrantRequest>, options?: CallOptions): Promise<LeaseGrantResponse> {
     const policy = (request.ID ?? 0n) === 0n ? "repeatable" : "nonRepeatable";
-    return this.#caller.unary(Lease.leaseGrant, request, policy, options);
+    return this.#invoker.unary(Lease.leaseGrant, request, policy, options);
   }
 
   revoke(ID: bigint, options?: CallOptions): Promise<LeaseRevokeResponse> {
-    return this.#caller.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
+    return this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
   }
 
   /** A lease that does not exist has the time to live -1. */
@@ -64,21 +64,21 @@ export class LeaseClient {
     options?: CallOptions,
   ): Promise<LeaseTimeToLiveResponse> {
     const method = Lease.leaseTimeToLive;
-    const response = await this.#caller.unary(method, request, "repeatable", options);
+    const response = await this.#invoker.unary(method, request, "repeatable", options);
     response.keys = this.#prefix.keysWithin(response.keys);
     return response;
   }
 
   leases(options?: CallOptions): Promise<LeaseLeasesResponse> {
-    return this.#caller.unary(Lease.leaseLeases, {}, "repeatable", options);
+    return this.#invoker.unary(Lease.leaseLeases, {}, "repeatable", options);
   }
 
   /** Throws `leaseNotFound` when there is no such lease. */
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
-    const scope = this.#caller.scope(options, this.#caller.commandTimeoutMs);
+    const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
     const { path } = Lease.leaseKeepAlive;
-    const response = await this.#caller.attempts(path, "repeatable", scope, options, (...on) =>
-      askOnce(ID, scope, ...on),
+    const response = await this.#invoker.attempts(path, "repeatable", scope, options, (...on) =>
+      sendKeepAlive(ID, scope, ...on),
     );
     if (response.TTL <= 0) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return response;
@@ -98,7 +98,7 @@ export class LeaseClient {
   }
 }
 
-async function askOnce(
+async function sendKeepAlive(
   ID: bigint,
   scope: CallScope,
   connection: Connection,
@@ -110,7 +110,7 @@ async function askOnce(
   try {
     const first = await responses.next();
     if (first.done === true) {
-      throw new EtcdError(GrpcCode.Unavailable, "the keep-alive stream ended without an answer");
+      throw new EtcdError(GrpcCode.Unavailable, "the keep-alive stream ended without a response");
     }
     return first.value;
   } finally {

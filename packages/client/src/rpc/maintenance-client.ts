@@ -15,7 +15,7 @@ import {
   type SnapshotResponse,
   type StatusResponse,
 } from "@kvorum/proto";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 
 export interface StatusOptions extends CallOptions {
@@ -31,47 +31,49 @@ export interface SnapshotOptions extends CallOptions {
    * If set, a member with damaged records sends a snapshot without them instead of an error. Called with
    * the names of the damaged records before the first part, if there are any. Only Kvorum supports this.
    */
+  readonly onSkipped?: ((names: string) => void) | undefined;
+  /** @deprecated Use `onSkipped`. */
   readonly onLeftOut?: ((names: string) => void) | undefined;
 }
 
 /** Maintenance of single members. Most calls name the endpoint of their member. */
 export class MaintenanceClient {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
 
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
   }
 
   alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
-    return this.#caller.unary(Maintenance.alarm, request, "repeatable", options);
+    return this.#invoker.unary(Maintenance.alarm, request, "repeatable", options);
   }
 
   status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {
     const call = { ...options, endpoint };
     if (onAbout === undefined) {
-      return this.#caller.unary(Maintenance.status, {}, "repeatable", call);
+      return this.#invoker.unary(Maintenance.status, {}, "repeatable", call);
     }
     const onResponse = (metadata: Metadata): void => {
       const [about] = metadata.get(ABOUT_RESPONSE);
       if (about !== undefined) onAbout(JSON.parse(about.toString()) as AboutMember);
     };
     const headers = { request: { [ABOUT_REQUEST]: "true" }, onResponse };
-    return this.#caller.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
+    return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
   }
 
   defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
     const call = { ...options, endpoint };
-    return this.#caller.unary(Maintenance.defragment, {}, "nonRepeatable", call);
+    return this.#invoker.unary(Maintenance.defragment, {}, "nonRepeatable", call);
   }
 
   hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
-    return this.#caller.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
+    return this.#invoker.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
   }
 
   /** Hash of the history up to a revision, 0 for all. */
   hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
     const call = { ...options, endpoint };
-    return this.#caller.unary(Maintenance.hashKV, { revision }, "repeatable", call);
+    return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", call);
   }
 
   /** The endpoint must be the leader's. */
@@ -81,25 +83,25 @@ export class MaintenanceClient {
     options?: CallOptions,
   ): Promise<MoveLeaderResponse> {
     const call = { ...options, endpoint };
-    return this.#caller.unary(Maintenance.moveLeader, { targetID }, "repeatable", call);
+    return this.#invoker.unary(Maintenance.moveLeader, { targetID }, "repeatable", call);
   }
 
   downgrade(request: Partial<DowngradeRequest>, options?: CallOptions): Promise<DowngradeResponse> {
-    return this.#caller.unary(Maintenance.downgrade, request, "nonRepeatable", options);
+    return this.#invoker.unary(Maintenance.downgrade, request, "nonRepeatable", options);
   }
 
   /** Yields the parts in order. The last one is the digest of the others, which the caller must check. */
   snapshot(
     endpoint: string,
-    { onLeftOut, ...options }: SnapshotOptions = {},
+    { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},
   ): AsyncGenerator<SnapshotResponse, void, void> {
     const call = { ...options, endpoint };
-    if (onLeftOut === undefined) return this.#caller.serverStream(Maintenance.snapshot, {}, call);
-    return this.#caller.serverStream(Maintenance.snapshot, {}, call, {
+    if (onSkipped === undefined) return this.#invoker.serverStream(Maintenance.snapshot, {}, call);
+    return this.#invoker.serverStream(Maintenance.snapshot, {}, call, {
       request: { "kvorum-partial": "true" },
       onResponse: (headers) => {
         const [names] = headers.get("kvorum-left-out-bin");
-        if (names !== undefined) onLeftOut(names.toString());
+        if (names !== undefined) onSkipped(names.toString());
       },
     });
   }

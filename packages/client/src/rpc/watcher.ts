@@ -13,16 +13,16 @@ import {
   type WatchResponse,
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Caller } from "../transport/invoker.ts";
+import type { Invoker } from "../transport/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import { isStaleToken } from "../transport/retry.ts";
 import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 import { WatchPosition } from "./watch-position.ts";
 
-const REOPEN_FIRST_MS = 50;
+const REOPEN_INITIAL_MS = 50;
 const REOPEN_MS_MAX = 1000;
-const TOKENS_MAX = 3;
+const TOKEN_RETRIES_MAX = 3;
 /** Servers watch this key when the request has an empty one. */
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 
@@ -54,7 +54,7 @@ export class WatchCompactedError extends EtcdError {
  * responses do not pile up here.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
-  readonly #caller: Caller;
+  readonly #invoker: Invoker;
   readonly #prefix: KeyPrefix;
   readonly #options: WatchOptions;
   readonly #range: KeyRange;
@@ -63,19 +63,19 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #scope: CallScope;
   readonly #responses: AsyncGenerator<WatchResponse, void, void>;
   #stream: ClientDuplexStream<WatchRequest, WatchResponse> | undefined;
-  #isProgressWanted = false;
+  #isProgressPending = false;
   #wasOpen = false;
-  #tokensTried = 0;
+  #tokenRetries = 0;
 
   /** Watches within `prefix`. */
-  constructor(caller: Caller, prefix: KeyPrefix, options: WatchOptions) {
-    this.#caller = caller;
+  constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
+    this.#invoker = invoker;
     this.#prefix = prefix;
     this.#options = options;
     const { key, rangeEnd } = rangeOf(options);
     this.#range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
     this.#position = new WatchPosition(options.startRevision ?? 0);
-    this.#scope = caller.scope({ signal: anySignal(this.#canceled, options.signal) });
+    this.#scope = invoker.scope({ signal: anySignal(this.#canceled, options.signal) });
     this.#responses = this.#run();
   }
 
@@ -98,7 +98,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   /** Requests a response without events, which tells how far the watch has got. */
   requestProgress(): void {
     if (this.#stream === undefined) {
-      this.#isProgressWanted = true;
+      this.#isProgressPending = true;
     } else {
       this.#stream.write(WatchRequest.create({ progressRequest: {} }));
     }
@@ -112,7 +112,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     let failures = 0;
     while (!this.#scope.isAborted) {
       try {
-        for await (const response of this.#session()) {
+        for await (const response of this.#runStream()) {
           failures = 0;
           this.#prefix.stripEvents(response.events);
           yield response;
@@ -120,23 +120,23 @@ export class Watcher implements AsyncIterable<WatchResponse> {
       } catch (error) {
         if (this.#scope.isAborted) break;
         this.#throwIfFatal(error);
-        this.#caller.reportStream(Watch.watch.path, error);
+        this.#invoker.logStreamFailure(Watch.watch.path, error);
       }
-      await this.#scope.sleep(Math.min(REOPEN_FIRST_MS * 2 ** failures++, REOPEN_MS_MAX));
+      await this.#scope.sleep(Math.min(REOPEN_INITIAL_MS * 2 ** failures++, REOPEN_MS_MAX));
     }
-    if (this.#caller.isClosed && !this.#canceled.signal.aborted) {
+    if (this.#invoker.isClosed && !this.#canceled.signal.aborted) {
       throw EtcdError.from(EtcdErrors.contextCanceled);
     }
   }
 
   /** One stream, from its opening to its end. */
-  async *#session(): AsyncGenerator<WatchResponse, void, void> {
-    const open = await this.#caller.bidiStream(Watch.watch, this.#scope, this.#options);
+  async *#runStream(): AsyncGenerator<WatchResponse, void, void> {
+    const open = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
     this.#sendCreate(open.stream);
     try {
       for await (const response of open.responses) {
-        const news = this.#accept(response, open.stream);
-        if (news !== undefined) yield news;
+        const delivered = this.#accept(response, open.stream);
+        if (delivered !== undefined) yield delivered;
       }
       open.avoid();
     } catch (error) {
@@ -164,10 +164,10 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     if (response.canceled) throw canceledError(response);
     if (response.created) {
       this.#wasOpen = true;
-      this.#tokensTried = 0;
+      this.#tokenRetries = 0;
       this.#stream = stream;
-      if (this.#isProgressWanted) {
-        this.#isProgressWanted = false;
+      if (this.#isProgressPending) {
+        this.#isProgressPending = false;
         this.requestProgress();
       }
     }
@@ -186,9 +186,9 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 
   #throwUnlessStale(error: EtcdError): void {
-    const isStale = isStaleToken(error) && this.#caller.hasTokenSource;
-    if (!isStale || ++this.#tokensTried > TOKENS_MAX) throw error;
-    this.#caller.forgetToken();
+    const isStale = isStaleToken(error) && this.#invoker.hasTokenSource;
+    if (!isStale || ++this.#tokenRetries > TOKEN_RETRIES_MAX) throw error;
+    this.#invoker.discardToken();
   }
 }
 

@@ -22,10 +22,10 @@ export class ScriptedServer {
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
   ): this {
-    const answer: grpc.handleUnaryCall<Request, Response> = (call, callback) => {
-      void answerWith(handler, call, callback);
+    const handle: grpc.handleUnaryCall<Request, Response> = (call, callback) => {
+      void respondWith(handler, call, callback);
     };
-    this.#server.addService(definition(method), { [method.name]: answer });
+    this.#server.addService(definition(method), { [method.name]: handle });
     return this;
   }
 
@@ -53,7 +53,7 @@ export class ScriptedServer {
   }
 }
 
-async function answerWith<Request, Response>(
+async function respondWith<Request, Response>(
   handler: UnaryHandler<Request, Response>,
   call: grpc.ServerUnaryCall<Request, Response>,
   callback: grpc.sendUnaryData<Response>,

@@ -5,13 +5,13 @@
 export type Balancing = "roundRobin" | "pinned";
 
 /** How long an endpoint comes after all others when a call to it has failed. */
-const AVOIDED_MS = 5000;
+const AVOID_DURATION_MS = 5000;
 
-export class Rotation {
+export class Balancer {
   readonly #balancing: Balancing;
   readonly #avoidedUntil = new Map<string, number>();
   #names: readonly string[];
-  #turn: number;
+  #next: number;
 
   /**
    * `start` is the index of the first endpoint. It should be random, so that many clients spread over a
@@ -20,7 +20,7 @@ export class Rotation {
   constructor(names: readonly string[], balancing: Balancing, start: number) {
     this.#names = names;
     this.#balancing = balancing;
-    this.#turn = start % names.length;
+    this.#next = start % names.length;
   }
 
   get names(): readonly string[] {
@@ -29,7 +29,7 @@ export class Rotation {
 
   /** The names in the order in which to try them now. */
   order(now: number): string[] {
-    const all = [...this.#names.slice(this.#turn), ...this.#names.slice(0, this.#turn)];
+    const all = [...this.#names.slice(this.#next), ...this.#names.slice(0, this.#next)];
     if (this.#avoidedUntil.size === 0) return all;
     const isAvoided = (name: string): boolean => this.isAvoided(name, now);
     return [...all.filter((name) => !isAvoided(name)), ...all.filter(isAvoided)];
@@ -40,10 +40,10 @@ export class Rotation {
   }
 
   /** Records that a call went to this endpoint. */
-  took(name: string): void {
+  markUsed(name: string): void {
     const index = this.#names.indexOf(name);
     if (index >= 0) {
-      this.#turn = this.#balancing === "pinned" ? index : (index + 1) % this.#names.length;
+      this.#next = this.#balancing === "pinned" ? index : (index + 1) % this.#names.length;
     }
   }
 
@@ -51,15 +51,15 @@ export class Rotation {
   avoid(name: string, now: number): void {
     const index = this.#names.indexOf(name);
     if (index < 0) return;
-    this.#avoidedUntil.set(name, now + AVOIDED_MS);
-    if (index === this.#turn) this.#turn = (index + 1) % this.#names.length;
+    this.#avoidedUntil.set(name, now + AVOID_DURATION_MS);
+    if (index === this.#next) this.#next = (index + 1) % this.#names.length;
   }
 
   /** Replaces the names, of which there must be at least one. Names that stay keep their state. */
   replace(names: readonly string[]): void {
-    const current = this.#names[this.#turn] ?? "";
+    const current = this.#names[this.#next] ?? "";
     this.#names = names;
-    this.#turn = Math.max(0, names.indexOf(current));
+    this.#next = Math.max(0, names.indexOf(current));
     for (const name of this.#avoidedUntil.keys()) {
       if (!names.includes(name)) this.#avoidedUntil.delete(name);
     }

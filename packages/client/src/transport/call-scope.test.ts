@@ -7,9 +7,9 @@ describe("CallScope", () => {
   test("ends at its deadline", async () => {
     const scope = new CallScope(1);
     await new Promise<void>((resolve) => scope.onEnd(resolve));
-    assert.equal(scope.isOver, true);
-    const isOver = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
-    assert.throws(() => scope.throwIfDone(), isOver);
+    assert.equal(scope.isExpired, true);
+    const isExpired = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
+    assert.throws(() => scope.throwIfDone(), isExpired);
   });
 
   test("keeps its time when the clock of the machine is set", (t) => {
@@ -17,7 +17,7 @@ describe("CallScope", () => {
     const scope = new CallScope(60_000);
     for (const now of [Date.UTC(2027, 0, 1), Date.UTC(2025, 0, 1)]) {
       t.mock.timers.setTime(now);
-      assert.equal(scope.isOver, false);
+      assert.equal(scope.isExpired, false);
       for (const left of [scope.deadline - now, scope.callOptions().timeoutMs ?? 0]) {
         assert.ok(left > 0 && left <= 60_000);
       }

@@ -9,12 +9,12 @@ export const TIMER_MS_MAX: number = 2 ** 31 - 1;
  */
 export class CallScope {
   /** A time of the monotonic clock, because the other one may be set meanwhile; Infinity for none. */
-  #end: number;
+  #expiresAt: number;
   readonly #signals: readonly AbortSignal[];
 
   constructor(timeoutMs: number | undefined, ...signals: (AbortSignal | undefined)[]) {
     const isLimited = timeoutMs !== undefined && timeoutMs > 0;
-    this.#end = isLimited ? performance.now() + timeoutMs : Infinity;
+    this.#expiresAt = isLimited ? performance.now() + timeoutMs : Infinity;
     this.#signals = signals.filter((signal) => signal !== undefined);
   }
 
@@ -22,30 +22,30 @@ export class CallScope {
     return this.#signals.some((signal) => signal.aborted);
   }
 
-  get isOver(): boolean {
-    return this.leftMs === 0;
+  get isExpired(): boolean {
+    return this.remainingMs === 0;
   }
 
   /** A whole number, as timers need; Infinity without a limit. */
-  get leftMs(): number {
-    return Math.max(0, Math.ceil(this.#end - performance.now()));
+  get remainingMs(): number {
+    return Math.max(0, Math.ceil(this.#expiresAt - performance.now()));
   }
 
   /** For gRPC, which takes a time of the wall clock and measures at once how far away it is. */
   get deadline(): number {
-    return Date.now() + this.leftMs;
+    return Date.now() + this.remainingMs;
   }
 
   throwIfDone(): void {
     if (this.isAborted) throw EtcdError.from(EtcdErrors.contextCanceled);
-    if (this.isOver) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+    if (this.isExpired) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
   }
 
   /** Moves the deadline by the time that `work` takes. Only for a scope that nothing else waits on meanwhile. */
   async suspendedFor(work: () => Promise<void>): Promise<void> {
     const start = performance.now();
     await work();
-    this.#end += performance.now() - start;
+    this.#expiresAt += performance.now() - start;
   }
 
   /** Calls `listener` at an abort. Returns a function that removes the listener. */
@@ -65,26 +65,26 @@ export class CallScope {
    * Returns a function that removes the listener.
    */
   onEnd(listener: () => void): () => void {
-    const forget = (): void => {
+    const unsubscribe = (): void => {
       clearTimeout(timer);
-      forgetAbort();
+      unsubscribeAbort();
     };
     const end = (): void => {
-      forget();
+      unsubscribe();
       listener();
     };
     // A timer may fire up to a millisecond before the clock shows its time.
-    const left = this.leftMs + 1;
-    const timer = left > TIMER_MS_MAX ? undefined : setTimeout(end, left);
-    const forgetAbort = this.onAbort(end);
+    const remainingMs = this.remainingMs + 1;
+    const timer = remainingMs > TIMER_MS_MAX ? undefined : setTimeout(end, remainingMs);
+    const unsubscribeAbort = this.onAbort(end);
     if (this.isAborted) end();
-    return forget;
+    return unsubscribe;
   }
 
   /** Options for a call within this scope. Without a deadline, the client's default timeout applies. */
   callOptions(): { timeoutMs: number | undefined; signal: AbortSignal | undefined } {
     return {
-      timeoutMs: this.#end === Infinity ? undefined : Math.max(1, this.leftMs),
+      timeoutMs: this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs),
       signal: this.#signals.length > 1 ? AbortSignal.any([...this.#signals]) : this.#signals[0],
     };
   }
@@ -94,11 +94,11 @@ export class CallScope {
     return new Promise((resolve) => {
       const finish = (): void => {
         clearTimeout(timer);
-        forget();
+        unsubscribe();
         resolve();
       };
-      const timer = setTimeout(finish, Math.min(milliseconds, this.leftMs));
-      const forget = this.onAbort(finish);
+      const timer = setTimeout(finish, Math.min(milliseconds, this.remainingMs));
+      const unsubscribe = this.onAbort(finish);
       if (this.isAborted) finish();
     });
   }

@@ -9,22 +9,22 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
 import { parseEndpoint } from "../net/endpoint.ts";
-import { Rotation } from "./balancer.ts";
+import { Balancer } from "./balancer.ts";
 import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
 import { Connection } from "./connection.ts";
 import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
 
-const HEAD_START_MS = 200;
+const ATTEMPT_DELAY_MS = 200;
 /** Extra time that a call may take after its timeout to find out why there is no connection. */
-const REASON_MS = 200;
+const DIAGNOSIS_TIMEOUT_MS = 200;
 /** The same with `failFast`, where a user waits for the reason. */
-const REASON_PATIENT_MS = 1000;
+const FAIL_FAST_DIAGNOSIS_TIMEOUT_MS = 1000;
 
 export class ConnectionPool {
   readonly #options: TransportOptions;
   readonly #connections = new Map<string, Connection>();
-  readonly #rotation: Rotation;
+  readonly #balancer: Balancer;
   #grpc: GrpcJs | undefined;
   #isClosed = false;
 
@@ -33,11 +33,11 @@ export class ConnectionPool {
     checkEndpoints(endpoints);
     this.#options = options;
     const start = Math.floor(Math.random() * endpoints.length);
-    this.#rotation = new Rotation(endpoints, balancing, start);
+    this.#balancer = new Balancer(endpoints, balancing, start);
   }
 
   get endpoints(): readonly string[] {
-    return this.#rotation.names;
+    return this.#balancer.names;
   }
 
   async grpc(): Promise<GrpcJs> {
@@ -53,17 +53,17 @@ export class ConnectionPool {
     const grpc = await this.grpc();
     if (this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
     const now = performance.now();
-    const names = endpoint === undefined ? this.#rotation.order(now) : [endpoint];
+    const names = endpoint === undefined ? this.#balancer.order(now) : [endpoint];
     const connections = names.map((name) => this.#connection(grpc, name));
     const ready =
       this.#pickReady(connections, now) ?? (await this.#waitForReady(connections, scope));
-    if (endpoint === undefined) this.#rotation.took(ready.endpoint.text);
+    if (endpoint === undefined) this.#balancer.markUsed(ready.endpoint.text);
     return ready;
   }
 
   /** Prefers other endpoints for a while, because a call on this connection has failed. */
   avoid(connection: Connection): void {
-    this.#rotation.avoid(connection.endpoint.text, performance.now());
+    this.#balancer.avoid(connection.endpoint.text, performance.now());
   }
 
   /**
@@ -74,11 +74,11 @@ export class ConnectionPool {
     checkEndpoints(endpoints);
     const known = new Map(this.endpoints.map((text) => [this.#address(text), text]));
     const names = [...new Set(endpoints.map((text) => known.get(this.#address(text)) ?? text))];
-    for (const gone of this.endpoints.filter((text) => !names.includes(text))) {
-      this.#connections.get(gone)?.close();
-      this.#connections.delete(gone);
+    for (const removed of this.endpoints.filter((text) => !names.includes(text))) {
+      this.#connections.get(removed)?.close();
+      this.#connections.delete(removed);
     }
-    this.#rotation.replace(names);
+    this.#balancer.replace(names);
   }
 
   close(): void {
@@ -109,23 +109,24 @@ export class ConnectionPool {
    */
   #pickReady(connections: readonly Connection[], now: number): Connection | undefined {
     const isAvoided = ({ endpoint }: Connection): boolean =>
-      this.#rotation.isAvoided(endpoint.text, now);
+      this.#balancer.isAvoided(endpoint.text, now);
     const ready = connections.find((connection) => connection.isReady);
     if (ready === undefined) return undefined;
     const before = connections.slice(0, connections.indexOf(ready));
     for (const connection of before) {
       connection.connect();
     }
-    const isAnotherLeft = before.some((other) => !isAvoided(other) && !other.hasFailed);
-    return isAvoided(ready) && isAnotherLeft ? undefined : ready;
+    const hasAlternative = before.some((other) => !isAvoided(other) && !other.hasFailed);
+    return isAvoided(ready) && hasAlternative ? undefined : ready;
   }
 
   async #waitForReady(connections: readonly Connection[], scope: CallScope): Promise<Connection> {
     const winner = await firstReady(connections, scope, this.#options);
     if (winner !== undefined) return winner;
     if (scope.isAborted || this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
-    const patienceMs = this.#options.failFast === true ? REASON_PATIENT_MS : REASON_MS;
-    const failures = await failuresOf(connections, patienceMs);
+    const timeoutMs =
+      this.#options.failFast === true ? FAIL_FAST_DIAGNOSIS_TIMEOUT_MS : DIAGNOSIS_TIMEOUT_MS;
+    const failures = await failuresOf(connections, timeoutMs);
     const options = failures.length === 0 ? {} : { cause: new UnreachableError(failures) };
     throw EtcdError.from(EtcdErrors.contextDeadlineExceeded, options);
   }
@@ -134,16 +135,16 @@ export class ConnectionPool {
 /** Programs without types may pass a text, each character of which would be taken for a host. */
 function checkEndpoints(endpoints: unknown): void {
   if (!Array.isArray(endpoints)) {
-    throw new TypeError('endpoints must be a list, such as ["127.0.0.1:2379"]');
+    throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
   }
-  if (endpoints.length === 0) throw new Error("no endpoint is given");
+  if (endpoints.length === 0) throw new Error("no endpoints specified");
 }
 
 async function failuresOf(
   connections: readonly Connection[],
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<EndpointFailure[]> {
-  const failures = connections.map((connection) => connection.failure(patienceMs));
+  const failures = connections.map((connection) => connection.failure(timeoutMs));
   const found = (await Promise.all(failures)).filter((failure) => failure !== undefined);
   return found.toSorted((a, b) => (a.address < b.address ? -1 : 1));
 }
@@ -153,7 +154,7 @@ async function commonFailure(
   connections: readonly Connection[],
 ): Promise<UnreachableError | undefined> {
   if (!connections.every((connection) => connection.hasFailed)) return undefined;
-  const failures = await failuresOf(connections, REASON_PATIENT_MS);
+  const failures = await failuresOf(connections, FAIL_FAST_DIAGNOSIS_TIMEOUT_MS);
   return failures.length < connections.length ? undefined : new UnreachableError(failures);
 }
 
@@ -173,7 +174,7 @@ function firstReady(
         connection.connect();
       }
     };
-    const widen = (): void => {
+    const tryNext = (): void => {
       tried = Math.min(tried + 1, connections.length);
       check();
     };
@@ -183,37 +184,39 @@ function firstReady(
       if (ready !== undefined) {
         finish(ready);
       } else if (failFast) {
-        void lookForReasons();
+        void diagnose();
       }
     };
-    const lookForReasons = async (): Promise<void> => {
+    const diagnose = async (): Promise<void> => {
       const cause = await commonFailure(connections);
       if (cause === undefined || isFinished) return;
-      if (cause.failures.some(({ mayPass }) => mayPass)) {
+      if (cause.failures.some(({ isTransient }) => isTransient)) {
         onWait?.(cause);
       } else {
-        giveUp();
+        abandon();
       }
     };
     const finish = (result: Connection | undefined): void => {
       isFinished = true;
       onWait?.(undefined);
-      clearInterval(headStart);
+      clearInterval(attemptTimer);
       clearTimeout(timeout);
-      for (const forget of subscriptions) {
-        forget();
+      for (const unsubscribe of subscriptions) {
+        unsubscribe();
       }
       resolve(result);
     };
-    const giveUp = (): void => finish(undefined);
-    const headStart = setInterval(widen, HEAD_START_MS);
-    const left = Math.min(scope.leftMs, dialTimeoutMs);
+    const abandon = (): void => finish(undefined);
+    const attemptTimer = setInterval(tryNext, ATTEMPT_DELAY_MS);
+    const remainingMs = Math.min(scope.remainingMs, dialTimeoutMs);
     const timeout =
-      left === Infinity ? undefined : setTimeout(giveUp, Math.min(left, TIMER_MS_MAX));
+      remainingMs === Infinity
+        ? undefined
+        : setTimeout(abandon, Math.min(remainingMs, TIMER_MS_MAX));
     const subscriptions = connections.map((connection) => connection.onChange(check));
-    subscriptions.push(scope.onAbort(giveUp));
+    subscriptions.push(scope.onAbort(abandon));
     if (scope.isAborted) {
-      giveUp();
+      abandon();
     } else {
       check();
     }

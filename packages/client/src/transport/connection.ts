@@ -9,8 +9,8 @@ import type {
   Metadata,
 } from "@grpc/grpc-js";
 import type { MethodDefinition } from "@kvorum/proto";
-import type { EndpointFailure } from "../diagnostics/errors.ts";
-import { addressOf, type Endpoint, shortAddress } from "../net/endpoint.ts";
+import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
+import { addressOf, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/tls.ts";
 import type { CallScope } from "./call-scope.ts";
@@ -22,10 +22,10 @@ const KEEPALIVE_MS_MIN = 10_000;
 const KEEPALIVE_MS = 30_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const SEND_BYTES_MAX = 2 * 1024 * 1024;
-const RECONNECT_FIRST_MS = 50;
+const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
 /** How long a known reason of a failure counts as current. */
-const FAILURE_FRESH_MS = 1000;
+const FAILURE_CACHE_MS = 1000;
 
 export interface UnaryScope {
   readonly scope: CallScope;
@@ -94,7 +94,7 @@ export class Connection {
         metadata,
         { deadline: scope.deadline },
         (error, response) => {
-          forget();
+          unsubscribe();
           if (error === null) {
             resolve(response as Response);
           } else {
@@ -103,7 +103,7 @@ export class Connection {
         },
       );
       if (onHeaders !== undefined) call.on("metadata", onHeaders);
-      const forget = scope.onAbort(() => call.cancel());
+      const unsubscribe = scope.onAbort(() => call.cancel());
     });
   }
 
@@ -140,28 +140,21 @@ export class Connection {
 
   /**
    * Finds out why there is no connection; undefined when the endpoint can be reached after all. If nothing
-   * has failed yet and no reason is found within `patienceMs`, the reason is "no answer". Never rejects.
+   * has failed yet and no reason is found within `patienceMs`, the reason is "no response". Never rejects.
    */
-  async failure(patienceMs: number): Promise<EndpointFailure | undefined> {
+  async failure(timeoutMs: number): Promise<EndpointFailure | undefined> {
     const now = performance.now();
-    if (this.#failure === undefined || now - this.#failureAt > FAILURE_FRESH_MS) {
+    if (this.#failure === undefined || now - this.#failureAt > FAILURE_CACHE_MS) {
       this.#failureAt = now;
-      this.#failure = this.#findFailure();
+      this.#failure = this.#probe();
     }
     if (this.hasFailed) return this.#failure;
-    const silence: EndpointFailure = {
-      endpoint: this.endpoint.text,
-      address: shortAddress(this.endpoint),
-      reason: "noAnswer",
-      text: "no answer",
-      mayPass: true,
-    };
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<EndpointFailure>((resolve) => {
-      timer = setTimeout(resolve, patienceMs, silence);
+    const timeout = new Promise<EndpointFailure>((resolve) => {
+      timer = setTimeout(resolve, timeoutMs, toFailure(this.endpoint, NO_RESPONSE));
     });
     try {
-      return await Promise.race([this.#failure, late]);
+      return await Promise.race([this.#failure, timeout]);
     } finally {
       clearTimeout(timer);
     }
@@ -172,13 +165,13 @@ export class Connection {
     this.#client.close();
   }
 
-  async #findFailure(): Promise<EndpointFailure | undefined> {
-    const { findFailure } = await import("../diagnostics/probe-endpoint.ts");
-    const failure = await findFailure(this.endpoint, this.#options.tls);
+  async #probe(): Promise<EndpointFailure | undefined> {
+    const { probeEndpoint } = await import("../diagnostics/probe-endpoint.ts");
+    const failure = await probeEndpoint(this.endpoint, this.#options.tls);
     if (failure !== undefined && failure.text !== this.#loggedFailure) {
       this.#loggedFailure = failure.text;
       const fields = { target: this.endpoint.text, error: failure.text };
-      this.#options.log?.("warn", "endpoint cannot be reached", fields);
+      this.#options.log?.("warn", "endpoint is unreachable", fields);
     }
     return failure;
   }
@@ -206,7 +199,7 @@ function channelOptions(
   const settings: Record<string, string | number> = {
     "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
     "grpc.max_send_message_length": options.maxSendBytes ?? SEND_BYTES_MAX,
-    "grpc.initial_reconnect_backoff_ms": RECONNECT_FIRST_MS,
+    "grpc.initial_reconnect_backoff_ms": RECONNECT_INITIAL_MS,
     "grpc.max_reconnect_backoff_ms": RECONNECT_MS_MAX,
     "grpc.service_config_disable_resolution": 1,
     "grpc.use_local_subchannel_pool": 1,

@@ -8,16 +8,16 @@ import type { EtcdError, MethodDefinition } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
 import type { Connection } from "./connection.ts";
 import { ConnectionPool } from "./connection-pool.ts";
-import { type Ask, LeaderCheck } from "./leader-check.ts";
+import { type Invoke, LeaderCheck } from "./leader-check.ts";
 import type { CallOptions, EndpointCheck, TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
 import {
   ATTEMPTS_MAX,
   backoffMs,
+  canRetry,
+  isEndpointFailure,
   isStaleToken,
-  mayRetry,
   type RetryPolicy,
-  speaksAgainstEndpoint,
 } from "./retry.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
@@ -25,10 +25,10 @@ const API_VERSION = "3.7";
 
 export type TokenSource = () => Promise<string | undefined>;
 
-export class Caller {
+export class Invoker {
   readonly #options: TransportOptions;
   readonly #pool: ConnectionPool;
-  readonly #ended = new AbortController();
+  readonly #closed = new AbortController();
   readonly #leaderCheck: LeaderCheck | undefined;
   #fetchToken: TokenSource | undefined;
   #token: Promise<string | undefined> | undefined;
@@ -37,11 +37,12 @@ export class Caller {
     this.#options = options;
     this.#pool = new ConnectionPool(options);
     if (options.failFast === true) {
-      const ask: Ask = (method, request, how) => this.#unary(method, request, "nonRepeatable", how);
-      this.#leaderCheck = new LeaderCheck(options, () => this.endpoints, ask);
+      const invoke: Invoke = (method, request, callOptions) =>
+        this.#unary(method, request, "nonRepeatable", callOptions);
+      this.#leaderCheck = new LeaderCheck(options, () => this.endpoints, invoke);
     }
     // Every running call adds a listener, and the number of calls is unlimited.
-    setMaxListeners(0, this.#ended.signal);
+    setMaxListeners(0, this.#closed.signal);
   }
 
   get endpoints(): readonly string[] {
@@ -67,18 +68,18 @@ export class Caller {
   }
 
   get isClosed(): boolean {
-    return this.#ended.signal.aborted;
+    return this.#closed.signal.aborted;
   }
 
   /** Ends all calls and streams with Canceled. */
   close(): void {
-    this.#ended.abort();
+    this.#closed.abort();
     this.#pool.close();
   }
 
   scope(options: CallOptions, defaultTimeoutMs?: number): CallScope {
     const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
-    return new CallScope(timeoutMs, options.signal, this.#ended.signal);
+    return new CallScope(timeoutMs, options.signal, this.#closed.signal);
   }
 
   /** @internal */
@@ -95,7 +96,7 @@ export class Caller {
   }
 
   /** The whole message, unless the guard refuses it. */
-  #admitted<Request, Response>(
+  #applyGuard<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
   ): { readonly message: Request; readonly check: EndpointCheck | undefined } {
@@ -110,7 +111,7 @@ export class Caller {
     policy: RetryPolicy,
     { headers, ...options }: CallOptions & { readonly headers?: ExtraHeaders },
   ): Promise<Response> {
-    const { message, check } = this.#admitted(method, request);
+    const { message, check } = this.#applyGuard(method, request);
     const scope = this.scope(options, this.commandTimeoutMs);
     const checked = { ...options, check };
     return this.attempts(method.path, policy, scope, checked, (connection, metadata) => {
@@ -130,7 +131,7 @@ export class Caller {
     options: CallOptions = {},
     headers?: ExtraHeaders,
   ): AsyncGenerator<Response, void, void> {
-    const { message, check } = this.#admitted(method, request);
+    const { message, check } = this.#applyGuard(method, request);
     const scope = this.scope(options);
     const open = async (connection: Connection, metadata: Metadata): Promise<Opened<Response>> => {
       for (const [name, value] of Object.entries(headers?.request ?? {})) metadata.set(name, value);
@@ -180,7 +181,7 @@ export class Caller {
     attempt: (connection: Connection, metadata: Metadata) => Promise<Result>,
   ): Promise<Result> {
     for (let count = 0; ; count++) {
-      await this.#pause(scope, count);
+      await this.#backOff(scope, count);
       const connection = await this.#pool.acquire(scope, options.endpoint);
       const { check } = options;
       if (check !== undefined) {
@@ -192,34 +193,34 @@ export class Caller {
         return await attempt(connection, metadata);
       } catch (thrown) {
         const error = toEtcdError(thrown);
-        this.#report(path, connection, count, error);
-        if (speaksAgainstEndpoint(error)) this.#pool.avoid(connection);
+        this.#logFailure(path, connection, count, error);
+        if (isEndpointFailure(error)) this.#pool.avoid(connection);
         if (count + 1 >= ATTEMPTS_MAX || !this.#shouldRetry(error, policy, options)) throw error;
       }
     }
   }
 
   /** Discards a rejected token, so that the next call gets a new one. */
-  forgetToken(): void {
+  discardToken(): void {
     this.#token = undefined;
   }
 
   #shouldRetry(error: EtcdError, policy: RetryPolicy, options: CallOptions): boolean {
     if (isStaleToken(error) && this.hasTokenSource && options.withoutToken !== true) {
-      this.forgetToken();
+      this.discardToken();
       return true;
     }
-    const others = options.endpoint === undefined ? this.endpoints.length : 1;
-    return mayRetry(error, policy, others);
+    const endpointCount = options.endpoint === undefined ? this.endpoints.length : 1;
+    return canRetry(error, policy, endpointCount);
   }
 
   /** Logs why a stream is opened again. */
-  reportStream(path: string, thrown: unknown): void {
+  logStreamFailure(path: string, thrown: unknown): void {
     const error = toEtcdError(thrown).toRpcString();
-    this.#options.log?.("warn", "stream failed, opening another", { method: path, error });
+    this.#options.log?.("warn", "stream failed; reconnecting", { method: path, error });
   }
 
-  #report(path: string, connection: Connection, attempt: number, error: EtcdError): void {
+  #logFailure(path: string, connection: Connection, attempt: number, error: EtcdError): void {
     this.#options.log?.("warn", "retrying of unary invoker failed", {
       target: connection.endpoint.text,
       method: path,
@@ -228,7 +229,7 @@ export class Caller {
     });
   }
 
-  async #pause(scope: CallScope, count: number): Promise<void> {
+  async #backOff(scope: CallScope, count: number): Promise<void> {
     const milliseconds = backoffMs(count, this.endpoints.length);
     if (milliseconds > 0) await scope.sleep(milliseconds);
     scope.throwIfDone();
@@ -250,7 +251,7 @@ export class Caller {
     try {
       return await this.#token;
     } catch (error) {
-      this.forgetToken();
+      this.discardToken();
       throw error;
     }
   }

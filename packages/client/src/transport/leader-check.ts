@@ -8,13 +8,13 @@ import {
 } from "@kvorum/proto";
 import { NoLeaderError } from "../diagnostics/errors.ts";
 import type { CallOptions, TransportOptions } from "./options.ts";
-import { mayLackLeader } from "./retry.ts";
+import { suggestsNoLeader } from "./retry.ts";
 
 /** After this time, the reason for a slow answer may be a missing leader. */
-const SLOW_ANSWER_MS = 1500;
-const ANSWER_MS = 500;
+const SLOW_RESPONSE_MS = 1500;
+const STATUS_TIMEOUT_MS = 500;
 
-export type Ask = <Request, Response>(
+export type Invoke = <Request, Response>(
   method: MethodDefinition<Request, Response>,
   request: Partial<Request>,
   options: CallOptions,
@@ -24,52 +24,52 @@ export type Ask = <Request, Response>(
 export class LeaderCheck {
   readonly #onWait: TransportOptions["onWait"];
   readonly #endpoints: () => readonly string[];
-  readonly #ask: Ask;
-  #search: Promise<NoLeaderError | undefined> | undefined;
+  readonly #invoke: Invoke;
+  #pending: Promise<NoLeaderError | undefined> | undefined;
 
-  constructor({ onWait }: TransportOptions, endpoints: () => readonly string[], ask: Ask) {
+  constructor({ onWait }: TransportOptions, endpoints: () => readonly string[], invoke: Invoke) {
     this.#onWait = onWait;
     this.#endpoints = endpoints;
-    this.#ask = ask;
+    this.#invoke = invoke;
   }
 
   /** Makes a call. If it fails because there is no leader, its error has a `NoLeaderError` as cause. */
   async run<T>(call: () => Promise<T>): Promise<T> {
-    const stopNotice = this.#noticeSlowAnswer();
+    const stopReporting = this.#reportSlowResponse();
     try {
       return await call();
     } catch (error) {
-      if (!(error instanceof EtcdError) || !mayLackLeader(error)) throw error;
+      if (!(error instanceof EtcdError) || !suggestsNoLeader(error)) throw error;
       const cause = await this.#findNoLeader();
       throw cause === undefined ? error : new EtcdError(error.code, error.message, { cause });
     } finally {
-      stopNotice();
+      stopReporting();
     }
   }
 
   /** Calls that fail together share one search. */
   #findNoLeader(): Promise<NoLeaderError | undefined> {
-    this.#search ??= findNoLeader(this.#endpoints(), this.#ask).finally(() => {
-      this.#search = undefined;
+    this.#pending ??= findNoLeader(this.#endpoints(), this.#invoke).finally(() => {
+      this.#pending = undefined;
     });
-    return this.#search;
+    return this.#pending;
   }
 
   /**
    * Calls `onWait` when the answer is slow because there is no leader. Returns a function that ends the
    * notice.
    */
-  #noticeSlowAnswer(): () => void {
+  #reportSlowResponse(): () => void {
     const onWait = this.#onWait;
     if (onWait === undefined) return () => undefined;
-    let isOver = false;
-    const look = async (): Promise<void> => {
+    let isDone = false;
+    const check = async (): Promise<void> => {
       const cause = await this.#findNoLeader();
-      if (cause !== undefined && !isOver) onWait(cause);
+      if (cause !== undefined && !isDone) onWait(cause);
     };
-    const timer = setTimeout(() => void look(), SLOW_ANSWER_MS).unref();
+    const timer = setTimeout(() => void check(), SLOW_RESPONSE_MS).unref();
     return () => {
-      isOver = true;
+      isDone = true;
       clearTimeout(timer);
       onWait(undefined);
     };
@@ -77,20 +77,20 @@ export class LeaderCheck {
 }
 
 /** The status of the member at an endpoint; undefined when it does not answer. */
-function statusAt(endpoint: string, ask: Ask): Promise<StatusResponse | undefined> {
-  const status = ask(Maintenance.status, {}, { endpoint, timeoutMs: ANSWER_MS });
+function statusAt(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
+  const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
   return status.catch(() => undefined);
 }
 
-async function statusesAt(endpoints: readonly string[], ask: Ask): Promise<StatusResponse[]> {
-  const statuses = await Promise.all(endpoints.map((endpoint) => statusAt(endpoint, ask)));
+async function statusesAt(endpoints: readonly string[], invoke: Invoke): Promise<StatusResponse[]> {
+  const statuses = await Promise.all(endpoints.map((endpoint) => statusAt(endpoint, invoke)));
   return statuses.filter((status) => status !== undefined);
 }
 
 /** The voting members, from any member's local state, because without a leader no read can be confirmed. */
-async function votersAt(endpoints: readonly string[], ask: Ask): Promise<readonly Member[]> {
+async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
   const lists = endpoints.map((endpoint) =>
-    ask(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: ANSWER_MS }),
+    invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
   );
   const { members } = await Promise.any(lists);
   return members.filter(({ isLearner }) => !isLearner);
@@ -99,15 +99,15 @@ async function votersAt(endpoints: readonly string[], ask: Ask): Promise<readonl
 /** Resolves to undefined when there is a leader, or when no member answers. Never rejects. */
 async function findNoLeader(
   endpoints: readonly string[],
-  ask: Ask,
+  invoke: Invoke,
 ): Promise<NoLeaderError | undefined> {
-  const statuses = await statusesAt(endpoints, ask);
+  const statuses = await statusesAt(endpoints, invoke);
   if (statuses.length === 0 || statuses.some(({ leader }) => leader !== 0n)) return undefined;
-  const voters = await votersAt(endpoints, ask).catch(() => []);
+  const voters = await votersAt(endpoints, invoke).catch(() => []);
   if (voters.length === 0) return undefined;
-  const answering = new Set(statuses.map(({ header }) => header?.memberId));
-  const others = voters.filter(({ ID }) => !answering.has(ID));
-  const found = await Promise.all(others.map(({ clientURLs }) => statusesAt(clientURLs, ask)));
+  const responding = new Set(statuses.map(({ header }) => header?.memberId));
+  const others = voters.filter(({ ID }) => !responding.has(ID));
+  const found = await Promise.all(others.map(({ clientURLs }) => statusesAt(clientURLs, invoke)));
   const missing = others.filter((_, index) => found[index]?.length === 0);
   const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
   return new NoLeaderError(voters.length, names.toSorted());

@@ -21,7 +21,7 @@ async function* responsesOf<Request, Response>(
   scope: CallScope,
 ): AsyncGenerator<Response, void, void> {
   const cancel = (): void => stream.cancel();
-  const forget = scope.onAbort(cancel);
+  const unsubscribe = scope.onAbort(cancel);
   if (scope.isAborted) cancel();
   try {
     for await (const response of stream) {
@@ -30,7 +30,7 @@ async function* responsesOf<Request, Response>(
   } catch (error) {
     throw toEtcdError(error);
   } finally {
-    forget();
+    unsubscribe();
     cancel();
   }
 }

@@ -21,7 +21,7 @@ export function isNotSent(error: EtcdError): boolean {
   return error.code === GrpcCode.Unavailable && NOT_SENT.test(error.message);
 }
 
-export function mayRetry(error: EtcdError, policy: RetryPolicy, endpointCount: number): boolean {
+export function canRetry(error: EtcdError, policy: RetryPolicy, endpointCount: number): boolean {
   if (error.is(EtcdErrors.notSupportedForLearner)) return endpointCount > 1;
   if (error.code !== GrpcCode.Unavailable) return false;
   return policy === "repeatable" || isNotSent(error);
@@ -30,7 +30,7 @@ export function mayRetry(error: EtcdError, policy: RetryPolicy, endpointCount: n
 /**
  * True when another endpoint may do better, because this one is gone, has no leader, hangs or is a learner.
  */
-export function speaksAgainstEndpoint(error: EtcdError): boolean {
+export function isEndpointFailure(error: EtcdError): boolean {
   return (
     error.code === GrpcCode.Unavailable ||
     error.is(EtcdErrors.contextDeadlineExceeded) ||
@@ -39,10 +39,10 @@ export function speaksAgainstEndpoint(error: EtcdError): boolean {
 }
 
 /** True when a member received the call and may have waited in vain for a leader. */
-export function mayLackLeader(error: EtcdError): boolean {
-  const isLate = error.is(EtcdErrors.contextDeadlineExceeded);
+export function suggestsNoLeader(error: EtcdError): boolean {
+  const isTimeout = error.is(EtcdErrors.contextDeadlineExceeded);
   return (
-    (isLate || error.code === GrpcCode.Unavailable) && !(error.cause instanceof UnreachableError)
+    (isTimeout || error.code === GrpcCode.Unavailable) && !(error.cause instanceof UnreachableError)
   );
 }
 

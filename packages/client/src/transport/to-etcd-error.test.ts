@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { backoffMs, isNotSent, isStaleToken, mayRetry } from "./retry.ts";
+import { backoffMs, canRetry, isNotSent, isStaleToken } from "./retry.ts";
 import { parseCancelReason, toEtcdError } from "./to-etcd-error.ts";
 
 describe("toEtcdError", () => {
@@ -45,21 +45,21 @@ describe("retry", () => {
   const notSent = new EtcdError(14, "No connection established. Last error: connect ECONNREFUSED");
 
   test("a read is repeated when a server is not available", () => {
-    assert.ok(mayRetry(unavailable, "repeatable", 1));
-    assert.ok(!mayRetry(EtcdError.from(EtcdErrors.compacted), "repeatable", 3));
-    assert.ok(!mayRetry(EtcdError.from(EtcdErrors.contextDeadlineExceeded), "repeatable", 3));
+    assert.ok(canRetry(unavailable, "repeatable", 1));
+    assert.ok(!canRetry(EtcdError.from(EtcdErrors.compacted), "repeatable", 3));
+    assert.ok(!canRetry(EtcdError.from(EtcdErrors.contextDeadlineExceeded), "repeatable", 3));
   });
 
   test("a write is repeated only when it was not sent", () => {
-    assert.ok(!mayRetry(unavailable, "nonRepeatable", 3));
-    assert.ok(mayRetry(notSent, "nonRepeatable", 1));
+    assert.ok(!canRetry(unavailable, "nonRepeatable", 3));
+    assert.ok(canRetry(notSent, "nonRepeatable", 1));
     assert.ok(!isNotSent(unavailable));
   });
 
   test("a call that a learner refuses goes to another endpoint", () => {
     const refused = EtcdError.from(EtcdErrors.notSupportedForLearner);
-    assert.ok(mayRetry(refused, "nonRepeatable", 2));
-    assert.ok(!mayRetry(refused, "repeatable", 1));
+    assert.ok(canRetry(refused, "nonRepeatable", 2));
+    assert.ok(!canRetry(refused, "repeatable", 1));
   });
 
   test("there is a pause after each quorum of attempts", () => {

@@ -49,10 +49,10 @@ export const lead: Command = async (context) => {
   const interruption = onInterruption();
   const { signal } = interruption;
   try {
-    const outcome = await client.withLead(toBytes(name), workOf(context, program, signal), {
+    const outcome = await client.withLeadership(toBytes(name), workOf(context, program, signal), {
       value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
       ...times,
-      again,
+      requeue: again,
       signal,
     });
     if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);

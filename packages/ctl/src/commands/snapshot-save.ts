@@ -40,8 +40,8 @@ async function receive(
   const isLimited = flags.changed("command-timeout");
   const timeoutMs = isLimited ? flags.number("command-timeout") / MILLISECOND : 0;
   const received: Received = { version: "", leftOut: "" };
-  const onLeftOut = (names: string): void => void (received.leftOut = names);
-  const partial = flags.bool("skip-damaged") ? { onLeftOut } : {};
+  const onSkipped = (names: string): void => void (received.leftOut = names);
+  const partial = flags.bool("skip-damaged") ? { onSkipped } : {};
   const start = process.hrtime.bigint();
   const digest = new DigestCheck();
   for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...partial })) {

@@ -19,7 +19,7 @@ const SLAB_BYTES = 16 * 1024;
 /** A larger buffer is not kept for the next message. */
 const SCRATCH_BYTES_MAX = 256 * 1024;
 /** A slab with less room than this is replaced before the next message. */
-const SLAB_REST_MIN = 512;
+const SLAB_FREE_MIN = 512;
 /** Up to this size, a loop is faster than a call that copies. */
 const LOOP_COPY_BYTES_MAX = 64;
 const SHORT_STRING_LENGTH_MAX = 32;
@@ -63,16 +63,16 @@ export class BinaryWriter {
     const result = this.view();
     if (this.#buffer !== this.#slab) return this.#finishLarge(result);
     this.#start = this.pos;
-    if (this.#slab.length - this.pos < SLAB_REST_MIN) this.#renew();
+    if (this.#slab.length - this.pos < SLAB_FREE_MIN) this.#newSlab();
     return result;
   }
 
   /** Returns a message that has outgrown the slab, and goes back to the slab. */
   #finishLarge(result: Buffer): Buffer {
     const { length } = this.#buffer;
-    const mayLeave = this.#buffer !== this.#scratch && result.length > length * 0.75;
+    const canHandOff = this.#buffer !== this.#scratch && result.length > length * 0.75;
     this.reset();
-    return mayLeave ? result : Buffer.from(result);
+    return canHandOff ? result : Buffer.from(result);
   }
 
   /** Makes sure that `count` more bytes fit. */
@@ -170,18 +170,18 @@ export class BinaryWriter {
   fork(expectedBytes: number): number {
     this.reserve(VARINT64_BYTES_MAX);
     const mark = this.pos;
-    const room = varintLength(expectedBytes);
-    this.#buffer[mark] = room;
-    this.pos = mark + room;
+    const reserved = varintLength(expectedBytes);
+    this.#buffer[mark] = reserved;
+    this.pos = mark + reserved;
     return mark;
   }
 
   join(mark: number): void {
-    const room = this.#buffer[mark] as number;
-    const start = mark + room;
+    const reserved = this.#buffer[mark] as number;
+    const start = mark + reserved;
     const length = this.pos - start;
     const needed = varintLength(length);
-    if (needed !== room) {
+    if (needed !== reserved) {
       this.reserve(needed);
       this.#buffer.copyWithin(mark + needed, start, this.pos);
     }
@@ -218,7 +218,7 @@ export class BinaryWriter {
     this.#uint32(lowRest);
   }
 
-  #renew(): void {
+  #newSlab(): void {
     this.#slab = Buffer.allocUnsafeSlow(this.#slabBytes);
     this.#buffer = this.#slab;
     this.#start = 0;

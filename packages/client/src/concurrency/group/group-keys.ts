@@ -35,13 +35,13 @@ export function memberKey(prefix: Uint8Array, name: string): Uint8Array {
 export function assertMemberName(name: string): void {
   if (name === "" || name.includes("/")) {
     throw new RangeError(
-      `a member's name is some text without a slash, not ${JSON.stringify(name)}`,
+      `member name must be non-empty and contain no slash, got ${JSON.stringify(name)}`,
     );
   }
 }
 
 /** "worker-0000000012", as ZooKeeper writes it. */
-export function numberedName(name: string, number: number): string {
+export function sequentialName(name: string, number: number): string {
   return `${name}-${String(number).padStart(NUMBER_DIGITS, "0")}`;
 }
 

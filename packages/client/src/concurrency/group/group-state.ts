@@ -53,7 +53,7 @@ export class GroupState {
   }
 
   /** True if something has changed since the last `take`, and before the first one. */
-  get hasNews(): boolean {
+  get hasChanges(): boolean {
     return this.#isNew || this.#joined.length + this.#left.length + this.#changed.length > 0;
   }
 

@@ -7,9 +7,9 @@ import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import type { WriteOptions } from "../../transport/options.ts";
 import { waitForDelete } from "../wait.ts";
-import { memberKey, numberedName } from "./group-keys.ts";
+import { memberKey, sequentialName } from "./group-keys.ts";
 
-export interface Entry {
+export interface JoinRequest {
   readonly prefix: Uint8Array;
   readonly name: string;
   readonly value: Uint8Array;
@@ -17,18 +17,18 @@ export interface Entry {
 }
 
 /** The new key. */
-export interface Entered {
+export interface Joined {
   /** With its number, if it has one. */
   readonly name: string;
   readonly createRevision: number;
 }
 
 /** Takes the name, as soon as no other session has it. */
-export async function enterGroup(
+export async function joinGroup(
   client: KeyspaceClient,
-  entry: Entry,
+  entry: JoinRequest,
   scope: CallScope,
-): Promise<Entered> {
+): Promise<Joined> {
   const key = memberKey(entry.prefix, entry.name);
   const request = {
     compare: [keyMissing(key)],
@@ -39,7 +39,7 @@ export async function enterGroup(
     scope.throwIfDone();
     const response = await client.kv.txn(request, repeatable(scope));
     const [member] = found(response);
-    const createRevision = enteredAt(response, member, entry.lease);
+    const createRevision = joinedAt(response, member, entry.lease);
     if (createRevision !== undefined) return { name: entry.name, createRevision };
     const revision = response.header?.revision ?? 0;
     if (member !== undefined) await waitForDelete(client, member, revision, scope);
@@ -47,14 +47,14 @@ export async function enterGroup(
 }
 
 /** Takes the name with the group's next number behind it. */
-export async function enterNumbered(
+export async function joinSequential(
   client: KeyspaceClient,
-  { prefix, name, value, lease }: Entry,
+  { prefix, name, value, lease }: JoinRequest,
   scope: CallScope,
-): Promise<Entered> {
+): Promise<Joined> {
   let last = (await client.kv.get(prefix, scope.callOptions()))?.version ?? 0;
   for (;;) {
-    const numbered = numberedName(name, last + 1);
+    const numbered = sequentialName(name, last + 1);
     const key = memberKey(prefix, numbered);
     const request = {
       compare: [compare(prefix, "version", "=", last), keyMissing(key)],
@@ -63,7 +63,7 @@ export async function enterNumbered(
     };
     const response = await client.kv.txn(request, repeatable(scope));
     const [counter, member] = found(response);
-    const createRevision = enteredAt(response, member, lease);
+    const createRevision = joinedAt(response, member, lease);
     if (createRevision !== undefined) return { name: numbered, createRevision };
     const count = counter?.version ?? 0;
     // The number is taken, although nobody has counted it: the counter was deleted. One more version passes it over.
@@ -73,7 +73,7 @@ export async function enterNumbered(
 }
 
 /** When the session put its key: with this request or one before it. Undefined if it has not. */
-function enteredAt(
+function joinedAt(
   { succeeded, header }: TxnResponse,
   member: KeyValue | undefined,
   lease: bigint,

@@ -1,15 +1,15 @@
 import { type Bytes, EtcdError, EtcdErrors, toBytes } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { OwnValue } from "../key-updater.ts";
-import { type HeldWork, Standing } from "../ownership.ts";
+import { KeyUpdater } from "../key-updater.ts";
+import { type HeldWork, Ownership } from "../ownership.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
-import { type OwnSessionOptions, withSession } from "../with-session.ts";
+import { type ScopedSessionOptions, withSession } from "../with-session.ts";
 import { memberKey } from "./group-keys.ts";
-import { enterGroup, enterNumbered } from "./join-group.ts";
+import { joinGroup, joinSequential } from "./join-group.ts";
 
-export interface MembershipOptions extends Omit<OwnSessionOptions, keyof WaitOptions> {
+export interface MembershipOptions extends Omit<ScopedSessionOptions, keyof WaitOptions> {
   /** The value that others read, such as the member's address. Default: "". */
   readonly value?: Bytes | undefined;
   /**
@@ -32,12 +32,12 @@ export class Membership {
   readonly #client: KeyspaceClient;
   readonly #prefix: Uint8Array;
   readonly #options: MembershipOptions;
-  readonly #standing: Standing;
+  readonly #ownership: Ownership;
   #name: string;
   #needsNumber: boolean;
   #value: Uint8Array;
   /** The key of the present session. */
-  #own: { readonly value: OwnValue; readonly createRevision: number } | undefined;
+  #own: { readonly value: KeyUpdater; readonly createRevision: number } | undefined;
 
   constructor(
     client: KeyspaceClient,
@@ -51,8 +51,8 @@ export class Membership {
     this.#name = name;
     this.#needsNumber = options.sequential ?? false;
     this.#value = toBytes(options.value ?? "");
-    this.#standing = new Standing((work, limits) => this.#hold(work, limits));
-    this.done = this.#standing.done;
+    this.#ownership = new Ownership((work, limits) => this.#acquire(work, limits));
+    this.done = this.#ownership.done;
   }
 
   /** The member's name in the group, with its number if it has one. */
@@ -66,17 +66,17 @@ export class Membership {
 
   /** False while its session is lost, and after it has left. */
   get isMember(): boolean {
-    return this.#standing.held !== undefined;
+    return this.#ownership.held !== undefined;
   }
 
   /** Calls `listener` whenever it loses its place or has joined again. Returns a function that removes the listener. */
   onChange(listener: (isMember: boolean) => void): () => void {
-    return this.#standing.onChange(listener);
+    return this.#ownership.onChange(listener);
   }
 
   /** Waits until it is a member. Throws when the limits or `leave` end the wait, and the error of `done`. */
   async joined(options: WaitOptions = {}): Promise<void> {
-    await this.#standing.wait(options);
+    await this.#ownership.wait(options);
   }
 
   /** Changes the value that others see. If the session is lost, the member joins again with the new value. */
@@ -87,31 +87,35 @@ export class Membership {
 
   /** Leaves the group. The key is deleted when this resolves. */
   leave(): Promise<void> {
-    return this.#standing.close();
+    return this.#ownership.close();
   }
 
-  #hold(work: HeldWork<void, []>, limits: WaitOptions): Promise<void> {
-    return withSession(this.#client, { ...this.#options, ...limits }, async (session, left) => {
-      try {
-        await this.#enter(session, left);
-        await work(session.signal);
-      } finally {
-        this.#own = undefined;
-      }
-    });
+  #acquire(work: HeldWork<void, []>, limits: WaitOptions): Promise<void> {
+    return withSession(
+      this.#client,
+      { ...this.#options, ...limits },
+      async (session, remaining) => {
+        try {
+          await this.#join(session, remaining);
+          await work(session.signal);
+        } finally {
+          this.#own = undefined;
+        }
+      },
+    );
   }
 
-  async #enter(session: Session, { timeoutMs, signal }: WaitOptions): Promise<void> {
+  async #join(session: Session, { timeoutMs, signal }: WaitOptions): Promise<void> {
     const scope = new CallScope(timeoutMs, signal, session.signal);
     const value = this.#value;
     const lease = session.leaseId;
     const entry = { prefix: this.#prefix, name: this.#name, value, lease };
     try {
-      const enter = this.#needsNumber ? enterNumbered : enterGroup;
-      const { name, createRevision } = await enter(this.#client, entry, scope);
+      const join = this.#needsNumber ? joinSequential : joinGroup;
+      const { name, createRevision } = await join(this.#client, entry, scope);
       this.#name = name;
       this.#needsNumber = false;
-      this.#own = { value: new OwnValue(this.#client, this.key, lease), createRevision };
+      this.#own = { value: new KeyUpdater(this.#client, this.key, lease), createRevision };
       if (this.#value !== value) await this.#write(scope);
     } catch (error) {
       if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });

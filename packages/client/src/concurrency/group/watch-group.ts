@@ -2,11 +2,11 @@ import { type Event, type KeyRange, prefixRange } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { WatchCompactedError } from "../../rpc/watcher.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { throwUnlessPassing } from "../retry.ts";
+import { throwUnlessTransient } from "../retry.ts";
 import { groupRange } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /** See Group.watch. */
 export async function* watchGroup(
@@ -24,18 +24,18 @@ export async function* watchGroup(
         const { kvs, header } = await client.kv.range(groupRange(prefix), { signal });
         revision = header?.revision ?? 0;
         state.load(kvs);
-        if (state.hasNews) yield state.take(revision);
+        if (state.hasChanges) yield state.take(revision);
       }
       for await (const events of revisionsAfter(client, prefix, revision, signal)) {
         revision = events[0]?.kv?.modRevision ?? revision;
         for (const event of events) state.apply(event);
-        if (state.hasNews) yield state.take(revision);
+        if (state.hasChanges) yield state.take(revision);
       }
     } catch (thrown) {
       if (scope.isAborted) return;
-      throwUnlessPassing(thrown);
+      throwUnlessTransient(thrown);
       if (thrown instanceof WatchCompactedError) revision = undefined;
-      await scope.sleep(PAUSE_MS);
+      await scope.sleep(RETRY_DELAY_MS);
     }
   }
 }
@@ -98,8 +98,8 @@ async function compactedEvents(
   const request = { ...range, fromRevision: from, toRevision: to };
   try {
     for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
-      const isWhole = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
-      if (!isWhole) return undefined;
+      const isComplete = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
+      if (!isComplete) return undefined;
       found.push(...changes.flatMap(({ event }) => event ?? []));
     }
     return found;

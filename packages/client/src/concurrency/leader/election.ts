@@ -11,8 +11,8 @@ import {
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { OwnValue } from "../key-updater.ts";
-import { QueuePlace } from "../queue-waiter.ts";
+import { KeyUpdater } from "../key-updater.ts";
+import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 import type { WaitOptions } from "../wait.ts";
 import { observeLeader } from "./observe-leader.ts";
@@ -27,16 +27,16 @@ import { observeLeader } from "./observe-leader.ts";
 export class Election {
   readonly #session: Session;
   readonly #client: KeyspaceClient;
-  readonly #place: QueuePlace;
-  readonly #value: OwnValue;
+  readonly #waiter: QueueWaiter;
+  readonly #updater: KeyUpdater;
   #createRevision: number | undefined;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, name: Bytes) {
     this.#session = session;
     this.#client = session.client;
-    this.#place = new QueuePlace(session, name);
-    this.#value = new OwnValue(this.#client, this.key, session.leaseId);
+    this.#waiter = new QueueWaiter(session, name);
+    this.#updater = new KeyUpdater(this.#client, this.key, session.leaseId);
   }
 
   /** Continues as the leader with a session on the same lease as before, for instance after a restart. */
@@ -48,7 +48,7 @@ export class Election {
 
   /** The key that exists while this session campaigns or leads. */
   get key(): Uint8Array {
-    return this.#place.key;
+    return this.#waiter.key;
   }
 
   /** The revision at which the leader's key was created; undefined when this session does not lead. */
@@ -69,11 +69,11 @@ export class Election {
    */
   campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const bytes = toBytes(value);
-    return this.#place.attempt(options, async (scope) => {
+    return this.#waiter.attempt(options, async (scope) => {
       this.#createRevision = undefined;
-      const entry = await this.#place.enter(bytes, scope);
-      await this.#correct(entry, bytes, scope);
-      this.#header = await this.#place.waitForHead(entry, scope);
+      const entry = await this.#waiter.enter(bytes, scope);
+      await this.#updateIfChanged(entry, bytes, scope);
+      this.#header = await this.#waiter.waitForHead(entry, scope);
       this.#createRevision = entry.createRevision;
     });
   }
@@ -85,7 +85,7 @@ export class Election {
   async proclaim(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const createRevision = this.createRevision;
     if (createRevision === undefined) throw EtcdError.from(EtcdErrors.electionNotLeader);
-    await this.#say(toBytes(value), createRevision, this.#place.scope(options));
+    await this.#update(toBytes(value), createRevision, this.#waiter.scope(options));
   }
 
   /** Gives up leadership to the next candidate. Does nothing when this session does not lead. */
@@ -93,14 +93,14 @@ export class Election {
     const createRevision = this.createRevision;
     this.#createRevision = undefined;
     if (createRevision !== undefined) {
-      const scope = this.#place.scope(options);
-      this.#header = (await this.#place.leave(createRevision, scope)).header;
+      const scope = this.#waiter.scope(options);
+      this.#header = (await this.#waiter.leave(createRevision, scope)).header;
     }
   }
 
   /** The leader's key with its value; undefined when nobody campaigns. */
   leader(options?: CallOptions): Promise<KeyValue | undefined> {
-    return readLeader(this.#client, this.#place.prefix, options);
+    return readLeader(this.#client, this.#waiter.prefix, options);
   }
 
   /**
@@ -110,22 +110,22 @@ export class Election {
    * reads and watches.
    */
   observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, void, void> {
-    return observeLeader(this.#client, this.#place.prefix, options.signal);
+    return observeLeader(this.#client, this.#waiter.prefix, options.signal);
   }
 
   /** Updates the value when the key existed already with another one. */
-  async #correct(
+  async #updateIfChanged(
     { before, createRevision }: QueueEntry,
     value: Uint8Array,
     scope: CallScope,
   ): Promise<void> {
     if (before !== undefined && Buffer.compare(before.value, value) !== 0) {
-      await this.#say(value, createRevision, scope);
+      await this.#update(value, createRevision, scope);
     }
   }
 
-  async #say(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
-    const response = await this.#value.change(value, createRevision, scope);
+  async #update(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
+    const response = await this.#updater.change(value, createRevision, scope);
     if (response === undefined) {
       this.#createRevision = undefined;
       throw EtcdError.from(EtcdErrors.electionNotLeader);

@@ -1,12 +1,12 @@
 import { type Bytes, type KeyValue, queuePrefix } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallOptions } from "../../transport/options.ts";
-import { Standing } from "../ownership.ts";
+import { Ownership } from "../ownership.ts";
 import type { WaitOptions } from "../wait.ts";
 import { readLeader } from "./election.ts";
-import { type LeadOptions, withLead } from "./with-leadership.ts";
+import { type LeadershipOptions, withLeadership } from "./with-leadership.ts";
 
-export type LatchOptions = Omit<LeadOptions, keyof WaitOptions | "again">;
+export type LatchOptions = Omit<LeadershipOptions, keyof WaitOptions | "requeue" | "again">;
 
 /**
  * Takes part in the election `name` from its creation until `close`, and tells whether it leads. After a loss it
@@ -23,24 +23,24 @@ export class LeaderLatch {
   readonly done: Promise<Error | undefined>;
   readonly #client: KeyspaceClient;
   readonly #name: Bytes;
-  readonly #standing: Standing;
+  readonly #ownership: Ownership;
 
   constructor(client: KeyspaceClient, name: Bytes, options: LatchOptions = {}) {
     this.#client = client;
     this.#name = name;
-    this.#standing = new Standing((work, limits) =>
-      withLead(client, name, work, { ...options, ...limits }),
+    this.#ownership = new Ownership((work, limits) =>
+      withLeadership(client, name, work, { ...options, ...limits }),
     );
-    this.done = this.#standing.done;
+    this.done = this.#ownership.done;
   }
 
   get isLeader(): boolean {
-    return this.#standing.held !== undefined;
+    return this.#ownership.held !== undefined;
   }
 
   /** Calls `listener` whenever it begins or ceases to lead. Returns a function that removes the listener. */
   onChange(listener: (isLeader: boolean) => void): () => void {
-    return this.#standing.onChange(listener);
+    return this.#ownership.onChange(listener);
   }
 
   /**
@@ -48,7 +48,7 @@ export class LeaderLatch {
    * `contextCanceled` when the limits or `close` end the wait, and the error of `done`. It still takes part then.
    */
   lead(options: WaitOptions = {}): Promise<AbortSignal> {
-    return this.#standing.wait(options);
+    return this.#ownership.wait(options);
   }
 
   /** The key of whoever leads, with its value; undefined when nobody takes part. */
@@ -58,6 +58,6 @@ export class LeaderLatch {
 
   /** Leaves the election. If it leads, the next one does when this resolves. */
   close(): Promise<void> {
-    return this.#standing.close();
+    return this.#ownership.close();
   }
 }

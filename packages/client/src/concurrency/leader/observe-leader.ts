@@ -2,9 +2,9 @@ import { Event_EventType, type KeyValue, prefixRange, queueHead } from "@kvorum/
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { Watcher, WatchOptions } from "../../rpc/watcher.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { throwUnlessPassing } from "../retry.ts";
+import { throwUnlessTransient } from "../retry.ts";
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /** See Election.observe. */
 export async function* observeLeader(
@@ -16,7 +16,7 @@ export async function* observeLeader(
   let last: KeyValue | undefined;
   while (!scope.isAborted) {
     try {
-      for await (const leader of reignOf(client, prefix, signal)) {
+      for await (const leader of observeTerm(client, prefix, signal)) {
         if (!isSameVersion(leader, last)) {
           last = leader;
           yield leader;
@@ -24,8 +24,8 @@ export async function* observeLeader(
       }
     } catch (thrown) {
       if (scope.isAborted) return;
-      throwUnlessPassing(thrown);
-      await scope.sleep(PAUSE_MS);
+      throwUnlessTransient(thrown);
+      await scope.sleep(RETRY_DELAY_MS);
     }
   }
 }
@@ -42,7 +42,7 @@ function isSameVersion(one: KeyValue, other: KeyValue | undefined): boolean {
  * Reads the leader's key and yields its versions until it is deleted. Without a leader, yields the key of
  * the first candidate.
  */
-async function* reignOf(
+async function* observeTerm(
   client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,

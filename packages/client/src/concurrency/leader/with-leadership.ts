@@ -1,23 +1,28 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { type HeldWork, holdAgain } from "../ownership.ts";
+import { type HeldWork, reacquireLoop } from "../ownership.ts";
 import type { Session } from "../session.ts";
 import { waitForDeletes } from "../wait.ts";
-import { type OwnSessionOptions, withSession } from "../with-session.ts";
+import { type ScopedSessionOptions, withSession } from "../with-session.ts";
 import { Election } from "./election.ts";
 
-const PAUSE_MS = 500;
+const RETRY_DELAY_MS = 500;
 
-export interface LeadOptions extends OwnSessionOptions {
+export interface LeadershipOptions extends ScopedSessionOptions {
   /** The value that observers of the election read, such as the leader's address. Default: "". */
   readonly value?: Bytes | undefined;
   /**
    * Competes again after the lead is lost, and runs the work again, until it ends while it leads. The limits apply to
    * each wait. Default: false.
    */
+  readonly requeue?: boolean | undefined;
+  /** @deprecated Use `requeue`. */
   readonly again?: boolean | undefined;
 }
+
+/** @deprecated Use `LeadershipOptions`. */
+export type LeadOptions = LeadershipOptions;
 
 /** The work of a leader. It must stop when `lead` aborts. With `election` it can change its value. */
 export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
@@ -26,19 +31,19 @@ export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
  * Campaigns in the election `name` within the limits of the options, runs `work` as the leader, and resigns, even if
  * `work` fails. The signal of `work` aborts when the lead is lost, also because somebody has deleted the leader's key.
  */
-export function withLead<Result>(
+export function withLeadership<Result>(
   client: KeyspaceClient,
   name: Bytes,
   work: LeaderWork<Result>,
-  { value = "", again = false, ...options }: LeadOptions = {},
+  { value = "", again = false, requeue = again, ...options }: LeadershipOptions = {},
 ): Promise<Result> {
-  const leadOnce = (task: LeaderWork<Result>, limits: OwnSessionOptions): Promise<Result> =>
-    withSession(client, { ...options, ...limits }, async (session, left) => {
+  const leadOnce = (task: LeaderWork<Result>, limits: ScopedSessionOptions): Promise<Result> =>
+    withSession(client, { ...options, ...limits }, async (session, remaining) => {
       const election = new Election(session, name);
-      await election.campaign(value, left);
+      await election.campaign(value, remaining);
       return whileLeading(session, queuePrefix(name), election, task);
     });
-  return again ? holdAgain(leadOnce, work, options) : leadOnce(work, options);
+  return requeue ? reacquireLoop(leadOnce, work, options) : leadOnce(work, options);
 }
 
 async function whileLeading<Result>(
@@ -47,12 +52,12 @@ async function whileLeading<Result>(
   election: Election,
   work: LeaderWork<Result>,
 ): Promise<Result> {
-  const over = new AbortController();
-  const watching = watchLead(session, prefix, election.createRevision ?? 0, over);
+  const lost = new AbortController();
+  const watching = watchLeadership(session, prefix, election.createRevision ?? 0, lost);
   try {
-    return await work(AbortSignal.any([session.signal, over.signal]), election);
+    return await work(AbortSignal.any([session.signal, lost.signal]), election);
   } finally {
-    over.abort();
+    lost.abort();
     await watching;
   }
 }
@@ -61,19 +66,19 @@ async function whileLeading<Result>(
  * Aborts `over` when the leader's key is gone. The leader's key is the oldest, so that is when no key as old as it is
  * left. Never rejects: if the queue cannot be read, the session still tells whether its lease is alive.
  */
-async function watchLead(
+async function watchLeadership(
   session: Session,
   prefix: Uint8Array,
   createRevision: number,
-  over: AbortController,
+  lost: AbortController,
 ): Promise<void> {
-  const scope = new CallScope(undefined, session.signal, over.signal);
+  const scope = new CallScope(undefined, session.signal, lost.signal);
   while (!scope.isAborted) {
     try {
       await waitForDeletes(session.client, prefix, createRevision + 1, scope);
-      over.abort();
+      lost.abort();
     } catch {
-      await scope.sleep(PAUSE_MS);
+      await scope.sleep(RETRY_DELAY_MS);
     }
   }
 }

@@ -4,12 +4,12 @@ import {
   keyMissing,
   leaveQueue,
   putOp,
-  sayInQueue,
   toBytes,
+  updateInQueue,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { untilAnswered } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import { Session } from "../session.ts";
 import { waitForChange, type WaitOptions } from "../wait.ts";
 import { closeQuietly } from "../with-session.ts";
@@ -38,14 +38,14 @@ export class Barrier {
   async hold({ lease = 0n, timeoutMs, signal }: HoldOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
     // The key begins with a lease that ends here: a member that hung can't put it again after its release.
-    const attempt = await untilAnswered(scope, (options) =>
+    const attempt = await retryTransient(scope, (options) =>
       Session.create(this.#client, { ...options, ttlSeconds: ATTEMPT_TTL_SECONDS }),
     );
     try {
       const createRevision = await this.#put(attempt, scope);
       if (createRevision === undefined) return;
-      const change = sayInQueue(this.key, createRevision, { lease });
-      await untilAnswered(scope, (options) => this.#client.kv.txn(change, options));
+      const change = updateInQueue(this.key, createRevision, { lease });
+      await retryTransient(scope, (options) => this.#client.kv.txn(change, options));
     } finally {
       await closeQuietly(attempt);
     }
@@ -54,11 +54,11 @@ export class Barrier {
   /** Lets all waiting processes go on. Does nothing when nobody holds the barrier. */
   async release({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
-    const held = await untilAnswered(scope, (options) => this.#client.kv.get(this.key, options));
+    const held = await retryTransient(scope, (options) => this.#client.kv.get(this.key, options));
     if (held === undefined) return;
     // The revision keeps a repetition from releasing a barrier that somebody holds anew.
     const deletion = leaveQueue(this.key, held.createRevision);
-    await untilAnswered(scope, (options) => this.#client.kv.txn(deletion, options));
+    await retryTransient(scope, (options) => this.#client.kv.txn(deletion, options));
   }
 
   /** Resolves when the barrier is released, at once if nobody holds it. */
@@ -68,7 +68,7 @@ export class Barrier {
     let first: number | undefined;
     for (;;) {
       scope.throwIfDone();
-      const { kvs, header } = await untilAnswered(scope, (options) =>
+      const { kvs, header } = await retryTransient(scope, (options) =>
         this.#client.kv.range(read, options),
       );
       const held = kvs[0]?.createRevision;
@@ -86,7 +86,7 @@ export class Barrier {
       success: [putOp(this.key, "", { lease })],
       failure: [getOp(this.key)],
     };
-    const { succeeded, header, responses } = await untilAnswered(scope, (options) =>
+    const { succeeded, header, responses } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(put, options),
     );
     if (succeeded) return header?.revision;

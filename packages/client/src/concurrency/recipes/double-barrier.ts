@@ -17,20 +17,20 @@ import {
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { joinedKey } from "../keys.ts";
-import { QueuePlace } from "../queue-waiter.ts";
-import { untilAnswered } from "../retry.ts";
+import { joinKey } from "../keys.ts";
+import { QueueWaiter } from "../queue-waiter.ts";
+import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
 import { waitForChange, waitForDeletes, type WaitOptions } from "../wait.ts";
 
 /** The barrier at one revision, as a process that enters finds it. */
-interface View {
+interface BarrierState {
   /** The keys of those who have entered and not left, the oldest first. */
-  readonly inside: readonly KeyValue[];
+  readonly entered: readonly KeyValue[];
   /** When the barrier was last complete; 0: never, or all have left since. */
   readonly completeAt: number;
   /** When the last one of those came who were complete then. Whoever came later was too late. */
-  readonly lastCame: number;
+  readonly lastArrival: number;
   readonly revision: number;
 }
 
@@ -45,7 +45,7 @@ interface View {
  */
 export class DoubleBarrier {
   readonly #client: KeyspaceClient;
-  readonly #place: QueuePlace;
+  readonly #waiter: QueueWaiter;
   readonly #ready: Uint8Array;
   readonly #name: Bytes;
   readonly #count: number;
@@ -54,11 +54,11 @@ export class DoubleBarrier {
 
   constructor(session: Session, name: Bytes, count: number) {
     if (!Number.isSafeInteger(count) || count < 1) {
-      throw new RangeError(`a double barrier needs a count of at least 1, not ${count}`);
+      throw new RangeError(`double barrier count must be a positive integer, got ${count}`);
     }
     this.#client = session.client;
-    this.#place = new QueuePlace(session, joinedKey(queuePrefix(name), "waiters"));
-    this.#ready = joinedKey(queuePrefix(name), "ready");
+    this.#waiter = new QueueWaiter(session, joinKey(queuePrefix(name), "waiters"));
+    this.#ready = joinKey(queuePrefix(name), "ready");
     this.#name = name;
     this.#count = count;
   }
@@ -68,9 +68,9 @@ export class DoubleBarrier {
    * `Mutex.lock`. After an error the session is not inside.
    */
   enter(options: WaitOptions = {}): Promise<void> {
-    return this.#place.attempt(options, async (scope) => {
-      const { createRevision } = await this.#place.enter(new Uint8Array(), scope);
-      const completeAt = await this.#untilComplete(createRevision, scope);
+    return this.#waiter.attempt(options, async (scope) => {
+      const { createRevision } = await this.#waiter.enter(new Uint8Array(), scope);
+      const completeAt = await this.#waitUntilComplete(createRevision, scope);
       this.#entry = { createRevision, completeAt };
     });
   }
@@ -83,24 +83,24 @@ export class DoubleBarrier {
     if (this.#entry === undefined) return;
     const { createRevision, completeAt } = this.#entry;
     this.#entry = undefined;
-    await this.#place.attempt(options, async (scope) => {
-      await untilAnswered(scope, () => this.#place.leave(createRevision, scope));
+    await this.#waiter.attempt(options, async (scope) => {
+      await retryTransient(scope, () => this.#waiter.leave(createRevision, scope));
       // Whoever enters again meanwhile has a younger key, and is not waited for.
-      await waitForDeletes(this.#client, this.#place.prefix, completeAt, scope);
-      await untilAnswered(scope, (call) => this.#client.kv.txn(this.#cleanUp(completeAt), call));
+      await waitForDeletes(this.#client, this.#waiter.prefix, completeAt, scope);
+      await retryTransient(scope, (call) => this.#client.kv.txn(this.#cleanUp(completeAt), call));
     });
   }
 
   /** Resolves to the revision at which the barrier was complete. */
-  async #untilComplete(createRevision: number, scope: CallScope): Promise<number> {
+  async #waitUntilComplete(createRevision: number, scope: CallScope): Promise<number> {
     for (;;) {
       scope.throwIfDone();
-      const { inside, completeAt, lastCame, revision } = await this.#look(scope);
-      const before = inside.findIndex((kv) => kv.createRevision === createRevision);
+      const { entered, completeAt, lastArrival, revision } = await this.#readState(scope);
+      const before = entered.findIndex((kv) => kv.createRevision === createRevision);
       if (before < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
-      if (createRevision <= lastCame) return completeAt;
+      if (createRevision <= lastArrival) return completeAt;
       // The others are complete without this session, and have not all left.
-      if ((inside[0]?.createRevision ?? 0) <= lastCame) throw this.#tooMany();
+      if ((entered[0]?.createRevision ?? 0) <= lastArrival) throw this.#tooMany();
       if (before === this.#count - 1) {
         // The next look finds it complete.
         await this.#complete(createRevision, completeAt, scope);
@@ -113,27 +113,28 @@ export class DoubleBarrier {
     }
   }
 
-  async #look(scope: CallScope): Promise<View> {
+  async #readState(scope: CallScope): Promise<BarrierState> {
     const oldestFirst = {
       sortTarget: RangeRequest_SortTarget.CREATE,
       sortOrder: RangeRequest_SortOrder.ASCEND,
     };
-    const waiters = getOp(prefixRange(this.#place.prefix), { keysOnly: true, ...oldestFirst });
+    const waiters = getOp(prefixRange(this.#waiter.prefix), { keysOnly: true, ...oldestFirst });
     const request = { success: [waiters, getOp(this.#ready)] };
-    const { responses, header } = await untilAnswered(scope, (options) =>
+    const { responses, header } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
-    const [inside = [], [ready] = []] = responses.map(
+    const [entered = [], [ready] = []] = responses.map(
       ({ responseRange }) => responseRange?.kvs ?? [],
     );
     const completeAt = ready?.modRevision ?? 0;
-    const lastCame = Number(toText(ready?.value)) || this.#guessLast(inside, completeAt);
-    return { inside, completeAt, lastCame, revision: header?.revision ?? 0 };
+    const lastArrival =
+      Number(toText(ready?.value)) || this.#estimateLastArrival(entered, completeAt);
+    return { entered, completeAt, lastArrival, revision: header?.revision ?? 0 };
   }
 
   /** Go's processes do not say who was the last one. Once somebody has left, this takes a later one for it. */
-  #guessLast(inside: readonly KeyValue[], completeAt: number): number {
-    const early = inside.filter(({ createRevision }) => createRevision < completeAt);
+  #estimateLastArrival(entered: readonly KeyValue[], completeAt: number): number {
+    const early = entered.filter(({ createRevision }) => createRevision < completeAt);
     return early.slice(0, this.#count).at(-1)?.createRevision ?? 0;
   }
 
@@ -144,12 +145,12 @@ export class DoubleBarrier {
   async #complete(createRevision: number, completeAt: number, scope: CallScope): Promise<void> {
     const request = {
       compare: [
-        this.#place.isHeld(createRevision),
+        this.#waiter.isHeld(createRevision),
         compare(this.#ready, "modRevision", "=", completeAt),
       ],
       success: [putOp(this.#ready, String(createRevision))],
     };
-    await untilAnswered(scope, (call) => this.#client.kv.txn(request, call));
+    await retryTransient(scope, (call) => this.#client.kv.txn(request, call));
   }
 
   /** Deletes what told that all had entered, unless it tells so of the next ones. */

@@ -10,10 +10,10 @@ import {
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import { joinedKey } from "../keys.ts";
-import { untilAnswered } from "../retry.ts";
+import { joinKey } from "../keys.ts";
+import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
-import { Receipt } from "./idempotency-key.ts";
+import { IdempotencyKey } from "./idempotency-key.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 /** A key for a new item, with what must hold, and change, when it is put. */
@@ -22,13 +22,13 @@ interface Slot extends Pick<TxnRequest, "compare" | "success"> {
 }
 
 /** Adds an item exactly once. Resolves to its key. */
-export async function addToQueue(
+export async function enqueue(
   session: Session,
   keys: QueueKeys,
   { value, priority }: { readonly value: Bytes; readonly priority: number | undefined },
   scope: CallScope,
 ): Promise<Uint8Array> {
-  const receipt = new Receipt(session, keys.newReceipt());
+  const idempotencyKey = new IdempotencyKey(session, keys.newIdempotencyKey());
   for (;;) {
     scope.throwIfDone();
     const slot: Slot =
@@ -40,8 +40,8 @@ export async function addToQueue(
       success: [putOp(slot.key, value), ...slot.success],
     };
     // Otherwise somebody else has taken the key or the number.
-    if (await receipt.applyOnce(request, scope)) {
-      receipt.discard();
+    if (await idempotencyKey.applyOnce(request, scope)) {
+      idempotencyKey.discard();
       return slot.key;
     }
   }
@@ -56,12 +56,12 @@ async function nextNumber(
 ): Promise<Slot> {
   const prefix = keys.ofPriority(priority);
   const last = {
-    ...keyRange(joinedKey(prefix, "0"), joinedKey(prefix, ":")), // ":" follows "9".
+    ...keyRange(joinKey(prefix, "0"), joinKey(prefix, ":")), // ":" follows "9".
     sortOrder: RangeRequest_SortOrder.DESCEND,
     limit: 1,
     keysOnly: true,
   };
-  const { kvs, header } = await untilAnswered(scope, (options) => client.kv.range(last, options));
+  const { kvs, header } = await retryTransient(scope, (options) => client.kv.range(last, options));
   const number = /^\d+/.exec(toText(kvs[0]?.key.subarray(prefix.length)))?.[0];
   const counter = keys.counter(priority);
   return {

@@ -16,15 +16,15 @@ import {
   type TxnRequest,
 } from "@kvorum/proto";
 import { CallScope } from "../../transport/call-scope.ts";
-import { untilAnswered } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
 
-export class Receipt {
+export class IdempotencyKey {
   readonly #session: Session;
   readonly #key: Uint8Array;
   /** Tells this receipt from others under the same key. */
   readonly #id: string = randomUUID();
-  #isRepeated = false;
+  #wasRetried = false;
 
   constructor(session: Session, key: Uint8Array) {
     this.#session = session;
@@ -45,8 +45,8 @@ export class Receipt {
       failure: [getOp(this.#key)],
     };
     let attempts = 0;
-    const { succeeded, responses } = await untilAnswered(scope, (options) => {
-      this.#isRepeated ||= ++attempts > 1;
+    const { succeeded, responses } = await retryTransient(scope, (options) => {
+      this.#wasRetried ||= ++attempts > 1;
       return this.#session.client.kv.txn(request, { ...options, retry: "nonRepeatable" });
     });
     return succeeded || toText(responses[0]?.responseRange?.kvs[0]?.value) === this.#id;
@@ -57,11 +57,11 @@ export class Receipt {
    * hung may still process the first attempt.
    */
   discard(): void {
-    if (!this.#isRepeated) this.withdraw();
+    if (!this.#wasRetried) this.release();
   }
 
   /** Deletes the receipt in the background in any case, because others wait for that. */
-  withdraw(): void {
+  release(): void {
     void this.#delete();
   }
 
@@ -72,7 +72,7 @@ export class Receipt {
     };
     const scope = new CallScope(undefined, this.#session.signal);
     try {
-      await untilAnswered(scope, (options) => this.#session.client.kv.txn(request, options));
+      await retryTransient(scope, (options) => this.#session.client.kv.txn(request, options));
     } catch {
       // The key goes with the lease.
     }

@@ -8,7 +8,7 @@ import {
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
 import { keyToString } from "../keys.ts";
-import { untilAnswered } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 export interface Head {
@@ -21,7 +21,7 @@ interface Contents extends Pick<Head, "revision"> {
   /** The first ones. */
   readonly items: readonly KeyValue[];
   /** False when the items lack their values. */
-  readonly isWhole: boolean;
+  readonly hasValues: boolean;
   /** The keys of those who work on items, as text. */
   readonly held: ReadonlySet<string>;
 }
@@ -45,21 +45,21 @@ export class QueueHead {
 
   async find(scope: CallScope): Promise<Head> {
     for (let limit = 1; ; ) {
-      const { items, held, revision, isWhole } = await this.#read(limit, scope);
+      const { items, held, revision, hasValues } = await this.#read(limit, scope);
       const item = items.find(({ key }) => !held.has(keyToString(this.#keys.holderOf(key))));
       if (item === undefined) {
         if (items.length < limit) return { item, revision };
         limit = held.size + 1;
         continue;
       }
-      const whole = isWhole ? item : await this.#get(item.key, scope);
-      if (whole !== undefined) return { item: whole, revision };
+      const withValue = hasValues ? item : await this.#get(item.key, scope);
+      if (withValue !== undefined) return { item: withValue, revision };
     }
   }
 
   /** Undefined when somebody has taken the item. */
   #get(key: Uint8Array, scope: CallScope): Promise<KeyValue | undefined> {
-    return untilAnswered(scope, (options) => this.#client.kv.get(key, options));
+    return retryTransient(scope, (options) => this.#client.kv.get(key, options));
   }
 
   /** Reads again when the first item shows that the queue is of the other kind. */
@@ -75,21 +75,21 @@ export class QueueHead {
 
   async #readInOrder(limit: number, scope: CallScope): Promise<Contents> {
     const order = { sortTarget: this.#order, sortOrder: RangeRequest_SortOrder.ASCEND };
-    const isWhole = this.#order === KEY || this.#count <= ITEMS_WITH_VALUES_MAX;
+    const hasValues = this.#order === KEY || this.#count <= ITEMS_WITH_VALUES_MAX;
     const request = {
       success: [
-        getOp(prefixRange(this.#keys.items), { limit, keysOnly: !isWhole, ...order }),
+        getOp(prefixRange(this.#keys.items), { limit, keysOnly: !hasValues, ...order }),
         getOp(prefixRange(this.#keys.held), { keysOnly: true }),
       ],
     };
-    const { responses, header } = await untilAnswered(scope, (options) =>
+    const { responses, header } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
     const [items, held] = responses.map(({ responseRange }) => responseRange);
     this.#count = items?.count ?? 0;
     return {
       items: items?.kvs ?? [],
-      isWhole,
+      hasValues,
       held: new Set(held?.kvs.map(({ key }) => keyToString(key))),
       revision: header?.revision ?? 0,
     };

@@ -9,7 +9,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import { joinedKey, keyToString } from "../keys.ts";
+import { joinKey, keyToString } from "../keys.ts";
 
 export const PRIORITY_MAX = 65_535;
 const PRIORITY_DIGITS = 5;
@@ -22,41 +22,41 @@ export class QueueKeys {
   readonly items: Uint8Array;
   /** The prefix of the keys of those who work on items. */
   readonly held: Uint8Array;
-  readonly #aside: Uint8Array;
+  readonly #metadata: Uint8Array;
 
   constructor(name: Bytes) {
     this.items = queuePrefix(name);
-    this.#aside = joinedKey("__", this.items);
-    this.held = joinedKey(this.#aside, "held/");
+    this.#metadata = joinKey("__", this.items);
+    this.held = joinKey(this.#metadata, "held/");
   }
 
   /** A new key for an item without a priority. */
   newItem(): Uint8Array {
     const fraction = String(randomInt(NANOSECONDS_PER_MS)).padStart(6, "0");
-    return joinedKey(this.items, `${Date.now()}${fraction}`);
+    return joinKey(this.items, `${Date.now()}${fraction}`);
   }
 
   /** The prefix of all items of a priority. */
   ofPriority(priority: number): Uint8Array {
-    return joinedKey(this.items, `${digits(priority, PRIORITY_DIGITS)}/`);
+    return joinKey(this.items, `${digits(priority, PRIORITY_DIGITS)}/`);
   }
 
   numbered(priority: number, number: bigint): Uint8Array {
-    return joinedKey(this.ofPriority(priority), digits(number, NUMBER_DIGITS));
+    return joinKey(this.ofPriority(priority), digits(number, NUMBER_DIGITS));
   }
 
   /** The key that changes with each new item of a priority, so that no two get the same number. */
   counter(priority: number): Uint8Array {
-    return joinedKey(this.#aside, digits(priority, PRIORITY_DIGITS));
+    return joinKey(this.#metadata, digits(priority, PRIORITY_DIGITS));
   }
 
   /** The key that exists while somebody works on the item. */
   holderOf(item: Uint8Array): Uint8Array {
-    return joinedKey(this.held, item.subarray(this.items.length));
+    return joinKey(this.held, item.subarray(this.items.length));
   }
 
-  newReceipt(): Uint8Array {
-    return joinedKey(this.#aside, `done/${randomUUID()}`);
+  newIdempotencyKey(): Uint8Array {
+    return joinKey(this.#metadata, `done/${randomUUID()}`);
   }
 
   hasPriority(item: Uint8Array): boolean {

@@ -12,12 +12,12 @@ import {
 } from "@kvorum/proto";
 import type { WatchOptions } from "../../rpc/watcher.ts";
 import { CallScope } from "../../transport/call-scope.ts";
-import { Turns } from "../local-mutex.ts";
-import { untilAnswered } from "../retry.ts";
+import { LocalMutex } from "../local-mutex.ts";
+import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
 import { waitForChange, type WaitOptions } from "../wait.ts";
-import { addToQueue } from "./enqueue.ts";
-import { Receipt } from "./idempotency-key.ts";
+import { enqueue } from "./enqueue.ts";
+import { IdempotencyKey } from "./idempotency-key.ts";
 import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
 
@@ -43,7 +43,7 @@ export class Queue {
   readonly #session: Session;
   readonly #keys: QueueKeys;
   readonly #head: QueueHead;
-  readonly #turns = new Turns();
+  readonly #mutex = new LocalMutex();
 
   constructor(session: Session, name: Bytes) {
     this.#session = session;
@@ -60,7 +60,7 @@ export class Queue {
     checkPriority(priority);
     const timeoutMs = limits.timeoutMs ?? this.#session.client.commandTimeoutMs;
     return inSession(this.#session, { ...limits, timeoutMs }, (scope) =>
-      addToQueue(this.#session, this.#keys, { value, priority }, scope),
+      enqueue(this.#session, this.#keys, { value, priority }, scope),
     );
   }
 
@@ -96,18 +96,18 @@ export class Queue {
   /** One caller at a time looks for an item, because all would find the same one. */
   #next<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
     return inSession(this.#session, options, (scope) =>
-      this.#turns.run(scope, async () => {
+      this.#mutex.run(scope, async () => {
         for (;;) {
           const { claimed, revision } = await this.#claim(claim, scope);
           if (claimed !== undefined) return claimed;
-          await waitForChange(this.#session.client, this.#newsAfter(revision), scope);
+          await waitForChange(this.#session.client, this.#watchesAfter(revision), scope);
         }
       }),
     );
   }
 
   /** New items, and the ends of other takers' work, after which an item may be free again. */
-  #newsAfter(revision: number): WatchOptions[] {
+  #watchesAfter(revision: number): WatchOptions[] {
     const startRevision = revision + 1;
     const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
     return [
@@ -138,38 +138,41 @@ export class Queue {
 
   /** Not within the caller's limits, because nobody would have an item that was removed after they ended. */
   async #remove(item: KeyValue): Promise<KeyValue | undefined> {
-    const receipt = new Receipt(this.#session, this.#keys.newReceipt());
+    const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
       compare: [isUnchanged(item), keyMissing(this.#keys.holderOf(item.key))],
       success: [deleteOp(item.key)],
     };
-    const isOurs = await receipt.applyOnce(removal, new CallScope(undefined, this.#session.signal));
-    if (isOurs) receipt.discard();
-    return isOurs ? item : undefined;
+    const isClaimed = await idempotencyKey.applyOnce(
+      removal,
+      new CallScope(undefined, this.#session.signal),
+    );
+    if (isClaimed) idempotencyKey.discard();
+    return isClaimed ? item : undefined;
   }
 
-  #hold(item: KeyValue): Promise<HeldItem | undefined> {
-    return HeldItem.hold(this.#session, this.#keys, item);
+  #hold(item: KeyValue): Promise<ClaimedItem | undefined> {
+    return ClaimedItem.hold(this.#session, this.#keys, item);
   }
 }
 
 function checkPriority(priority: number | undefined): void {
   if (priority === undefined) return;
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
-    throw new RangeError(`a priority is a whole number from 0 to ${PRIORITY_MAX}, not ${priority}`);
+    throw new RangeError(`priority must be an integer from 0 to ${PRIORITY_MAX}, got ${priority}`);
   }
 }
 
 /** An item that stays in its queue while its holder works on it. If the holder dies, the next taker gets it. */
-class HeldItem {
+class ClaimedItem {
   readonly #session: Session;
   readonly #item: KeyValue;
-  readonly #receipt: Receipt;
+  readonly #idempotencyKey: IdempotencyKey;
 
-  private constructor(session: Session, item: KeyValue, receipt: Receipt) {
+  private constructor(session: Session, item: KeyValue, idempotencyKey: IdempotencyKey) {
     this.#session = session;
     this.#item = item;
-    this.#receipt = receipt;
+    this.#idempotencyKey = idempotencyKey;
   }
 
   /** Resolves to undefined when somebody else was faster. */
@@ -177,11 +180,11 @@ class HeldItem {
     session: Session,
     keys: QueueKeys,
     item: KeyValue,
-  ): Promise<HeldItem | undefined> {
-    const receipt = new Receipt(session, keys.holderOf(item.key));
+  ): Promise<ClaimedItem | undefined> {
+    const idempotencyKey = new IdempotencyKey(session, keys.holderOf(item.key));
     const scope = new CallScope(undefined, session.signal);
-    const isOurs = await receipt.applyOnce({ compare: [isUnchanged(item)] }, scope);
-    return isOurs ? new HeldItem(session, item, receipt) : undefined;
+    const isClaimed = await idempotencyKey.applyOnce({ compare: [isUnchanged(item)] }, scope);
+    return isClaimed ? new ClaimedItem(session, item, idempotencyKey) : undefined;
   }
 
   /** Runs `work` and then removes the item. If `work` fails, others may have the item. */
@@ -190,10 +193,10 @@ class HeldItem {
     try {
       await work(this.#item, this.#session.signal);
       await inSession(this.#session, {}, (scope) =>
-        untilAnswered(scope, (options) => this.#session.client.kv.txn(removal, options)),
+        retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
       );
     } finally {
-      this.#receipt.withdraw();
+      this.#idempotencyKey.release();
     }
   }
 }

@@ -1,7 +1,7 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
-import { joinedKey } from "../keys.ts";
+import { joinKey } from "../keys.ts";
 import { QueueLock } from "../queue-lock.ts";
-import { QueuePlace } from "../queue-waiter.ts";
+import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**
@@ -18,10 +18,10 @@ export class RwLock {
 
   constructor(session: Session, name: Bytes) {
     const all = queuePrefix(name);
-    const readers = joinedKey(all, "read");
-    const writers = joinedKey(all, "write");
-    const reader = new QueuePlace(session, readers, { rivals: queuePrefix(writers) });
-    const writer = new QueuePlace(session, writers, { rivals: all });
+    const readers = joinKey(all, "read");
+    const writers = joinKey(all, "write");
+    const reader = new QueueWaiter(session, readers, { competitors: queuePrefix(writers) });
+    const writer = new QueueWaiter(session, writers, { competitors: all });
     this.read = new QueueLock(session, reader);
     this.write = new QueueLock(session, writer);
   }

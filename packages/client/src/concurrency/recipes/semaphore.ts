@@ -1,6 +1,6 @@
 import type { Bytes } from "@kvorum/proto";
 import { QueueLock } from "../queue-lock.ts";
-import { QueuePlace } from "../queue-waiter.ts";
+import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**
@@ -17,8 +17,8 @@ export class Semaphore extends QueueLock {
   /** Throws a RangeError unless the limit is a whole number from 1 on. */
   constructor(session: Session, name: Bytes, limit: number) {
     if (!Number.isSafeInteger(limit) || limit < 1) {
-      throw new RangeError(`the limit of a semaphore is a whole number from 1 on, not ${limit}`);
+      throw new RangeError(`semaphore limit must be a positive integer, got ${limit}`);
     }
-    super(session, new QueuePlace(session, name, { limit }));
+    super(session, new QueueWaiter(session, name, { limit }));
   }
 }

@@ -9,7 +9,7 @@ import {
   leaveQueue,
   ProclaimResponse,
   ResignResponse,
-  sayInQueue,
+  updateInQueue,
 } from "@kvorum/proto";
 import type { KvPort, MemberPort } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
@@ -80,7 +80,7 @@ async function proclaim(
   value: Uint8Array,
 ): Promise<ProclaimResponse> {
   const { key, rev, lease } = checked(leader);
-  const request = sayInQueue(key, rev, { value, lease, ignoreLease: lease === 0n });
+  const request = updateInQueue(key, rev, { value, lease, ignoreLease: lease === 0n });
   const { succeeded, header } = await member.txn(request);
   if (!succeeded) throw EtcdError.from(EtcdErrors.electionNotLeader);
   return ProclaimResponse.create({ header });

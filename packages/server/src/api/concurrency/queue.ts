@@ -20,7 +20,7 @@ import {
   RangeRequest,
   RequestOp,
   type ResponseHeader,
-  sayInQueue,
+  updateInQueue,
   toQueueEntry,
   TxnRequest,
   WatchCreateRequest_FilterType,
@@ -119,7 +119,7 @@ export class Queue {
   /** Corrects the value of a key that was already there with another one. */
   async #correct({ key, lease }: Place, entry: QueueEntry, value: Uint8Array): Promise<void> {
     if (entry.before === undefined || Buffer.compare(entry.before.value, value) === 0) return;
-    const request = sayInQueue(key, entry.createRevision, { value, lease });
+    const request = updateInQueue(key, entry.createRevision, { value, lease });
     const { succeeded } = await this.#member.txn(request);
     if (!succeeded) throw EtcdError.from(this.#lost);
   }

@@ -64,7 +64,7 @@ export async function askCluster(
 function isPassing(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const failures = error.cause instanceof UnreachableError ? error.cause.failures : undefined;
-  if (failures?.every(({ mayPass }) => !mayPass) === true) return false;
+  if (failures?.every(({ isTransient }) => !isTransient) === true) return false;
   if (error.code === GrpcCode.Unavailable || error.code === GrpcCode.DeadlineExceeded) return true;
   // The cluster may have added an explanation.
   return PASSING.some(({ code, message }) => {
