@@ -1,4 +1,4 @@
-/** The client against servers that fail in chosen ways. */
+/** Tests the client against servers with injected faults. */
 import assert from "node:assert/strict";
 import { type AddressInfo, createServer } from "node:net";
 import { describe, test, type TestContext } from "node:test";
@@ -58,17 +58,17 @@ function rangeOf(count: number): rpc.RangeResponse {
   return rpc.RangeResponse.create({ count });
 }
 
-test("a text in place of the list of endpoints is refused before anything is dialled", (t) => {
+test("a string instead of an array of endpoints is rejected before dialing", (t) => {
   const text = "127.0.0.1:2379" as unknown as string[];
-  const refused = { name: "TypeError", message: /^endpoints must be an array/ };
-  assert.throws(() => createClient({ endpoints: text }), refused);
+  const rejection = { name: "TypeError", message: /^endpoints must be an array/ };
+  assert.throws(() => createClient({ endpoints: text }), rejection);
   const client = connect(t, { endpoints: ["127.0.0.1:1"] });
-  assert.throws(() => client.setEndpoints(text), refused);
+  assert.throws(() => client.setEndpoints(text), rejection);
 });
 
 describe("unary calls", () => {
-  test("a read that one server cannot answer goes to another", async (t) => {
-    const bad = await start(t, refusing());
+  test("a read fails over to another server", async (t) => {
+    const bad = await start(t, unavailableServer());
     const good = await start(
       t,
       new ScriptedServer().unary(rpc.KV.range, () => rangeOf(1)),
@@ -79,7 +79,7 @@ describe("unary calls", () => {
     }
   });
 
-  test("the guard sees each request, and what it refuses is not sent", async (t) => {
+  test("the guard sees each request, and a rejected request is not sent", async (t) => {
     let puts = 0;
     const server = new ScriptedServer()
       .unary(rpc.KV.range, () => rangeOf(1))
@@ -101,7 +101,7 @@ describe("unary calls", () => {
     assert.deepEqual([seen, puts], [[rpc.KV.range, rpc.KV.put, rpc.KV.put].map(pathOf), 0]);
   });
 
-  test("the guard can check the endpoint, and the check uses none of the call's time", async (t) => {
+  test("the guard can check the endpoint, and the check does not count toward the timeout", async (t) => {
     let puts = 0;
     const server = new ScriptedServer().unary(rpc.KV.put, () => {
       puts++;
@@ -121,7 +121,7 @@ describe("unary calls", () => {
     assert.equal(puts, 1);
   });
 
-  test("a write that may have been processed is not repeated", async (t) => {
+  test("a write that may have been processed is not retried", async (t) => {
     let puts = 0;
     const count = (): never => {
       puts++;
@@ -138,7 +138,7 @@ describe("unary calls", () => {
     assert.equal(puts, 2);
   });
 
-  test("a write declared repeatable is repeated", async (t) => {
+  test("a write declared repeatable is retried", async (t) => {
     let puts = 0;
     const server = new ScriptedServer().unary(rpc.KV.put, () => {
       if (++puts === 1) throw toStatus(unavailable);
@@ -149,7 +149,7 @@ describe("unary calls", () => {
     assert.equal(puts, 2);
   });
 
-  test("an endpoint that does not answer in time is left out", async (t) => {
+  test("an endpoint that times out is avoided", async (t) => {
     let isMute = false;
     const mute = await start(
       t,
@@ -161,7 +161,7 @@ describe("unary calls", () => {
     );
     for (const balancing of ["roundRobin", "pinned"] as const) {
       const client = connect(t, { endpoints: [mute.endpoint, good.endpoint], balancing });
-      // Only a call that has left counts against its endpoint, so the connection must be there before.
+      // Only a call that was sent counts against its endpoint, so the connection must already be established.
       isMute = false;
       await client.kv.range({}, { endpoint: mute.endpoint });
       isMute = true;
@@ -174,12 +174,12 @@ describe("unary calls", () => {
   });
 
   test("endpoints can be replaced while calls continue", async (t) => {
-    let answer = (): void => undefined;
+    let reply = (): void => undefined;
     let arrive = (): void => undefined;
     const arrived = new Promise<void>((resolve) => (arrive = resolve));
     const first = new ScriptedServer().unary(rpc.KV.range, async () => {
       arrive();
-      await new Promise<void>((resolve) => (answer = resolve));
+      await new Promise<void>((resolve) => (reply = resolve));
       return rangeOf(1);
     });
     const second = new ScriptedServer().unary(rpc.KV.range, () => rangeOf(2));
@@ -191,11 +191,11 @@ describe("unary calls", () => {
     client.setEndpoints([second.endpoint]);
     assert.deepEqual(client.endpoints, [second.endpoint]);
     assert.equal((await client.kv.range({})).count, 2);
-    answer();
+    reply();
     assert.equal((await call).count, 1);
   });
 
-  test("synced endpoints are those of serving members, and known ones keep their text", async (t) => {
+  test("synced endpoints are those of serving members, and known ones keep their spelling", async (t) => {
     const server = new ScriptedServer().unary(rpc.Cluster.memberList, () => {
       const own = rpc.Member.create({ name: "a", clientURLs: [`http://${server.endpoint}`] });
       const other = rpc.Member.create({ name: "b", clientURLs: ["http://b:1", "http://b:2"] });
@@ -244,16 +244,16 @@ describe("unary calls", () => {
     await assert.rejects(call, withStatus(EtcdErrors.compacted));
   });
 
-  test("without a server the call ends at its timeout and gives the reason", async (t) => {
+  test("without a server the call times out and reports the reason", async (t) => {
     const client = connect(t, { endpoints: [await deadEndpoint()] });
     await assert.rejects(client.kv.put({}, { timeoutMs: 150 }), (error: EtcdError) => {
       assert.ok(error.is(EtcdErrors.contextDeadlineExceeded));
-      assert.match(String(error.cause), /connection refused/);
+      assert.match(String(error.cause), /connection rejection/);
       return true;
     });
   });
 
-  test("with failFast, a lasting failure ends the call at once", async (t) => {
+  test("with failFast, a permanent failure fails the call immediately", async (t) => {
     const server = createServer((socket) => {
       socket.on("error", () => undefined).resume();
       socket.end("HTTP/1.1 400 Bad Request\r\n\r\n");
@@ -272,12 +272,12 @@ describe("unary calls", () => {
     });
   });
 
-  test("without a server the call ends at the dial timeout", async (t) => {
+  test("without a server the call fails at the dial timeout", async (t) => {
     const client = connect(t, { endpoints: [await deadEndpoint()], dialTimeoutMs: 50 });
     await assert.rejects(client.kv.range({}), withStatus(EtcdErrors.contextDeadlineExceeded));
   });
 
-  test("a call without an answer ends at its timeout", async (t) => {
+  test("a call without a response times out", async (t) => {
     const { endpoint } = await start(
       t,
       new ScriptedServer().unary(rpc.KV.range, () => never),
@@ -286,21 +286,21 @@ describe("unary calls", () => {
     await assert.rejects(call, withStatus(EtcdErrors.contextDeadlineExceeded));
   });
 
-  test("an abort ends a call that waits for a server or for an answer", async (t) => {
+  test("an abort cancels a call that is waiting for a connection or a response", async (t) => {
     const arrived = new AbortController();
     const server = new ScriptedServer().unary(rpc.KV.range, () => {
       arrived.abort();
       return never;
     });
     const { endpoint } = await start(t, server);
-    const answer = connect(t, { endpoints: [endpoint] }).kv.range({}, { signal: arrived.signal });
-    await assert.rejects(answer, withStatus(EtcdErrors.contextCanceled));
+    const reply = connect(t, { endpoints: [endpoint] }).kv.range({}, { signal: arrived.signal });
+    await assert.rejects(reply, withStatus(EtcdErrors.contextCanceled));
     const early = AbortSignal.abort();
     const dead = connect(t, { endpoints: [await deadEndpoint()] }).kv.range({}, { signal: early });
     await assert.rejects(dead, withStatus(EtcdErrors.contextCanceled));
   });
 
-  test("closing the client ends its calls", async (t) => {
+  test("closing the client cancels its calls", async (t) => {
     let arrive = (): void => undefined;
     const arrived = new Promise<void>((resolve) => {
       arrive = resolve;
@@ -318,7 +318,7 @@ describe("unary calls", () => {
     await assert.rejects(client.kv.range({}), withStatus(EtcdErrors.contextCanceled));
   });
 
-  test("the metadata has the API version, and hasleader when wanted", async (t) => {
+  test("the metadata has the API version, and hasleader if requested", async (t) => {
     const seen: Record<string, unknown>[] = [];
     const server = new ScriptedServer().unary(rpc.KV.range, (_request, metadata) => {
       seen.push(metadata.getMap());
@@ -337,7 +337,7 @@ describe("unary calls", () => {
     );
   });
 
-  test("a stale token is replaced, and even a write is sent again", async (t) => {
+  test("a stale token is replaced, and even a write is retried", async (t) => {
     const server = new ScriptedServer().unary(rpc.KV.put, (_request, metadata) => {
       if (metadata.get("token")[0] !== "second") throw toStatus(EtcdErrors.invalidAuthToken);
       return rpc.PutResponse.create();
@@ -351,7 +351,7 @@ describe("unary calls", () => {
     assert.deepEqual(tokens, []);
   });
 
-  test("a sign-in without an answer fails the call", async (t) => {
+  test("an authentication timeout fails the call", async (t) => {
     const server = new ScriptedServer().unary(rpc.Auth.authenticate, () => never);
     const { endpoint } = await start(t, server);
     const authToken = (own: Client): Promise<string | undefined> =>
@@ -361,7 +361,7 @@ describe("unary calls", () => {
   });
 });
 
-function refusing(): ScriptedServer {
+function unavailableServer(): ScriptedServer {
   return new ScriptedServer().unary(rpc.KV.range, () => {
     throw toStatus(unavailable);
   });
@@ -375,7 +375,7 @@ function eventAt(modRevision: number): Event {
   return Event.create({ kv: KeyValue.create({ modRevision }) });
 }
 
-/** A server whose n-th watch stream gets the n-th script, once its create request has come. */
+/** A server that runs the n-th script on the n-th watch stream, after the create request arrives. */
 async function watchServer(
   t: TestContext,
   ...scripts: ((stream: WatchStream, create: rpc.WatchCreateRequest) => void)[]
@@ -431,7 +431,7 @@ describe("watch", () => {
     assert.deepEqual(starts, [0, 6, 8]);
   });
 
-  test("the error after a compaction has the first revision that is left", async (t) => {
+  test("the error after a compaction has the first available revision", async (t) => {
     const client = await watchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
       stream.write(WatchResponse.create({ canceled: true, compactRevision: 4 }));
@@ -446,7 +446,7 @@ describe("watch", () => {
     });
   });
 
-  test("a watch that the server refuses fails with its reason", async (t) => {
+  test("a watch that the server rejects fails with its reason", async (t) => {
     const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     const client = await watchServer(t, (stream) => {
       stream.write(
@@ -466,12 +466,12 @@ describe("watch", () => {
     await assert.rejects(watcher.next(), withStatus(EtcdErrors.noLeader));
   });
 
-  test("a progress request is answered without events", async (t) => {
-    let asked: rpc.WatchRequest | undefined;
+  test("a progress request gets a response without events", async (t) => {
+    let received: rpc.WatchRequest | undefined;
     const client = await watchServer(t, (stream) => {
       stream.write(WatchResponse.create({ created: true, header: header(5) }));
       stream.once("data", (request: rpc.WatchRequest) => {
-        asked = request;
+        received = request;
         stream.write(WatchResponse.create({ watchId: -1, header: header(9) }));
       });
     });
@@ -479,7 +479,7 @@ describe("watch", () => {
     watcher.requestProgress();
     await watcher.next();
     assert.equal((await watcher.next()).value?.header?.revision, 9);
-    assert.ok(asked?.progressRequest);
+    assert.ok(received?.progressRequest);
   });
 
   test("cancel ends the loop without an error, even when the client closes", async (t) => {
@@ -508,15 +508,15 @@ describe("watch", () => {
 
 type KeepAliveStream = ServerDuplexStream<rpc.LeaseKeepAliveRequest, rpc.LeaseKeepAliveResponse>;
 
-/** A server that answers keep-alive requests with times to live, one after the other. */
-async function leaseServer(t: TestContext, ...answers: (number | "break")[]): Promise<Client> {
+/** A server that responds to keep-alive requests with the given TTLs, in order. */
+async function leaseServer(t: TestContext, ...replies: (number | "break")[]): Promise<Client> {
   const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream: KeepAliveStream) => {
     stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
-      const answer = answers.shift();
-      if (answer === "break") {
+      const reply = replies.shift();
+      if (reply === "break") {
         stream.emit("error", toStatus(unavailable));
-      } else if (answer !== undefined) {
-        stream.write(rpc.LeaseKeepAliveResponse.create({ ID, TTL: answer }));
+      } else if (reply !== undefined) {
+        stream.write(rpc.LeaseKeepAliveResponse.create({ ID, TTL: reply }));
       }
     });
     stream.on("end", () => stream.end());
@@ -526,7 +526,7 @@ async function leaseServer(t: TestContext, ...answers: (number | "break")[]): Pr
 }
 
 describe("lease keep-alive", () => {
-  test("keepAliveOnce repeats after a broken stream, and throws for a missing lease", async (t) => {
+  test("keepAliveOnce retries after a broken stream, and throws for a missing lease", async (t) => {
     const client = await leaseServer(t, "break", 7, 0);
     assert.equal((await client.lease.keepAliveOnce(3n)).TTL, 7);
     await assert.rejects(client.lease.keepAliveOnce(3n), withStatus(EtcdErrors.leaseNotFound));
@@ -539,7 +539,7 @@ describe("lease keep-alive", () => {
     await assert.rejects(responses.next(), withStatus(EtcdErrors.leaseNotFound));
   });
 
-  test("a silent stream is replaced before the lease is lost", async (t) => {
+  test("an unresponsive stream is replaced before the lease is lost", async (t) => {
     let streams = 0;
     const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream) => {
       const isMute = ++streams === 1;
@@ -555,7 +555,7 @@ describe("lease keep-alive", () => {
     assert.equal(streams, 2);
   });
 
-  test("a lease that no server answers for is lost after its time to live", async (t) => {
+  test("a lease without keep-alive responses is lost after its TTL", async (t) => {
     const client = await leaseServer(t, 1);
     const responses = client.lease.keepAlive(3n);
     assert.equal((await responses.next()).value?.TTL, 1);

@@ -11,7 +11,7 @@ const SYNC_TIMEOUT_MS = 5000;
 
 /** Client configuration. Durations are in milliseconds and sizes in bytes. */
 export interface ClientOptions extends TransportOptions {
-  /** How often to ask the cluster for its endpoints, as `syncEndpoints` does. Default: never. */
+  /** The interval between automatic calls of `syncEndpoints`. Default: disabled. */
   readonly autoSyncIntervalMs?: number | undefined;
   /**
    * Provides the token that every call carries. Called before the first call, and again when a server
@@ -21,9 +21,9 @@ export interface ClientOptions extends TransportOptions {
 }
 
 /**
- * A client of one cluster. Creating it is cheap, because it loads grpc-js and connects only for the first
- * call. Every failure is an EtcdError with the code and text that the server gave, or with "context
- * deadline exceeded", "context canceled" or gRPC's own text.
+ * A client for one cluster. Creating it is cheap: it loads grpc-js and connects on the first call. Every
+ * failure is an EtcdError with the server's code and message, or with "context deadline exceeded", "context
+ * canceled" or a gRPC message.
  */
 export class Client extends Namespace {
   readonly cluster: ClusterClient;
@@ -45,19 +45,19 @@ export class Client extends Namespace {
     if (authToken !== undefined) invoker.useTokens(() => authToken(this));
   }
 
-  /** The endpoints that calls go to: those of the options, or the last ones synced or set. */
+  /** The current endpoints: the configured ones, or the result of the last sync or `setEndpoints`. */
   get endpoints(): readonly string[] {
     return this.#invoker.endpoints;
   }
 
-  /** Sends new calls to these endpoints, of which there must be at least one. Running calls continue. */
+  /** Sends new calls to these endpoints, of which there must be at least one. In-flight calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
     this.#invoker.setEndpoints(endpoints);
   }
 
   /**
-   * Replaces the endpoints by the client URLs of the cluster's members, without learners and members that
-   * have not started. Keeps the old endpoints when there are no such URLs.
+   * Replaces the endpoints with the client URLs of the cluster's members, excluding learners and members that
+   * have not started. Keeps the current endpoints if there are no such URLs.
    */
   async syncEndpoints(options?: CallOptions): Promise<void> {
     const { members } = await this.cluster.memberList(options);
@@ -66,7 +66,7 @@ export class Client extends Namespace {
     if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }
 
-  /** Any other unary call: auth, the server's locks and elections, health. */
+  /** Invokes any unary RPC, such as those of the auth, lock, election and health services. */
   call<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -75,7 +75,7 @@ export class Client extends Namespace {
     return this.#invoker.unary(method, request, options?.retry ?? "nonRepeatable", options);
   }
 
-  /** Any other call with a stream of responses. */
+  /** Invokes any server-streaming RPC. */
   stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -85,8 +85,8 @@ export class Client extends Namespace {
   }
 
   /**
-   * Ends all running calls with Canceled and closes the connections. Sessions are lost. Close them first if
-   * others should not wait until their leases expire.
+   * Fails all in-flight calls with Canceled and closes the connections. Sessions are lost; close them first so
+   * that other clients need not wait for their leases to expire.
    */
   close(): void {
     clearInterval(this.#syncTimer);

@@ -1,4 +1,4 @@
-/** The client of the etcd v3 API. Loads grpc-js when the first call is made, not before. */
+/** The etcd v3 client. grpc-js is loaded lazily, on the first RPC. */
 export {
   allKeys,
   type Bytes,

@@ -20,12 +20,12 @@ export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<
 export const Session: typeof GenericSession = GenericSession;
 
 /**
- * A view of the keys that begin with a prefix. Requests and responses name them without the prefix. The
- * stored keys are the same as with clientv3/namespace and npm's etcd3. The key that equals the prefix
- * cannot be named. Revisions, leases and compaction are those of the whole store.
+ * A view of the keys under a prefix. Keys in requests and responses omit the prefix. The stored keys are the
+ * same as with clientv3/namespace and npm's etcd3. The key that equals the prefix is not addressable.
+ * Revisions, leases and compaction are shared with the whole store.
  *
- * A client is itself a namespace, with an empty prefix. Namespaces hold no resources: they need no closing,
- * and end with their client.
+ * A client is itself a namespace, with an empty prefix. Namespaces hold no resources: they need not be closed,
+ * and are usable until their client is closed.
  */
 export class Namespace extends KeyspaceClient {
   readonly #invoker: Invoker;
@@ -35,7 +35,7 @@ export class Namespace extends KeyspaceClient {
     this.#invoker = invoker;
   }
 
-  /** A namespace within this one, with a further prefix. */
+  /** Returns a nested namespace. */
   namespace(prefix: Bytes): Namespace {
     const bytes = Buffer.concat([this.prefix, toBytes(prefix)]);
     return new Namespace(this.#invoker, bytes, this.lease);
@@ -46,7 +46,7 @@ export class Namespace extends KeyspaceClient {
     return Session.create<Namespace>(this, options);
   }
 
-  /** Runs `work` while it holds the lock `name`, with a session of its own; see withLock. */
+  /** Runs `work` while holding the lock `name` in a dedicated session. The signal aborts if the lock is lost. */
   withLock<Result>(
     name: Bytes,
     work: (signal: AbortSignal) => Promise<Result>,
@@ -55,7 +55,7 @@ export class Namespace extends KeyspaceClient {
     return withLock(this, (session) => new Mutex(session, name), work, options);
   }
 
-  /** Like `withLock`, but together with others that only read; see RwLock. */
+  /** Like `withLock`, for the shared side of an `RwLock`. */
   withReadLock<Result>(
     name: Bytes,
     work: (signal: AbortSignal) => Promise<Result>,
@@ -64,7 +64,7 @@ export class Namespace extends KeyspaceClient {
     return withLock(this, (session) => new RwLock(session, name).read, work, options);
   }
 
-  /** Like `withLock`, and neither do those run that use `withReadLock`; see RwLock. */
+  /** Like `withLock`, for the exclusive side of an `RwLock`. */
   withWriteLock<Result>(
     name: Bytes,
     work: (signal: AbortSignal) => Promise<Result>,
@@ -73,7 +73,7 @@ export class Namespace extends KeyspaceClient {
     return withLock(this, (session) => new RwLock(session, name).write, work, options);
   }
 
-  /** Runs `work` while it has one of `limit` permits, with a session of its own; see Semaphore. */
+  /** Runs `work` while holding one of the `limit` permits of a `Semaphore`, in a dedicated session. */
   withSemaphore<Result>(
     name: Bytes,
     limit: number,
@@ -83,7 +83,10 @@ export class Namespace extends KeyspaceClient {
     return withLock(this, (session) => new Semaphore(session, name, limit), work, options);
   }
 
-  /** Runs `work` while it leads in the election `name`, with a session of its own; see withLead. */
+  /**
+   * Runs `work` as the leader of the election `name`, in a dedicated session. The signal aborts if leadership
+   * is lost.
+   */
   withLeadership<Result>(
     name: Bytes,
     work: LeaderWork<Result>,
@@ -101,7 +104,7 @@ export class Namespace extends KeyspaceClient {
     return this.withLeadership(name, work, options);
   }
 
-  /** Runs `apply` as one transaction, again after conflicts; see runStm. */
+  /** Runs `apply` as an STM transaction and retries it on conflict, so it must have no other side effects. */
   stm<Value>(
     apply: (transaction: StmTransaction) => Promise<Value>,
     options?: StmOptions,

@@ -7,8 +7,8 @@ export interface Credentials {
 }
 
 /**
- * For `ClientOptions.authToken`: exchanges a name and a password for a token. Returns undefined when
- * authentication is off. Like etcd's clients, it then ignores the credentials.
+ * Exchanges a user name and password for a token, for use in `ClientOptions.authToken`. If authentication is
+ * disabled, ignores the credentials and returns undefined, as etcd's clients do.
  */
 export async function passwordToken(
   client: Client,

@@ -1,4 +1,4 @@
-/** The settings that a cluster can have for all its members, by the names of their flags. */
+/** The flags that can be set cluster-wide. */
 export const CLUSTER_SETTINGS = [
   "quota-backend-bytes",
   "auto-compaction-mode",
@@ -20,8 +20,8 @@ export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
 export type ComparedSetting = ClusterSetting | (typeof FLAG_ONLY_SETTINGS)[number];
 
 /**
- * The flags that all members of a cluster should have alike, whether the cluster can set them or not. Each member tells
- * its own, and `kvorumctl doctor` compares them.
+ * The flags that should be equal on all members, whether or not they can be set cluster-wide. Each member
+ * reports its values, and `kvorumctl doctor` compares them.
  */
 export const COMPARED_SETTINGS: readonly ComparedSetting[] = [
   ...CLUSTER_SETTINGS,

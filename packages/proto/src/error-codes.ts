@@ -2,7 +2,8 @@
  * Every error of the etcd v3 API: gRPC code and exact text. Clients compare both.
  *
  * An etcd server sends `memberNotEnoughStarted` and `tooManyRequests` as Unknown, although its clients know
- * them under another code. Errors of its inner packages, whose texts lack "etcdserver:", are Unknown, too.
+ * them under another code. Errors from its internal packages, whose messages lack "etcdserver:", are Unknown,
+ * too.
  */
 import type { GrpcCode } from "./grpc-status.ts";
 

@@ -2,8 +2,8 @@ import { type EtcdStatus, findEtcdStatus } from "./error-codes.ts";
 import { grpcCodeName } from "./grpc-status.ts";
 
 /**
- * An error of the API: a gRPC code and etcd's text. An error that is listed in `EtcdErrors` has that entry
- * as its status, so that `error.status === EtcdErrors.compacted` holds on both sides of the wire.
+ * An API error: a gRPC code and etcd's message. An error that is listed in `EtcdErrors` has that entry as its
+ * status, so that `error.status === EtcdErrors.compacted` holds on both sides of the wire.
  */
 export class EtcdError extends Error {
   override readonly name: string = "EtcdError";

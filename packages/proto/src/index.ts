@@ -1,4 +1,4 @@
-/** The wire: messages, services and errors of the etcd v3 API, shorthand for requests, and the queue of its locks. */
+/** The etcd v3 API: messages, services and errors, request builders, and helpers that the other packages share. */
 export * from "./about-member.ts";
 export * from "./cluster-settings.ts";
 export * from "./error-codes.ts";

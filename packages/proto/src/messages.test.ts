@@ -139,7 +139,7 @@ describe("messages", () => {
     });
   }
 
-  test("random bytes are read, or refused with a DecodeError", () => {
+  test("random bytes are read, or rejected with a DecodeError", () => {
     const read = (type: Type, noise: Uint8Array): void => {
       try {
         type.decode(type.encode(type.decode(noise)));
@@ -152,7 +152,7 @@ describe("messages", () => {
     });
   });
 
-  test("every prefix of a message is refused or is a message", () => {
+  test("every prefix of a message is rejected or is a message", () => {
     const type = proto.TxnRequest as unknown as Type;
     const check = (message: Message): void => {
       const bytes = type.encode(message);
@@ -239,7 +239,7 @@ describe("protobuf's rules", () => {
   });
 
   const malformed: Record<string, number[]> = {
-    "a cut varint": [32, 0x80],
+    "a truncated varint": [32, 0x80],
     "a varint of eleven bytes": [32, ...Array(10).fill(0x80), 1],
     "a varint beyond 64 bits": [32, ...Array(9).fill(0x80), 2],
     "a length beyond the end": [10, 5, 1],
@@ -251,28 +251,28 @@ describe("protobuf's rules", () => {
     "groups without bottom": Array<number>(200).fill(0x0b),
     "the end of a group": [0x0c],
     "wire type 6": [0x0e],
-    "a cut fixed64 of an unknown field": [0x99, 0x06, 1],
+    "a truncated fixed64 of an unknown field": [0x99, 0x06, 1],
   };
   for (const [what, bytes] of Object.entries(malformed)) {
-    test(`${what} is refused`, () => {
+    test(`${what} is rejected`, () => {
       assert.throws(() => KeyValue.decode(Buffer.from(bytes)), proto.DecodeError);
     });
   }
 
-  test("a field that runs over the end of its message is refused", () => {
+  test("a field that runs over the end of its message is rejected", () => {
     // header of length 1 holds a tag whose varint is the next field's tag.
     const bytes = Buffer.of(10, 1, 24, 16, 1);
     assert.throws(() => proto.DeleteRangeResponse.decode(bytes), proto.DecodeError);
   });
 
-  test("a string that is not UTF-8 is refused", () => {
+  test("a string that is not UTF-8 is rejected", () => {
     const short = Buffer.of(18, 1, 0xff);
     const long = Buffer.concat([Buffer.of(18, 101), Buffer.alloc(100, 97), Buffer.of(0xc0)]);
     assert.throws(() => proto.Member.decode(short), proto.DecodeError);
     assert.throws(() => proto.Member.decode(long), proto.DecodeError);
   });
 
-  test("nesting deeper than the limit is refused, without a stack overflow", () => {
+  test("nesting deeper than the limit is rejected, without a stack overflow", () => {
     let txn = proto.TxnRequest.create();
     for (let i = 0; i < proto.MESSAGE_DEPTH_MAX / 2; i++) {
       txn = proto.TxnRequest.create({ success: [RequestOp.create({ requestTxn: txn })] });

@@ -1,6 +1,6 @@
 /**
- * The queue of a lock or an election: the keys `<name>/<lease in hex>` of clientv3/concurrency, in the
- * order of their creation. The oldest key is the head: its session holds the lock, or leads.
+ * The wait queue of a lock or an election: the keys `<name>/<lease in hex>` of clientv3/concurrency, ordered by
+ * create revision. The session with the oldest key, the head, holds the lock or is the leader.
  *
  * The client library and the server's lock and election services share these requests, so that their
  * sessions queue together.
@@ -64,7 +64,7 @@ export function queueBefore(prefix: Uint8Array, createRevision: number): RangeRe
   });
 }
 
-/** Puts the key. An existing key keeps its place and its value. `prefix` is that of the keys it queues with. */
+/** Puts the key. An existing key keeps its position and its value. `prefix` selects the competing keys. */
 export function enterQueue(
   prefix: Uint8Array,
   key: Uint8Array,
@@ -83,7 +83,7 @@ export function toQueueEntry({ succeeded, header, responses }: TxnResponse): Que
   const before = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
   const createRevision = before?.createRevision ?? header?.revision ?? 0;
   const head = responses[1]?.responseRange?.kvs[0];
-  // Readers of a read-write lock queue with its writers, so their own keys are not among those read.
+  // Readers of a read-write lock queue with its writers, so their own keys are outside the range that is read.
   const isHead = head === undefined || head.createRevision >= createRevision;
   return { createRevision, before, header, isHead };
 }

@@ -1,4 +1,4 @@
-/** How many of these voters must agree, and so must run: more than half. */
+/** The size of a majority of `voters`. */
 export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }

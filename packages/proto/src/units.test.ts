@@ -22,7 +22,7 @@ test("sizes have binary or decimal units, or none", () => {
   for (const [text, bytes] of cases) assert.equal(parseSize(text), bytes, text);
 });
 
-test("no integer of Go is taken for a size with a unit", () => {
+test("a Go integer is never parsed as a size with a unit", () => {
   for (const text of ["010", "0x1B", "0b1", "1.5", "1_000"]) {
     assert.equal(parseSizeWithUnit(text), undefined, text);
   }

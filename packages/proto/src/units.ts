@@ -1,4 +1,4 @@
-/** The one syntax of sizes and durations, for flags, variables, configuration files and cluster settings. */
+/** Parses sizes and durations in flags, environment variables, configuration files and cluster settings. */
 
 const SIZE = /^(\d+(?:\.\d+)?) ?([kmgt]i?b|b|)$/i;
 const LETTERS = "bkmgt";
@@ -72,8 +72,8 @@ export function parseDurationMs(text: string): number | undefined {
 }
 
 /**
- * Rewrites days and weeks in units that etcd and release 0.2.0 can read: `1d12h` becomes `36h`. Any other text is
- * returned as it is.
+ * Rewrites days and weeks in units that etcd and release 0.2.0 can read: `1d12h` becomes `36h`. Any other text
+ * is returned unchanged.
  */
 export function toGoDuration(text: string): string {
   const parsed = parseDuration(text);

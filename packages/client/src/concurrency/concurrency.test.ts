@@ -1,6 +1,4 @@
-/**
- * Locks, transactions and sessions when answers are lost or reads coincide, which real servers do rarely.
- */
+/** Tests locks, STM and sessions with lost responses and concurrent reads, which are rare with real servers. */
 import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
 import { type EtcdError, EtcdErrors, type EtcdStatus, KeyValue, toText } from "@kvorum/proto";
@@ -15,7 +13,7 @@ import { Mutex } from "./mutex.ts";
 const lost: EtcdStatus = { code: 14, message: "connection lost" };
 const header = (revision: number): rpc.ResponseHeader => rpc.ResponseHeader.create({ revision });
 
-/** A server that grants leases and answers transactions with `txn`. */
+/** A server that grants leases and handles transactions with `txn`. */
 async function serve(
   t: TestContext,
   txn: (request: rpc.TxnRequest) => rpc.TxnResponse,
@@ -40,7 +38,7 @@ function found(...kvs: Partial<KeyValue>[]): rpc.ResponseOp {
 }
 
 describe("a lock", () => {
-  test("is acquired and released even when the first answers are lost", async (t) => {
+  test("is acquired and released even when the first responses are lost", async (t) => {
     const requests: rpc.TxnRequest[] = [];
     const client = await serve(t, (request) => {
       requests.push(request);
@@ -63,7 +61,7 @@ describe("a lock", () => {
 });
 
 describe("an election", () => {
-  test("has the values of its leader one after another, each in place of the last one", async (t) => {
+  test("applies the leader's updates in order, each as a compare-and-swap", async (t) => {
     const puts: [string, number | undefined][] = [];
     const client = await serve(t, ({ compare, success }) => {
       puts.push([toText(success[0]?.requestPut?.value), compare[1]?.modRevision]);
@@ -81,7 +79,7 @@ describe("an election", () => {
 });
 
 describe("a group", () => {
-  test("has a new member once, even when the first answer is lost", async (t) => {
+  test("adds a member exactly once, even when the first response is lost", async (t) => {
     const keys: string[] = [];
     const client = await serve(t, ({ success }) => {
       keys.push(toText(success[1]?.requestPut?.key));
@@ -96,11 +94,11 @@ describe("a group", () => {
 });
 
 describe("a leader latch", () => {
-  test("goes on after errors that pass, and ends with one that does not", async (t) => {
+  test("retries after transient errors and stops on a permanent one", async (t) => {
     let calls = 0;
     const client = await serve(t, () => {
-      const passing = EtcdErrors.leaseNotFound;
-      throw toStatus(++calls < 3 ? passing : EtcdErrors.permissionDenied);
+      const transient = EtcdErrors.leaseNotFound;
+      throw toStatus(++calls < 3 ? transient : EtcdErrors.permissionDenied);
     });
     const latch = new LeaderLatch(client, "office");
     const isRefusal = (error: EtcdError): boolean => error.is(EtcdErrors.permissionDenied);
@@ -110,8 +108,8 @@ describe("a leader latch", () => {
   });
 });
 
-describe("a transaction in memory", () => {
-  test("reads at one revision, also in simultaneous reads", async (t) => {
+describe("an STM transaction", () => {
+  test("reads at one revision, even with concurrent reads", async (t) => {
     const read: [string[], number[]][] = [];
     const client = await serve(t, ({ success, compare }) => {
       const ranges = success.flatMap(({ requestRange }) => requestRange ?? []);
@@ -137,7 +135,7 @@ describe("a transaction in memory", () => {
     ]);
   });
 
-  test("does not repeat a commit whose answer is lost", async (t) => {
+  test("does not retry a commit whose response is lost", async (t) => {
     let commits = 0;
     const client = await serve(t, () => {
       commits++;
@@ -177,14 +175,14 @@ describe("a transaction in memory", () => {
 });
 
 describe("a session", () => {
-  /** A server that renews a lease with these answers, and then is silent. */
-  async function connect(t: TestContext, answers: rpc.LeaseKeepAliveResponse[]): Promise<Client> {
+  /** A server that renews a lease with these responses and then stops responding. */
+  async function connect(t: TestContext, replies: rpc.LeaseKeepAliveResponse[]): Promise<Client> {
     const server = new ScriptedServer()
       .unary(rpc.Lease.leaseGrant, ({ TTL }) => rpc.LeaseGrantResponse.create({ ID: 1n, TTL }))
       .bidi(rpc.Lease.leaseKeepAlive, (stream) => {
         stream.on("data", () => {
-          const answer = answers.shift();
-          if (answer !== undefined) stream.write(answer);
+          const reply = replies.shift();
+          if (reply !== undefined) stream.write(reply);
         });
       });
     await server.start();
@@ -196,13 +194,13 @@ describe("a session", () => {
     return client;
   }
 
-  test("that gets no answers is lost when its time to live is over", async (t) => {
+  test("without keep-alive responses is lost after its TTL", async (t) => {
     const session = await (await connect(t, [])).session({ ttlSeconds: 1 });
     assert.equal((await session.done)?.is(EtcdErrors.leaseNotFound), true);
     assert.equal(session.isAlive, false);
   });
 
-  test("is lost before its lease can expire, by the time that its owner needs to stop", async (t) => {
+  test("is lost one grace period before its lease can expire", async (t) => {
     const renewed = rpc.LeaseKeepAliveResponse.create({ ID: 1n, TTL: 601 });
     const client = await connect(t, [renewed]);
     const session = await client.session({ ttlSeconds: 1, graceSeconds: 600 });

@@ -5,22 +5,22 @@ import { retryTransient } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
 
-/** By session and key, because several objects can stand for the same place. */
+/** Indexed by session and key, because several lock objects can share one key. */
 const cleaners = new WeakMap<Session, Map<string, KeyCleaner>>();
 
 /**
- * Deletes the key that a session may have left in a queue.
+ * Deletes the key that a session may have left in a wait queue.
  *
- * A member that hangs keeps the requests that it has received, and processes them when it goes on, even if the client
- * has given up or has asked another member. A late deletion must not meet a key that is in use again, and nobody would
- * ever delete a key that is put late.
+ * A stalled member processes the requests it has received when it recovers, even if the client has timed out or
+ * retried on another member. A delayed delete must therefore not remove a key that is in use again, and a key
+ * from a delayed put must be deleted, or it would block the queue.
  */
 export class KeyCleaner {
   readonly #session: Session;
   readonly #key: Uint8Array;
-  /** True until the key that the session has given up is certainly gone. */
+  /** True until the abandoned key is known to be deleted. */
   #mayExist = false;
-  /** True when a member may still put the key. */
+  /** True if a delayed put may still create the key. */
   #expectsLatePut = false;
   #stop = new AbortController();
   /** Never rejects. */
@@ -40,12 +40,12 @@ export class KeyCleaner {
     return cleaner;
   }
 
-  /** Says that a request to put the key had no answer. */
+  /** Records that a put got no response and may still be applied. */
   expectLatePut(): void {
     this.#expectsLatePut = true;
   }
 
-  /** Makes sure that no deletion meets the key that the session is about to put. */
+  /** Finishes pending cleanup, so that it cannot delete the key that the session is about to put. */
   async settle(scope: CallScope): Promise<void> {
     this.#stop.abort();
     await this.#cleaning;
@@ -63,7 +63,10 @@ export class KeyCleaner {
     return response;
   }
 
-  /** Deletes the key in the background; also one that is put late, until the session enters again or ends. */
+  /**
+   * Deletes the key in the background. Also deletes it after a delayed put, until the session requeues or
+   * expires.
+   */
   clean(): void {
     this.#stop.abort();
     this.#stop = new AbortController();
@@ -83,11 +86,11 @@ export class KeyCleaner {
       }
       this.#evictIfIdle();
     } catch {
-      // The key then stays until the session enters again or ends.
+      // The key then remains until the session requeues or expires.
     }
   }
 
-  /** Resolves to a revision at which the key was there no longer, or was found and then deleted. */
+  /** Deletes the key if it exists. Resolves to the revision of the read. */
   async #remove(scope: CallScope): Promise<number> {
     const read = { key: this.#key, keysOnly: true };
     const { kvs, header } = await retryTransient(scope, (options) =>

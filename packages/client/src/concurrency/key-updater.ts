@@ -4,17 +4,17 @@ import type { CallScope } from "../transport/call-scope.ts";
 import { LocalMutex } from "./local-mutex.ts";
 
 /**
- * The value of a key that a session has put, such as the address of a leader.
+ * Updates the value of a session's key, such as a leader's address.
  *
- * A member that hung processes what it had received, even if another one has taken a newer value meanwhile. Each change
- * therefore replaces the one version that the client knows, and changes go one after another.
+ * A stalled member may apply an old update after a newer one was applied through another member. Updates are
+ * therefore serialized, and each is a compare-and-swap on the last known revision.
  */
 export class KeyUpdater {
   readonly #client: KeyspaceClient;
   readonly #key: Uint8Array;
   readonly #lease: bigint;
   readonly #mutex = new LocalMutex();
-  /** The newest version that the client knows. */
+  /** The key's last known modification revision. */
   #modRevision = 0;
 
   constructor(client: KeyspaceClient, key: Uint8Array, lease: bigint) {
@@ -45,7 +45,7 @@ export class KeyUpdater {
     });
   }
 
-  /** Reads the key if it has another version. */
+  /** Compare-and-swap. On a mismatch, the response contains the current key. */
   #replace(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
     const request = {
       compare: [

@@ -1,6 +1,6 @@
 import { type Bytes, toBuffer, toBytes } from "@kvorum/proto";
 
-/** A key made of parts. */
+/** Concatenates the parts of a key. */
 export function joinKey(...parts: readonly Bytes[]): Uint8Array {
   return Buffer.concat(parts.map(toBytes));
 }

@@ -1,11 +1,11 @@
 import type { CallScope } from "../transport/call-scope.ts";
 
-/** Lets the callers of one process go one after another, in the order of their arrival. */
+/** An in-process FIFO mutex. */
 export class LocalMutex {
-  /** Resolves when the last one is done. Never rejects. */
+  /** Resolves when the last waiter has finished. Never rejects. */
   #tail: Promise<void> = Promise.resolve();
 
-  /** Runs `work` when all earlier callers are done. Throws when the scope ends before. */
+  /** Runs `work` after all earlier callers have finished. Throws if the scope is done first. */
   async run<Result>(scope: CallScope, work: () => Promise<Result>): Promise<Result> {
     const previous = this.#tail;
     const done = new AbortController();

@@ -4,12 +4,12 @@ import { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 
 /**
- * A lock that one session holds at a time; waiting sessions get it in the order of their arrival. It uses
- * the keys of clientv3/concurrency: `<name>/<lease in hex>`.
+ * A distributed mutex. Waiting sessions acquire it in FIFO order. It uses the same keys as
+ * clientv3/concurrency: `<name>/<lease in hex>`.
  *
- * The session is the owner, so two Mutex objects with the same session and name do not exclude each other.
- * Use one session per owner, or `withLock`. The lock ends with its session: watch `session.signal`, and add
- * `isOwner()` to transactions that must not be applied after that.
+ * The session is the owner, so two Mutex objects with the same session and name do not exclude each other. Use
+ * one session per owner, or `withLock`. The lock is released when its session expires: watch `session.signal`,
+ * and add `isOwner()` to transactions that must not be applied after that.
  */
 export class Mutex extends QueueLock {
   constructor(session: Session, name: Bytes) {

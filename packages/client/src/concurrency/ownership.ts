@@ -5,7 +5,7 @@ import type { WaitOptions } from "./wait.ts";
 
 const RETRY_DELAY_MS = 500;
 
-/** Errors after which another attempt may do better: of the cluster, and of a session that has ended. */
+/** Errors that a retry can overcome: cluster unavailability and an expired session. */
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([
   GrpcCode.DeadlineExceeded,
   GrpcCode.Internal,
@@ -19,21 +19,22 @@ const TRANSIENT_ERRORS: ReadonlySet<EtcdStatus | undefined> = new Set([
   EtcdErrors.tooManyRequests,
 ]);
 
-/** Work that must stop when `held` aborts, because what it holds is lost. */
+/** Work that must stop when `held` aborts, which signals the loss of ownership. */
 export type HeldWork<Result, Args extends unknown[]> = (
   held: AbortSignal,
   ...args: Args
 ) => Promise<Result>;
 
-/** Waits within the limits until something is held, and runs `work` meanwhile. */
+/** Acquires a resource within the limits, and runs `work` while holding it. */
 export type Acquire<Result, Args extends unknown[]> = (
   work: HeldWork<Result, Args>,
   limits: WaitOptions,
 ) => Promise<Result>;
 
 /**
- * Holds something again after each loss, until `work` ends while it is held. The limits apply to each wait. While the
- * cluster does not answer, it is asked again. Throws what `work` throws, and errors that no other attempt can cure.
+ * Reacquires the resource after each loss and reruns `work`, until `work` finishes while the resource is still
+ * held. The limits apply to each acquisition. Retries while the cluster is unavailable. Throws errors from
+ * `work` and permanent errors.
  */
 export async function reacquireLoop<Result, Args extends unknown[]>(
   acquire: Acquire<Result, Args>,
@@ -67,15 +68,9 @@ function isTransient({ code, status }: EtcdError): boolean {
   return TRANSIENT_CODES.has(code) || TRANSIENT_ERRORS.has(status);
 }
 
-/**
- * Something that is held again after each loss, until it is closed: a candidacy or a membership. Each time it has a
- * session of its own.
- */
+/** Holds a leadership or a group membership until closed, and reacquires it with a new session after each loss. */
 export class Ownership {
-  /**
-   * Resolves when it is closed, or after an error that no other attempt can cure, such as a missing permission: with
-   * that error. Never rejects.
-   */
+  /** Resolves after `close`, or with a permanent error such as a missing permission. Never rejects. */
   readonly done: Promise<Error | undefined>;
   readonly #closed = new AbortController();
   readonly #listeners = new Set<(isHeld: boolean) => void>();
@@ -85,7 +80,7 @@ export class Ownership {
     this.done = this.#run(acquire);
   }
 
-  /** Aborts at the loss. Undefined while nothing is held. */
+  /** A signal that aborts when ownership is lost, or undefined while the resource is not held. */
   get held(): AbortSignal | undefined {
     return this.#held?.aborted === false ? this.#held : undefined;
   }
@@ -96,7 +91,7 @@ export class Ownership {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Resolves as soon as it is held, to `held`. Throws when the limits, `close` or an error end the wait. */
+  /** Resolves to `held` once the resource is acquired. Throws on timeout, abort, `close` or a permanent error. */
   async wait(options: WaitOptions): Promise<AbortSignal> {
     const scope = new CallScope(options.timeoutMs, options.signal, this.#closed.signal);
     for (;;) {
@@ -107,7 +102,7 @@ export class Ownership {
     }
   }
 
-  /** Gives up what is held, or the wait for it. Nothing is left behind when this resolves. */
+  /** Releases the resource or cancels its acquisition. Cleanup is complete when this resolves. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.done;
@@ -123,7 +118,7 @@ export class Ownership {
     return undefined;
   }
 
-  /** Resolves at the loss, or when this is closed. */
+  /** Resolves when ownership is lost or `close` is called. */
   async #holdUntilLost(held: AbortSignal): Promise<void> {
     const both = AbortSignal.any([held, this.#closed.signal]);
     if (both.aborted) return;
@@ -135,12 +130,12 @@ export class Ownership {
     this.#notify(false);
   }
 
-  // A listener that throws must not end the loop. Its error is the process's, like that of any event.
+  // A listener that throws must not stop the loop. Its error becomes an uncaught exception, as with any event.
   #notify(isHeld: boolean): void {
     for (const listener of this.#listeners) queueMicrotask(() => listener(isHeld));
   }
 
-  /** Resolves at the next change, at the end of the scope, or with the error that has ended everything. */
+  /** Resolves on the next change or when the scope is done, or with the permanent error that stopped the loop. */
   #nextChange(scope: CallScope): Promise<Error | undefined> {
     return new Promise((resolve) => {
       const finish = (failure?: Error): void => {

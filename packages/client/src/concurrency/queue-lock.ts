@@ -6,7 +6,10 @@ import type { WaitOptions } from "./wait.ts";
 /** The creation revision while the lock is not held. No key has it, so `isOwner()` does not hold. */
 const NONE = -1;
 
-/** A lock that a session gets when its place in a queue comes first. Mutex and RwLock say who queues with whom. */
+/**
+ * A lock that a session acquires when its key reaches the head of a wait queue. Subclasses and RwLock define
+ * which keys compete.
+ */
 export class QueueLock {
   readonly #session: Session;
   readonly #waiter: QueueWaiter;
@@ -23,7 +26,7 @@ export class QueueLock {
     return this.#waiter.key;
   }
 
-  /** True after a successful `lock` or `tryLock`, until the lock is released or the session ends. */
+  /** True after a successful `lock` or `tryLock`, until the lock is released or the session expires. */
   get isLocked(): boolean {
     return this.#createRevision !== NONE && this.#session.isAlive;
   }
@@ -34,9 +37,9 @@ export class QueueLock {
   }
 
   /**
-   * Waits for the lock. Throws `contextDeadlineExceeded` or `contextCanceled` when the caller's limits end
-   * the wait, and `sessionExpired` when the session has ended. After an error the session does not hold the
-   * lock, even if it held it before.
+   * Acquires the lock. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on abort, and
+   * `sessionExpired` if the session has expired. After an error the session does not hold the lock, even if it
+   * held it before.
    */
   lock(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
@@ -47,7 +50,7 @@ export class QueueLock {
     });
   }
 
-  /** Takes the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
+  /** Acquires the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
   tryLock(options: WaitOptions = {}): Promise<boolean> {
     return this.#waiter.attempt(options, async (scope) => {
       this.#createRevision = NONE;
@@ -64,7 +67,7 @@ export class QueueLock {
 
   /**
    * Releases the lock for the next session. Throws `lockReleased` when it is not held here. After any other
-   * error the lock is still held, and `unlock` may be called again. If the session has ended, the lock is
+   * error the lock is still held, and `unlock` may be called again. If the session has expired, the lock is
    * already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
@@ -75,9 +78,7 @@ export class QueueLock {
     this.#createRevision = NONE;
   }
 
-  /**
-   * A condition for transactions that only the lock's owner may make. It holds as long as the lock is held.
-   */
+  /** Returns a transaction condition that is true as long as the lock is held. Use it for fencing. */
   isOwner(): Compare {
     return this.#waiter.isHeld(this.#createRevision);
   }

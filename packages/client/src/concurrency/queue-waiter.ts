@@ -1,8 +1,8 @@
 /**
- * One session's place in the queue of a lock or an election (see queue.ts): a key with the session's lease.
+ * One session's entry in the wait queue of a lock or an election: a key attached to the session's lease. The
+ * requests are defined in `queue.ts` of `@kvorum/proto`.
  *
- * Entering and leaving are transactions that may be processed twice without harm. They are therefore
- * repeated when a server dies during the call.
+ * Entering and leaving are idempotent transactions, so they are retried if a server fails during the call.
  */
 import {
   type Bytes,
@@ -28,13 +28,13 @@ import type { Session } from "./session.ts";
 import { waitForDeletes, waitForPermit, type WaitOptions } from "./wait.ts";
 
 export interface QueueOptions {
-  /** Only older keys that begin with this count. Default: all keys of the same name. */
+  /** Only older keys with this prefix block the waiter. Default: all keys of the same name. */
   readonly competitors?: Uint8Array | undefined;
-  /** The place is at the head when fewer older keys than this are left. Default: 1. */
+  /** The waiter is at the head when fewer than this many older keys remain. Default: 1. */
   readonly limit?: number | undefined;
 }
 
-/** Errors of calls that a member may have received nevertheless. */
+/** Errors after which a member may still have received the request. */
 const AMBIGUOUS_CODES: ReadonlySet<number> = new Set([
   GrpcCode.Canceled,
   GrpcCode.DeadlineExceeded,
@@ -56,15 +56,15 @@ export class QueueWaiter {
     this.key = queueKey(this.prefix, session.leaseId);
   }
 
-  /** The limits of an operation: the caller's, and the end of the session. */
+  /** Returns a scope with the caller's limits that also aborts when the session expires. */
   scope(options: WaitOptions = {}): CallScope {
     return new CallScope(options.timeoutMs, options.signal, this.#session.signal);
   }
 
   /**
-   * Runs `work`, which enters the queue. If it fails, deletes the key in the background, so that no other
-   * session waits for it. The next attempt makes sure of that deletion. Throws `sessionExpired` when the
-   * session has ended.
+   * Runs `work`, which enters the queue. On failure, deletes the key in the background so that it blocks no
+   * other session; the next attempt waits for that deletion. Throws `sessionExpired` if the session has
+   * expired.
    */
   async attempt<Result>(
     options: WaitOptions,
@@ -82,7 +82,7 @@ export class QueueWaiter {
     }
   }
 
-  /** Puts the key. A key that the session already has keeps its place and its value. */
+  /** Puts the key. A key that the session already has keeps its position and its value. */
   async enter(value: Uint8Array, scope: CallScope): Promise<QueueEntry> {
     const { client, leaseId: lease } = this.#session;
     const request = enterQueue(this.#competitors, this.key, { value, lease });
@@ -94,8 +94,8 @@ export class QueueWaiter {
   }
 
   /**
-   * Waits until the place is at the head. Resolves to the header of the read that found this key still in place.
-   * Throws `sessionExpired` when the key is gone.
+   * Waits until the key is at the head. Resolves to the header of the read that confirmed that the key still
+   * exists. Throws `sessionExpired` if the key was deleted.
    */
   async waitForHead(entry: QueueEntry, scope: CallScope): Promise<ResponseHeader | undefined> {
     const { createRevision } = entry;
@@ -119,7 +119,7 @@ export class QueueWaiter {
     return this.#cleaner.leave(createRevision, scope);
   }
 
-  /** Repeats the request like any other, but takes note when a member may process it late. */
+  /** Retries the put, and records when a member may still apply an earlier attempt. */
   async #put(request: TxnRequest, scope: CallScope): Promise<TxnResponse> {
     const { kv } = this.#session.client;
     try {
@@ -132,7 +132,7 @@ export class QueueWaiter {
     return kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
   }
 
-  /** Found anew each time, because only those that matter are kept. */
+  /** Looked up on each use, because idle cleaners are evicted. */
   get #cleaner(): KeyCleaner {
     return KeyCleaner.of(this.#session, this.key);
   }

@@ -8,10 +8,7 @@ import { toEtcdError } from "../transport/to-etcd-error.ts";
 
 const RETRY_DELAY_MS = 100;
 
-/**
- * Makes a call that does no harm if it is processed twice. Repeats it while members die, hang or elect a leader,
- * until the scope ends.
- */
+/** Retries an idempotent call through member failures, timeouts and leader elections, until the scope is done. */
 export async function retryTransient<Result>(
   scope: CallScope,
   call: (options: WriteOptions) => Promise<Result>,
@@ -34,8 +31,8 @@ function isTransient(thrown: unknown): boolean {
 }
 
 /**
- * Throws unless the watch of a wait failed for a passing reason, because its history was compacted or its member had
- * no leader. The wait then goes on with a new read.
+ * Rethrows a watch error unless it is transient: a compaction, or a member without a leader. After a transient
+ * error the caller reads again.
  */
 export function throwUnlessTransient(thrown: unknown): void {
   const error = toEtcdError(thrown);

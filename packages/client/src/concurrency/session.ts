@@ -7,30 +7,29 @@ import { toEtcdError } from "../transport/to-etcd-error.ts";
 const TTL_SECONDS = 60;
 
 export interface SessionOptions extends CallOptions {
-  /** Time to live of the lease. Default: 60. Servers raise it to their minimum. */
+  /** The lease TTL. Default: 60. Servers raise it to their minimum. */
   readonly ttlSeconds?: number | undefined;
   /**
-   * Time for the owner to stop its work after a loss, before the lease can expire. A new lease gets this time in
-   * addition to `ttlSeconds`. Of an existing one, it is at most half. Default: 0.
+   * Time for the owner to stop its work between a reported loss and the earliest expiry of the lease. It is
+   * added to `ttlSeconds` for a new lease, and capped at half the TTL of an existing one. Default: 0.
    */
   readonly graceSeconds?: number | undefined;
-  /** An existing lease to continue with, for instance after a restart, instead of a new one. */
+  /** An existing lease to resume instead of granting a new one, for example after a restart. */
   readonly leaseId?: bigint | undefined;
 }
 
 /**
  * A lease that is kept alive while its owner runs, as in clientv3/concurrency. Keys put with it are deleted
- * when the owner is gone.
+ * when the owner exits.
  *
  * The session is alive until it is orphaned, closed or lost. It is lost when its lease no longer exists, or
- * when no server has answered for a whole time to live. The session reports its loss before the cluster
- * deletes the keys, unless this process was stalled. Signal and timeout of the options apply only to the
- * creation of the session.
+ * when no server has responded for a full TTL. The loss is reported before the cluster deletes the keys, unless
+ * this process is stalled. The `signal` and `timeoutMs` options apply only to creating the session.
  */
 export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   readonly client: Client;
   readonly leaseId: bigint;
-  /** The time to live that the server granted. */
+  /** The TTL that the server granted. */
   readonly ttlSeconds: number;
   /** Resolves when the session is no longer alive: with the reason if it was lost. Never rejects. */
   readonly done: Promise<EtcdError | undefined>;
@@ -55,7 +54,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
     return new Session(client, await obtainLease(client, options));
   }
 
-  /** Aborts when the session is no longer alive; give it to work that must not outlive it. */
+  /** Aborts when the session is no longer alive. Pass it to work that must not outlive it. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }
@@ -84,8 +83,8 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
   }
 
   /**
-   * Stops keeping the lease alive, but does not revoke it. The lease and its keys expire unless another
-   * owner continues with them.
+   * Stops keeping the lease alive, but does not revoke it. The lease and its keys expire unless another owner
+   * resumes the lease.
    */
   async orphan(): Promise<void> {
     this.#stop.abort();
@@ -121,7 +120,7 @@ export class Session<Client extends KeyspaceClient = KeyspaceClient> {
 interface GrantedLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** The session is alive at least until this time of the monotonic clock, and the lease for the grace period more. */
+  /** The monotonic time until which the session is valid. The lease is valid for `graceMs` longer. */
   readonly validUntil: number;
   readonly graceMs: number;
 }

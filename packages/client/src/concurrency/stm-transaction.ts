@@ -20,7 +20,7 @@ import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
 
 /**
- * The isolation levels of transactions in memory, as in clientv3/concurrency:
+ * The isolation levels of STM transactions, as in clientv3/concurrency:
  *
  * | level | reads | conflicts |
  * | --- | --- | --- |
@@ -60,7 +60,7 @@ interface Write {
   readonly op: RequestOp;
 }
 
-/** One attempt of a transaction in memory: the keys it has read, and its writes until the commit. */
+/** One attempt of an STM transaction: its read set and its buffered writes. */
 export class StmTransaction {
   readonly #context: StmContext;
   readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
@@ -71,7 +71,7 @@ export class StmTransaction {
   #isStale = false;
 
   /**
-   * `known` holds the keys that the last attempt read when its commit failed. A pinned transaction
+   * `prefetched` holds the values that the previous attempt's failed commit returned. A pinned transaction
    * continues at their revision.
    */
   constructor(context: StmContext, prefetched?: StmSnapshot) {
@@ -80,7 +80,7 @@ export class StmTransaction {
     if (prefetched !== undefined) this.#base = Promise.resolve(prefetched.revision);
   }
 
-  /** True when the revision that it reads at has been compacted. Another attempt can succeed. */
+  /** True if the read revision has been compacted. A retry can succeed. */
   get isStale(): boolean {
     return this.#isStale;
   }
@@ -123,8 +123,8 @@ export class StmTransaction {
   }
 
   /**
-   * Makes all writes if there is no conflict. After a conflict, a pinned transaction resolves to the
-   * current values, which the next attempt can use.
+   * Applies all writes if there is no conflict. After a conflict, a pinned transaction resolves to the current
+   * values, which the next attempt can use.
    */
   async commit(): Promise<TxnResponse | StmSnapshot | undefined> {
     const { client, scope, isolation } = this.#context;

@@ -19,7 +19,7 @@ export interface StmResult<Value> {
   readonly response: TxnResponse;
 }
 
-/** Every attempt met a conflict; nothing was written. */
+/** Every attempt conflicted; nothing was written. */
 export class StmConflictError extends EtcdError {
   override readonly name: string = "StmConflictError";
 
@@ -34,7 +34,7 @@ export class StmConflictError extends EtcdError {
  * again. `apply` must therefore have no effects except through the transaction. If it throws, nothing is
  * written and the error is passed on.
  *
- * A commit that may have been processed is not repeated. In that case this throws the server's or gRPC's
+ * A commit that may have been processed is not retried. In that case this throws the server's or gRPC's
  * Unavailable, and the caller must check the result.
  */
 export async function runStm<Value>(

@@ -16,13 +16,13 @@ import { throwUnlessTransient } from "./retry.ts";
 
 const RETRY_DELAY_MS = 100;
 
-/** Limits of the whole wait. Without a timeout it is unlimited, whatever the client's default. */
+/** Limits the whole wait. Without a timeout the wait is unlimited, regardless of the client's default. */
 export type WaitOptions = Pick<CallOptions, "timeoutMs" | "signal">;
 
 /**
- * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older
- * keys, so that a deletion wakes only one waiter. Then it reads again, because that key may have left the
- * queue early, before still older ones. Throws when the scope ends.
+ * Waits until no key under `prefix` is older than `createRevision`. Watches only the newest of the older keys,
+ * so that a deletion wakes only one waiter. It then reads again, because that key may have left the queue
+ * before older ones. Throws when the scope is done.
  */
 export async function waitForDeletes(
   client: KeyspaceClient,
@@ -41,8 +41,9 @@ export async function waitForDeletes(
 }
 
 /**
- * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be the next to
- * go, so every waiter follows all deletions, but reads the queue only once. Throws when the scope ends.
+ * Waits until fewer than `limit` keys under `prefix` are older than `createRevision`. Any of them may be
+ * deleted next, so every waiter watches all deletions, but reads the queue only once. Throws when the scope is
+ * done.
  */
 export async function waitForPermit(
   client: KeyspaceClient,
@@ -77,8 +78,8 @@ export async function waitForDelete(
 }
 
 /**
- * Yields the keys of the range that are deleted after `revision`. Ends with the scope, and when the watch failed and
- * the caller must read again.
+ * Yields the keys of the range that are deleted after `revision`. Stops when the scope is done or after a
+ * transient watch error, in which case the caller must read again.
  */
 async function* deletedKeys(
   client: KeyspaceClient,
@@ -103,8 +104,8 @@ async function* deletedKeys(
 }
 
 /**
- * Resolves after the first event of any of the watches, when the scope ends, or when a watch failed for a
- * passing reason. The caller reads again in any case.
+ * Resolves after the first event of any watch, when the scope is done, or after a transient watch error. The
+ * caller must read again in every case.
  */
 export async function waitForChange(
   client: KeyspaceClient,

@@ -3,20 +3,23 @@ import type { QueueLock } from "./queue-lock.ts";
 import { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
 
-/** Options of a call that has a session of its own. */
+/** Options of an operation that creates its own session. */
 export interface ScopedSessionOptions extends WaitOptions {
-  /** How long others wait if this process dies while it holds something. Default: 60. */
+  /**
+   * The session's TTL: how long other clients wait if this process crashes while it holds the resource.
+   * Default: 60.
+   */
   readonly ttlSeconds?: number | undefined;
   /**
-   * Time for the work to stop when no server answers: its signal aborts so long before others can take over. They wait
-   * so much longer if this process dies. Default: 0.
+   * If no server responds, the work's signal aborts this long before another client can take over. It also
+   * extends the wait after a crash. Default: 0.
    */
   readonly graceSeconds?: number | undefined;
 }
 
 /**
- * Runs `work` with a session of its own, and closes the session, even if `work` fails. `limits` are what the options
- * leave for waiting after the session exists.
+ * Runs `work` with a new session, and closes the session even if `work` fails. `limits` has the timeout that
+ * remains after creating the session.
  */
 export async function withSession<Result>(
   client: KeyspaceClient,
@@ -33,23 +36,21 @@ export async function withSession<Result>(
   }
 }
 
-/**
- * Closes the session. Errors are ignored, because the lease expires anyway and the result of the work counts.
- */
+/** Closes the session and ignores errors: the lease expires anyway, and the result of the work takes precedence. */
 export async function closeQuietly(session: Session): Promise<void> {
   try {
     await session.close();
   } catch {
-    // Others take over only when the lease expires.
+    // Other clients take over when the lease expires.
   }
 }
 
 export type LockOptions = ScopedSessionOptions;
 
 /**
- * Waits for a lock within the limits of the options, runs `work`, and releases the lock, even if `work` fails.
- * Each call has a session of its own, so that calls in one process exclude each other, too. `work` gets a signal
- * that aborts when the lock is lost; it must stop then.
+ * Acquires a lock, runs `work`, and releases the lock even if `work` fails. Each call has its own session, so
+ * calls within one process also exclude each other. `work` must stop when its signal aborts, which means that
+ * the lock is lost.
  */
 export function withLock<Result>(
   client: KeyspaceClient,

@@ -1,4 +1,4 @@
-/** Explains why a server's certificate is not accepted, from the error code of OpenSSL or Node. */
+/** Explains a failed server certificate verification, given the OpenSSL or Node error code. */
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls";
 import type { Finding } from "./errors.ts";
 
@@ -17,7 +17,7 @@ function dateOf(time: number): string {
   return new Date(time).toISOString().slice(0, DATE_LENGTH);
 }
 
-/** The server's own certificate, then those of the authorities above it. */
+/** Returns the certificate chain, leaf first. */
 function chainOf(first: DetailedPeerCertificate): readonly DetailedPeerCertificate[] {
   const chain = new Set<DetailedPeerCertificate>();
   for (let next = first; next !== undefined && !chain.has(next); next = next.issuerCertificate) {
@@ -52,7 +52,7 @@ function hostMismatch({ subjectaltname = "" }: PeerCertificate, host: string): F
   };
 }
 
-/** `code` is the reason why the certificate is not accepted for `host`. */
+/** `code` is the error from verifying `certificate` for `host`. */
 export function certificateFinding(
   code: string,
   certificate: DetailedPeerCertificate,

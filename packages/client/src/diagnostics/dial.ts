@@ -1,10 +1,10 @@
-/** Connects to an endpoint as gRPC does, or finds the reason why that fails. */
+/** Connects to an endpoint the way gRPC does, and reports the reason if that fails. */
 import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
 import { addressOf, type Endpoint, PORT_DEFAULT } from "../net/endpoint.ts";
 import { type Proxy, proxyFor } from "../net/proxy.ts";
 import { type Finding, NO_RESPONSE } from "./errors.ts";
 
-/** How long to wait for each answer of a server. */
+/** The timeout for each step of a probe. */
 export const PROBE_TIMEOUT_MS = 1000;
 
 const HTTP_OK = 200;
@@ -56,7 +56,7 @@ export async function dial(endpoint: Endpoint): Promise<Socket | Finding> {
   return { ...socket, text: `${socket.text}; no port was specified, so ${PORT_DEFAULT} was tried` };
 }
 
-/** Asks the proxy for a connection to the host. The caller destroys the socket. */
+/** Opens an HTTP CONNECT tunnel through the proxy. The caller destroys the socket. */
 async function dialThrough(proxy: Proxy, host: string, port: number): Promise<Socket | Finding> {
   const { request } = await import("node:http");
   const name = `proxy ${proxy.host}:${proxy.port}`;

@@ -19,14 +19,14 @@ export type UnreachableReason =
   | "other";
 
 export interface EndpointFailure {
-  /** As the user wrote it. */
+  /** The endpoint as the user specified it. */
   readonly endpoint: string;
-  /** The endpoint without `http://` or `https://`, for people. */
+  /** The endpoint without `http://` or `https://`, for display. */
   readonly address: string;
   readonly reason: UnreachableReason;
-  /** For people, on one line: "certificate expired on 2026-12-01". */
+  /** A human-readable line, such as "certificate expired on 2026-12-01". */
   readonly text: string;
-  /** True when the failure may pass by itself, as during a member's restart. */
+  /** True if the failure may clear without intervention, for example after a member restarts. */
   readonly isTransient: boolean;
   /** @deprecated Use `isTransient`. */
   readonly mayPass: boolean;
@@ -36,7 +36,7 @@ export interface EndpointFailure {
 export interface Finding {
   readonly reason: UnreachableReason;
   readonly text: string;
-  /** True when the fault may pass by itself, so that waiting helps. Default: false. */
+  /** True if the failure may clear without intervention, so that waiting can help. Default: false. */
   readonly isTransient?: boolean;
 }
 
@@ -66,9 +66,7 @@ export class NoLeaderError extends Error {
   override readonly name: string = "NoLeaderError";
   /** The number of voting members. */
   readonly memberCount: number;
-  /**
-   * Names of the voting members that do not answer. A member without a name is listed by its client URLs.
-   */
+  /** Names of the voting members that do not respond. An unnamed member is listed by its client URLs. */
   readonly missing: readonly string[];
 
   constructor(memberCount: number, missing: readonly string[]) {

@@ -1,6 +1,6 @@
 /**
- * Finds out why an endpoint cannot be reached. gRPC's error says little, so this module connects again,
- * step by step: the address, TLS, the first bytes of HTTP/2. Loaded only after a failure.
+ * Diagnoses an unreachable endpoint. gRPC's error has little detail, so this module reconnects and checks each
+ * step: TCP, the TLS handshake, and the HTTP/2 preface. Loaded only after a failure.
  */
 import { isIP, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
@@ -24,7 +24,7 @@ const CERTIFICATE_REQUIRED: Finding = {
   text: "the server requires a client certificate",
 };
 
-/** The server's first reaction to the greeting. */
+/** The server's reply to the client preface. */
 interface Reply {
   /** Empty when the server sent nothing. */
   readonly bytes: Buffer;
@@ -51,7 +51,7 @@ function speaksHttp2({ bytes }: Reply): boolean {
   return bytes[FRAME_TYPE_OFFSET] === SETTINGS_FRAME;
 }
 
-/** Explains an answer that does not come from a gRPC server. */
+/** Explains a reply that is not from a gRPC server. */
 function unexpectedReply({ bytes, isClosed }: Reply): Finding {
   if (bytes.length > 0) {
     return { reason: "notGrpc", text: "not a gRPC server; check that this is the client port" };
@@ -67,7 +67,8 @@ interface Handshake {
 }
 
 /**
- * Makes a TLS handshake even with an untrusted certificate. The verdict is in `socket.authorizationError`.
+ * Completes the TLS handshake even if the certificate is untrusted. `socket.authorizationError` has the
+ * verification result.
  */
 function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshake> {
   return new Promise((resolve) => {
@@ -90,7 +91,7 @@ function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshak
   });
 }
 
-/** The examination of one endpoint. */
+/** Probes one endpoint. */
 class Probe {
   readonly #endpoint: Endpoint;
   readonly #tls: TlsOptions;
@@ -198,7 +199,7 @@ function isAlert(code: string | undefined): boolean {
   return code?.includes("_ALERT_") === true;
 }
 
-/** Resolves to undefined when the endpoint can be reached after all. Never rejects. */
+/** Resolves to undefined if the endpoint is reachable. Never rejects. */
 export async function probeEndpoint(
   endpoint: Endpoint,
   tls: TlsOptions = {},

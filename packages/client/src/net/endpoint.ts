@@ -1,16 +1,16 @@
-/** Converts endpoints from the form that users write to the form that gRPC connects to. */
+/** Parses user-supplied endpoints into gRPC targets. */
 
 /** gRPC's default for endpoints without a port. */
 export const PORT_DEFAULT = 443;
 const PORT_MAX = 65_535;
 
 export interface Endpoint {
-  /** As the user wrote it. */
+  /** The endpoint as the user specified it. */
   readonly text: string;
-  /** A target of grpc-js. */
+  /** The grpc-js target. */
   readonly target: string;
   readonly isSecure: boolean;
-  /** The name to look for in the certificate when the target has no host name. */
+  /** The name to verify the certificate against if the target has no host name. */
   readonly serverName: string | undefined;
 }
 
@@ -42,7 +42,7 @@ function tcpTarget(hostPort: string): string {
   return `dns:${host === "" ? "localhost" : host.replace(/^:/, "localhost:")}`;
 }
 
-/** host:port of an http or https endpoint; others as they were written. */
+/** Returns host:port for an http or https endpoint, and any other endpoint unchanged. */
 export function shortAddress({ text }: Endpoint): string {
   return text.replace(/^https?:\/\//, "").replace(/\/+$/, "") || text;
 }

@@ -1,4 +1,4 @@
-/** Finds the proxy for a host from HTTPS_PROXY and NO_PROXY, by the rules of Go's programs. */
+/** Selects the proxy for a host from HTTPS_PROXY and NO_PROXY, following Go's rules. */
 import { BlockList, isIP } from "node:net";
 import { withScheme } from "@kvorum/proto";
 
@@ -70,7 +70,7 @@ function isLoopback(host: string): boolean {
   return host === "localhost" || isWithin(host, "127.0.0.0/8") || isWithin(host, "::1");
 }
 
-/** Returns undefined when the connection is direct, as it always is to this machine itself. */
+/** Returns undefined for a direct connection. Loopback addresses are always direct. */
 export function proxyFor(
   host: string,
   port: number,

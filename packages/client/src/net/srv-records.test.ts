@@ -14,8 +14,8 @@ function encodeName(name: string): Buffer {
   return Buffer.concat([...parts, Buffer.alloc(1)]);
 }
 
-/** An answer to `query` (RFC 1035) that names each target; the first one is the best. */
-function answer(query: Buffer, targets: readonly string[]): Buffer {
+/** A response to `query` (RFC 1035) that lists each target, in order of preference. */
+function reply(query: Buffer, targets: readonly string[]): Buffer {
   const questionEnd = query.indexOf(0, HEADER_BYTES) + 5;
   const header = Buffer.from(query.subarray(0, HEADER_BYTES));
   header.writeUInt16BE(0x8180, 2);
@@ -31,12 +31,12 @@ function answer(query: Buffer, targets: readonly string[]): Buffer {
   return Buffer.concat([header, query.subarray(HEADER_BYTES, questionEnd), ...records]);
 }
 
-/** Resolves names with a server of this test alone, on this machine. */
+/** Returns a resolver that queries a local DNS server private to this test. */
 async function resolverFor(t: TestContext, targets: readonly string[]): Promise<Resolver> {
   const server = createSocket("udp4");
   t.after(() => server.close());
   server.on("message", (query, { port }) => {
-    server.send(answer(query, targets), port, "127.0.0.1");
+    server.send(reply(query, targets), port, "127.0.0.1");
   });
   server.bind(0, "127.0.0.1");
   await once(server, "listening");
@@ -54,7 +54,7 @@ test("records become addresses, the preferred one first, without the root", asyn
   ]);
 });
 
-test("a domain may say that it does not have a service", async (t) => {
+test("a domain may declare that it does not offer a service", async (t) => {
   const resolver = await resolverFor(t, ["."]);
   await assert.rejects(lookUpService("etcd-server", "example", resolver), {
     message: "lookup _etcd-server._tcp.example: the domain does not offer this service",

@@ -1,4 +1,4 @@
-/** The address of a service from a domain's SRV records. */
+/** Service discovery through DNS SRV records. */
 import type { SrvRecord } from "node:dns";
 import type { Resolver } from "node:dns/promises";
 
@@ -7,7 +7,7 @@ export interface ServiceAddress {
   readonly port: number;
 }
 
-/** Go's texts, which operators know from etcd. */
+/** Go's error messages, as etcd prints them. */
 const REASONS: Readonly<Record<string, string>> = {
   ENOTFOUND: "no such host",
   ENODATA: "no such host",
@@ -27,8 +27,8 @@ async function recordsOf(name: string, resolver?: SrvResolver): Promise<SrvRecor
 }
 
 /**
- * Looks up `_service._tcp.domain`. Returns at least one address, the preferred one first. Rejects with one
- * line that names what was looked up. By default the system's resolver is asked.
+ * Looks up `_service._tcp.domain` and returns at least one address, in order of preference. Rejects with a
+ * one-line message that includes the queried name. Uses the system resolver by default.
  */
 export async function lookUpService(
   service: string,

@@ -1,17 +1,20 @@
-/** Host name verification for TLS. Separate from the gRPC credentials, so that its published type needs no grpc-js. */
+/**
+ * TLS options and host name verification. Kept apart from the gRPC credentials so that the published types do
+ * not need grpc-js.
+ */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 
-/** PEM texts. */
+/** Certificates and keys are PEM-encoded. */
 export interface TlsOptions {
-  /** Default: the authorities that Node trusts. */
+  /** The CA bundle. Default: the CAs that Node trusts. */
   readonly ca?: Buffer | undefined;
   readonly cert?: Buffer | undefined;
   readonly key?: Buffer | undefined;
   /** Encrypts, but accepts every certificate. */
   readonly insecureSkipVerify?: boolean | undefined;
-  /** Name to look for in the server's certificate instead of the endpoint's host. */
+  /** The name to verify the server's certificate against, instead of the endpoint's host. */
   readonly serverName?: string | undefined;
 }
 

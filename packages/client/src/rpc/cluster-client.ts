@@ -25,11 +25,11 @@ import type { CallOptions } from "../transport/options.ts";
 import { readStream } from "../transport/read-stream.ts";
 
 export interface Identity extends ResponseHeader {
-  /** The endpoint that answered. */
+  /** The endpoint that responded. */
   readonly endpoint: string;
 }
 
-/** The members of the cluster. */
+/** Cluster membership and cluster-wide settings. */
 export class ClusterClient {
   readonly #invoker: Invoker;
 
@@ -37,7 +37,7 @@ export class ClusterClient {
     this.#invoker = invoker;
   }
 
-  /** The ids of the cluster and of the member that answers. Needs no user and sends no token. */
+  /** Returns the IDs of the cluster and of the responding member. Needs no credentials and sends no token. */
   identify(given: CallOptions = {}): Promise<Identity> {
     // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
     // watch is denied, so it needs neither credentials nor a leader.
@@ -87,9 +87,9 @@ export class ClusterClient {
   }
 
   /**
-   * Makes an invitation for one new member, which joins with `kvorum --join TOKEN`. Without a name, it gets the next
-   * free one of m1, m2, … `ttlSeconds`: how long the invitation is valid, an hour by default. etcd's own servers
-   * answer with Unimplemented.
+   * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the
+   * first unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. etcd returns
+   * Unimplemented.
    */
   memberInvite(
     { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},
@@ -104,8 +104,8 @@ export class ClusterClient {
   }
 
   /**
-   * Sets flags for all members at once, in place of their own (`set`), or lets each go by its own again (`unset`):
-   * `changeSettings({ set: { "quota-backend-bytes": "8GiB" } })`. etcd's own servers answer with Unimplemented.
+   * Overrides flags on all members (`set`) or removes such overrides (`unset`), for example `changeSettings({
+   * set: { "quota-backend-bytes": "8GiB" } })`. etcd returns Unimplemented.
    */
   changeSettings(
     {
@@ -119,7 +119,7 @@ export class ClusterClient {
     return this.#invoker.unary(Settings.change, request, "repeatable", options);
   }
 
-  /** Lists what the cluster has set, beside the flags of the member that answers. */
+  /** Lists the cluster-wide settings together with the responding member's own flag values. */
   settings(options?: CallOptions): Promise<SettingsListResponse> {
     return this.#invoker.unary(Settings.list, {}, "repeatable", options);
   }

@@ -21,8 +21,8 @@ export type ChangesInput = WithText<ChangesRequest>;
 export type RangeAtInput = WithText<RangeAtRequest>;
 
 /**
- * The past of the keys, also after compactions. etcd's own servers answer with Unimplemented. Every answer says how
- * far back the history of the answering member reaches.
+ * Key history, including compacted revisions. etcd returns Unimplemented. Every result has `reach`, the oldest
+ * revision in the responding member's history.
  */
 export class HistoryClient {
   readonly #invoker: Invoker;
@@ -33,9 +33,7 @@ export class HistoryClient {
     this.#prefix = prefix;
   }
 
-  /**
-   * The changes of a range of keys, in parts. The first part has `header` and `reach`, the last one `more`.
-   */
+  /** Streams the changes to a key range. The first chunk has `header` and `reach`; the last has `more`. */
   async *changes(
     input: ChangesInput,
     options?: CallOptions,
@@ -47,7 +45,7 @@ export class HistoryClient {
     }
   }
 
-  /** A range of keys as it was at a revision or a time. Within `unknown`, an absent key may have existed. */
+  /** Reads a key range as of a revision or a time. Within `unknown`, an absent key may have existed. */
   async rangeAt(input: RangeAtInput, options?: CallOptions): Promise<RangeAtResponse> {
     const merged = RangeAtResponse.create();
     for await (const chunk of this.rangeAtStream(input, options)) {
@@ -62,8 +60,8 @@ export class HistoryClient {
   }
 
   /**
-   * Like `rangeAt`, in parts. The first part has `header`, `reach`, `revision`, `time` and `unknown`, the last one
-   * `more` and `count`.
+   * Streams the result of `rangeAt`. The first chunk has `header`, `reach`, `revision`, `time` and `unknown`;
+   * the last has `more` and `count`.
    */
   async *rangeAtStream(
     input: RangeAtInput,
@@ -77,7 +75,7 @@ export class HistoryClient {
     }
   }
 
-  /** The revision that was the newest at a time, or the time of a revision. */
+  /** Returns the latest revision at a given time, or the time of a given revision. */
   revisionAt(
     request: Partial<RevisionAtRequest>,
     options?: CallOptions,
@@ -85,7 +83,7 @@ export class HistoryClient {
     return this.#invoker.unary(History.revisionAt, request, "repeatable", options);
   }
 
-  /** Removes the past of a range of keys for good, on all members. Their present stays. */
+  /** Permanently removes the history of a key range on all members. Current values are not affected. */
   purge(
     range: { readonly key: Bytes; readonly rangeEnd?: Bytes },
     options?: CallOptions,
@@ -99,8 +97,8 @@ export class HistoryClient {
   }
 
   /**
-   * Removes purged values that a compaction has dropped from the files of all members, whatever the namespace. Yields
-   * one result for each member. Needs the role root.
+   * Erases purged and compacted values from the files of all members, regardless of the namespace. Yields one
+   * result per member. Requires the root role.
    */
   erase(
     request: Partial<EraseRequest> = {},

@@ -1,10 +1,10 @@
 /**
  * Keeps any number of leases alive over one stream, which is reopened when it breaks.
  *
- * Each lease is renewed after a third of its time to live. Without an answer, the request is repeated every
- * second. After another third the stream is replaced by one to another member, because this member hangs or
- * is cut off. A lease is lost when the server says so (time to live 0), or when its whole time to live has
- * passed since the last answered request was sent.
+ * Each lease is renewed after a third of its TTL. The request is resent every second until a response arrives.
+ * After another third, the member is assumed to be stalled or partitioned, and the stream is reopened on
+ * another one. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since the
+ * last acknowledged request was sent.
  */
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import {
@@ -21,26 +21,26 @@ import { ResponseQueue } from "./response-queue.ts";
 const TICK_MS = 250;
 const RESEND_MS = 1000;
 const REOPEN_MS = 500;
-/** How long to wait for the first answer, while the time to live is unknown. */
+/** The timeout for the first response, while the TTL is unknown. */
 const FIRST_RESPONSE_TIMEOUT_MS = 10_000;
 const RESPONSE_BUFFER_SIZE = 16;
 
 export interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait for the first answer before the lease counts as lost. Default: 10 s. */
+  /** How long to wait for the first response before the lease is considered lost. Default: 10 s. */
   readonly firstResponseTimeoutMs?: number | undefined;
   /** @deprecated Use `firstResponseTimeoutMs`. */
   readonly firstAnswerMs?: number | undefined;
-  /** The lease counts as lost so long before it can expire; less than its time to live. Default: 0. */
+  /** Reports the lease as lost this long before it can expire. Must be less than the TTL. Default: 0. */
   readonly graceMs?: number | undefined;
 }
 
 interface LeaseState {
-  /** The time to live without the grace period. */
+  /** The TTL minus the grace period. */
   ttlMs: number;
   graceMs: number;
   nextSendAt: number;
-  /** When the oldest unanswered request was sent, or the newest request if all are answered. */
+  /** The send time of the oldest unacknowledged request, or of the latest request if all are acknowledged. */
   sentAt: number;
   isAcked: boolean;
   expiresAt: number;
@@ -59,7 +59,7 @@ export class KeepAliveLoop {
     this.#invoker = invoker;
   }
 
-  /** Starts at once. Ends when the generator is left or `signal` aborts. */
+  /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
   keep(
     ID: bigint,
     {
@@ -159,7 +159,7 @@ export class KeepAliveLoop {
     void this.#run(scope);
   }
 
-  // A regular stop leaves no leases. When the client closes, the remaining leases end with an error.
+  // A normal stop happens only when no leases remain. When the client closes, the remaining leases fail.
   #failAll(): void {
     if (!this.#invoker.isClosed) return;
     for (const ID of [...this.#leases.keys()]) {

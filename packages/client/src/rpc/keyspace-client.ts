@@ -37,7 +37,7 @@ export class KeyspaceClient {
     return new Watcher(this.#invoker, this.#prefix, options);
   }
 
-  /** Starts to build a transaction. */
+  /** Returns a transaction builder. */
   txn(): TxnBuilder {
     return new TxnBuilder((request, options) => this.kv.txn(request, options));
   }

@@ -23,9 +23,9 @@ import { KeyPrefix } from "./key-prefix.ts";
 const NO_PREFIX: KeyPrefix = new KeyPrefix(new Uint8Array());
 
 /**
- * Keys and values. Requests have the protocol's fields, with text or bytes for byte strings. A range is
- * written `{ ...prefixRange("a/"), limit: 10 }`. Reads are repeated when a server is unavailable. Writes
- * are repeated only if the caller declares them repeatable.
+ * The KV service. Requests have the protocol's fields and accept strings for bytes, as in `{
+ * ...prefixRange("a/"), limit: 10 }`. Reads are retried if a server is unavailable. Writes are retried only if
+ * the caller declares them repeatable.
  */
 export class KvClient {
   readonly #invoker: Invoker;
@@ -37,7 +37,7 @@ export class KvClient {
     this.#prefix = prefix;
   }
 
-  /** The newest version of one key, undefined when it does not exist. */
+  /** Returns the latest version of a key, or undefined if it does not exist. */
   async get(
     key: Bytes,
     options?: CallOptions & Pick<RangeInput, "revision" | "serializable">,

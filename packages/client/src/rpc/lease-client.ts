@@ -38,16 +38,16 @@ export class LeaseClient {
   }
 
   /**
-   * The client for a namespace. It shares all leases, but lists only those keys of a lease that are in the
-   * namespace.
+   * Returns the lease client for a namespace. Leases are shared, but only attached keys within the namespace
+   * are listed.
    */
   within(prefix: KeyPrefix): LeaseClient {
     return new LeaseClient(this.#invoker, prefix, this.#keepAlives);
   }
 
   /**
-   * A request without an ID is repeated when a server is unavailable. At worst this creates one more lease,
-   * which expires.
+   * A request without an ID is retried if a server is unavailable. At worst this creates an extra lease, which
+   * expires.
    */
   grant(request: Partial<LeaseGrantRequest>, options?: CallOptions): Promise<LeaseGrantResponse> {
     const policy = (request.ID ?? 0n) === 0n ? "repeatable" : "nonRepeatable";
@@ -58,7 +58,7 @@ export class LeaseClient {
     return this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
   }
 
-  /** A lease that does not exist has the time to live -1. */
+  /** The TTL is -1 if the lease does not exist. */
   async timeToLive(
     request: Partial<LeaseTimeToLiveRequest>,
     options?: CallOptions,
@@ -85,10 +85,9 @@ export class LeaseClient {
   }
 
   /**
-   * Renews the lease after each third of its time to live, until the loop over the responses is left or the
-   * signal aborts. Throws `leaseNotFound` when the lease is lost: the server says so, or no server has
-   * answered for its whole time to live. If the loop is slow, the oldest responses are dropped, but the
-   * lease stays alive.
+   * Renews the lease every third of its TTL, until the loop exits or the signal aborts. Throws `leaseNotFound`
+   * if the server reports the lease as missing, or if no server responds for a full TTL. If the consumer is
+   * slow, the oldest responses are dropped, but the lease stays alive.
    */
   keepAlive(
     ID: bigint,

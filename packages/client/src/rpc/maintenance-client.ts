@@ -20,23 +20,23 @@ import type { CallOptions } from "../transport/options.ts";
 
 export interface StatusOptions extends CallOptions {
   /**
-   * Called before the call resolves, with details that only members of Kvorum report. Never called for a member
-   * of etcd.
+   * Called before the call resolves, with details that only Kvorum members report. Never called for an etcd
+   * member.
    */
   readonly onAbout?: ((about: AboutMember) => void) | undefined;
 }
 
 export interface SnapshotOptions extends CallOptions {
   /**
-   * If set, a member with damaged records sends a snapshot without them instead of an error. Called with
-   * the names of the damaged records before the first part, if there are any. Only Kvorum supports this.
+   * If set, a member with corrupt records sends a snapshot without them instead of failing. If there are any,
+   * this is called with their names before the first chunk. Only Kvorum supports this.
    */
   readonly onSkipped?: ((names: string) => void) | undefined;
   /** @deprecated Use `onSkipped`. */
   readonly onLeftOut?: ((names: string) => void) | undefined;
 }
 
-/** Maintenance of single members. Most calls name the endpoint of their member. */
+/** The Maintenance service. Most methods take the endpoint of the target member. */
 export class MaintenanceClient {
   readonly #invoker: Invoker;
 
@@ -90,7 +90,7 @@ export class MaintenanceClient {
     return this.#invoker.unary(Maintenance.downgrade, request, "nonRepeatable", options);
   }
 
-  /** Yields the parts in order. The last one is the digest of the others, which the caller must check. */
+  /** Yields the chunks in order. The last one is the digest of the others, which the caller must verify. */
   snapshot(
     endpoint: string,
     { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},

@@ -1,7 +1,4 @@
-/**
- * Passes responses from one producer to the loop of one consumer. Beyond `max` items, the oldest are
- * dropped.
- */
+/** A single-producer, single-consumer queue. Beyond `max` items, the oldest are dropped. */
 export class ResponseQueue<T> implements AsyncIterable<T> {
   readonly #max: number;
   readonly #items: T[] = [];

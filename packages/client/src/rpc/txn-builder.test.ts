@@ -32,7 +32,7 @@ describe("compare", () => {
     ["<", Compare_CompareResult.LESS],
   ];
   for (const [operator, result] of operators) {
-    test(`knows ${operator}`, () => {
+    test(`supports ${operator}`, () => {
       assert.equal(compare("k", "version", operator, 1).result, result);
     });
   }
@@ -59,7 +59,7 @@ describe("compare", () => {
     ]);
   });
 
-  test("takes ranges", () => {
+  test("accepts ranges", () => {
     const { key, rangeEnd } = compare(prefixRange("a/"), "modRevision", "<", 7);
     assert.deepEqual([key.toString(), rangeEnd.toString()], ["a/", "a0"]);
   });

@@ -4,7 +4,7 @@ import type { WriteOptions } from "../transport/options.ts";
 export type CommitTxn = (request: TxnRequest, options?: WriteOptions) => Promise<TxnResponse>;
 
 /**
- * Builds a transaction call by call:
+ * A fluent builder for transactions:
  *
  *     await client.txn()
  *       .if(compare("job", "version", "=", 0))
@@ -42,8 +42,8 @@ export class TxnBuilder {
   }
 
   /**
-   * Runs the transaction: all operations of one branch at one revision, or none. In the response,
-   * `succeeded` tells which branch has run, and `responses` has one entry for each of its operations.
+   * Runs the transaction: all operations of one branch at one revision, or none. In the response, `succeeded`
+   * indicates which branch ran, and `responses` has one entry for each of its operations.
    */
   commit(options?: WriteOptions): Promise<TxnResponse> {
     return this.#commit(this.request, options);

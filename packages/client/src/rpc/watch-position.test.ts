@@ -43,14 +43,14 @@ function serverResponses(
 }
 
 describe("WatchPosition", () => {
-  test("a new watch goes on after the revision it was created at", () => {
+  test("a new watch resumes after the revision it was created at", () => {
     const position = new WatchPosition(0);
     assert.equal(position.resume(), 0);
     position.accept(created(7));
     assert.equal(position.resume(), 8);
   });
 
-  test("a watch with a start keeps it until events come", () => {
+  test("a watch keeps its start revision until events arrive", () => {
     const position = new WatchPosition(100);
     position.accept(created(7));
     position.accept(WatchResponse.create({ header: ResponseHeader.create({ revision: 50 }) }));

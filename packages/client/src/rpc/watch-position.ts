@@ -1,6 +1,5 @@
 /**
- * The progress of a watch. After a broken stream, it tells where to resume, so that no event is missed or
- * repeated.
+ * Tracks the progress of a watch, so that it resumes after a broken stream without missing or repeating events.
  *
  * The server splits the events of one revision over several responses only if it marks them as fragments.
  * Fragments are held back until they are complete. Delivered events therefore always end with a whole

@@ -30,7 +30,7 @@ const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 export type WatchOptions = WatchInput & Pick<CallOptions, "endpoint" | "hasLeader" | "signal">;
 
 /**
- * The history that the watch needs is compacted. Only events from `compactRevision` on can still be
+ * The revision that the watch needs has been compacted. Only events from `compactRevision` onward can be
  * watched.
  */
 export class WatchCompactedError extends EtcdError {
@@ -47,11 +47,11 @@ export class WatchCompactedError extends EtcdError {
  * A watch that survives broken streams. It resumes after the last delivered revision, on any endpoint, so
  * that every event is seen once and in order.
  *
- * It starts with the first `next()`. The first response has `created` set. The following ones have events,
- * always of whole revisions, even with `fragment`. Progress responses, if requested, have none. The loop
- * ends after `cancel()` or an abort. It throws WatchCompactedError when the history it needs is gone, and
- * EtcdError when the watch ends for any other reason. A slow consumer slows the server down, so that
- * responses do not pile up here.
+ * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events,
+ * always for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops
+ * after `cancel()` or an abort. It throws WatchCompactedError if the required revision is compacted, and
+ * EtcdError on any other failure. A slow consumer applies backpressure to the server, so responses do not
+ * accumulate in the client.
  */
 export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #invoker: Invoker;
@@ -88,14 +88,14 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     return this.#responses.next();
   }
 
-  /** The events alone, one by one. Ends and throws like the watcher. */
+  /** Yields individual events. Stops and throws like the watcher. */
   async *events(): AsyncGenerator<Event, void, void> {
     for await (const { events } of this) {
       yield* events;
     }
   }
 
-  /** Requests a response without events, which tells how far the watch has got. */
+  /** Requests a progress notification, which reports the revision that the watch has reached. */
   requestProgress(): void {
     if (this.#stream === undefined) {
       this.#isProgressPending = true;
@@ -129,7 +129,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
     }
   }
 
-  /** One stream, from its opening to its end. */
+  /** Opens one stream and yields its responses until it closes. */
   async *#runStream(): AsyncGenerator<WatchResponse, void, void> {
     const open = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
     this.#sendCreate(open.stream);
@@ -192,7 +192,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 }
 
-/** The server ended the watch, not the stream, so another stream would not help. */
+/** The server canceled the watch rather than the stream, so reconnecting would not help. */
 class WatchCanceledError extends Error {
   readonly reason: EtcdError;
 

@@ -1,4 +1,4 @@
-/** A gRPC server whose answers a test defines, for faults that are rare with a real server. */
+/** A gRPC server with scripted responses, for faults that are rare with a real server. */
 import type { Metadata, ServerDuplexStream } from "@grpc/grpc-js";
 import type { EtcdStatus, MethodDefinition } from "@kvorum/proto";
 

@@ -12,12 +12,12 @@ function takeMany(balancer: Balancer, count: number, now = 0): string {
   return Array.from({ length: count }, () => take(balancer, now)).join("");
 }
 
-describe("Rotation", () => {
-  test("round robin takes each endpoint in turn", () => {
+describe("Balancer", () => {
+  test("round robin cycles through the endpoints", () => {
     assert.equal(takeMany(new Balancer(["a", "b", "c"], "roundRobin", 1), 7), "bcabcab");
   });
 
-  test("pinned stays with the endpoint that was taken last", () => {
+  test("pinned stays with the endpoint that was used last", () => {
     const balancer = new Balancer(["a", "b", "c"], "pinned", 1);
     assert.equal(takeMany(balancer, 3), "bbb");
     balancer.markUsed("c");

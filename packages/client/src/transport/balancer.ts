@@ -1,10 +1,10 @@
 /**
- * Decides which endpoint is next. It knows names and times, but no connections: the pool takes the first
- * endpoint of `order` that is connected, and reports it with `took`.
+ * Orders endpoints for load balancing. It tracks names, not connections: the pool picks the first connected
+ * endpoint in `order` and reports it with `markUsed`.
  */
 export type Balancing = "roundRobin" | "pinned";
 
-/** How long an endpoint comes after all others when a call to it has failed. */
+/** How long an endpoint is tried last after a call to it has failed. */
 const AVOID_DURATION_MS = 5000;
 
 export class Balancer {

@@ -4,7 +4,7 @@ import { type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
 
 describe("CallScope", () => {
-  test("ends at its deadline", async () => {
+  test("expires at its deadline", async () => {
     const scope = new CallScope(1);
     await new Promise<void>((resolve) => scope.onEnd(resolve));
     assert.equal(scope.isExpired, true);
@@ -12,7 +12,7 @@ describe("CallScope", () => {
     assert.throws(() => scope.throwIfDone(), isExpired);
   });
 
-  test("keeps its time when the clock of the machine is set", (t) => {
+  test("is not affected by a jump of the wall clock", (t) => {
     t.mock.timers.enable({ apis: ["Date"], now: Date.UTC(2026, 0, 1) });
     const scope = new CallScope(60_000);
     for (const now of [Date.UTC(2027, 0, 1), Date.UTC(2025, 0, 1)]) {
@@ -24,7 +24,7 @@ describe("CallScope", () => {
     }
   });
 
-  test("ends with any of its signals, once", () => {
+  test("aborts once, on any of its signals", () => {
     const [one, other] = [new AbortController(), new AbortController()];
     const scope = new CallScope(60_000, one.signal, undefined, other.signal);
     let ends = 0;
@@ -36,7 +36,7 @@ describe("CallScope", () => {
     assert.throws(() => scope.throwIfDone(), isCanceled);
   });
 
-  test("tells a late listener at once that it has ended, and a removed listener nothing", () => {
+  test("notifies a late listener immediately, and never a removed one", () => {
     const stop = new AbortController();
     const scope = new CallScope(undefined, stop.signal);
     let ends = 0;

@@ -4,11 +4,11 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 export const TIMER_MS_MAX: number = 2 ** 31 - 1;
 
 /**
- * The limits of one call, shared by all its attempts: a deadline, and the signals that cancel it (the
- * caller's, and the client's when it closes).
+ * The deadline and the abort signals of one call, shared by all its attempts, like Go's `context.Context`. The
+ * signals are the caller's and the one that aborts when the client closes.
  */
 export class CallScope {
-  /** A time of the monotonic clock, because the other one may be set meanwhile; Infinity for none. */
+  /** The deadline on the monotonic clock, since the wall clock may jump. Infinity if there is none. */
   #expiresAt: number;
   readonly #signals: readonly AbortSignal[];
 
@@ -26,12 +26,12 @@ export class CallScope {
     return this.remainingMs === 0;
   }
 
-  /** A whole number, as timers need; Infinity without a limit. */
+  /** An integer, as timers require. Infinity if there is no deadline. */
   get remainingMs(): number {
     return Math.max(0, Math.ceil(this.#expiresAt - performance.now()));
   }
 
-  /** For gRPC, which takes a time of the wall clock and measures at once how far away it is. */
+  /** The deadline as a wall-clock time. gRPC converts it to a timeout immediately. */
   get deadline(): number {
     return Date.now() + this.remainingMs;
   }
@@ -41,14 +41,14 @@ export class CallScope {
     if (this.isExpired) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
   }
 
-  /** Moves the deadline by the time that `work` takes. Only for a scope that nothing else waits on meanwhile. */
+  /** Extends the deadline by the duration of `work`. Nothing else may wait on this scope meanwhile. */
   async suspendedFor(work: () => Promise<void>): Promise<void> {
     const start = performance.now();
     await work();
     this.#expiresAt += performance.now() - start;
   }
 
-  /** Calls `listener` at an abort. Returns a function that removes the listener. */
+  /** Calls `listener` on abort. Returns a function that removes the listener. */
   onAbort(listener: () => void): () => void {
     for (const signal of this.#signals) {
       signal.addEventListener("abort", listener, { once: true });
@@ -61,8 +61,8 @@ export class CallScope {
   }
 
   /**
-   * Calls `listener` once: at an abort, or when the time is over. After an abort it is called at once.
-   * Returns a function that removes the listener.
+   * Calls `listener` once, on abort or at the deadline; immediately if the scope is already aborted. Returns a
+   * function that removes the listener.
    */
   onEnd(listener: () => void): () => void {
     const unsubscribe = (): void => {
@@ -73,7 +73,7 @@ export class CallScope {
       unsubscribe();
       listener();
     };
-    // A timer may fire up to a millisecond before the clock shows its time.
+    // A timer may fire up to a millisecond early.
     const remainingMs = this.remainingMs + 1;
     const timer = remainingMs > TIMER_MS_MAX ? undefined : setTimeout(end, remainingMs);
     const unsubscribeAbort = this.onAbort(end);
@@ -89,7 +89,7 @@ export class CallScope {
     };
   }
 
-  /** Resolves after the time, or as soon as the scope ends. Never rejects. */
+  /** Resolves after the delay, or as soon as the scope is aborted or expires. Never rejects. */
   sleep(milliseconds: number): Promise<void> {
     return new Promise((resolve) => {
       const finish = (): void => {

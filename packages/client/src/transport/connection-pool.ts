@@ -1,10 +1,10 @@
 /**
- * The connections of a client. The rotation decides which endpoint is next. If that one is not connected, a
- * connected endpoint takes the call, while the other connects in the background.
+ * The connections of a client. The balancer chooses the next endpoint. If that endpoint is not connected, the
+ * call goes to a connected one while the chosen one connects in the background.
  *
- * When no endpoint is connected, they are tried in turn, each with a small head start before the next. The
- * first one that is ready takes the call. An endpoint that hangs therefore costs only its head start, and a
- * client that makes one call opens one connection.
+ * If no endpoint is connected, connection attempts start one by one with a short delay between them, as in
+ * Happy Eyeballs (RFC 8305). The first ready connection gets the call. An unresponsive endpoint therefore costs
+ * only that delay, and a client that makes one call opens one connection.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type EndpointFailure, UnreachableError } from "../diagnostics/errors.ts";
@@ -16,9 +16,9 @@ import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
 
 const ATTEMPT_DELAY_MS = 200;
-/** Extra time that a call may take after its timeout to find out why there is no connection. */
+/** Extra time after a call's timeout for diagnosing why there is no connection. */
 const DIAGNOSIS_TIMEOUT_MS = 200;
-/** The same with `failFast`, where a user waits for the reason. */
+/** The diagnosis timeout with `failFast`, where a user is waiting for the reason. */
 const FAIL_FAST_DIAGNOSIS_TIMEOUT_MS = 1000;
 
 export class ConnectionPool {
@@ -46,8 +46,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Returns a ready connection: to `endpoint`, or to the next endpoint of the rotation. Waits for it within
-   * the scope and the dial timeout.
+   * Returns a ready connection to `endpoint`, or to the endpoint that the balancer chooses. The wait is limited
+   * by the scope and the dial timeout.
    */
   async acquire(scope: CallScope, endpoint?: string): Promise<Connection> {
     const grpc = await this.grpc();
@@ -68,7 +68,7 @@ export class ConnectionPool {
 
   /**
    * Replaces the endpoints, of which there must be at least one. An endpoint with the address of an old one
-   * keeps its connection and its old text. Running calls on removed connections continue.
+   * keeps its connection and its old spelling. In-flight calls on removed connections continue.
    */
   setEndpoints(endpoints: readonly string[]): void {
     checkEndpoints(endpoints);
@@ -104,8 +104,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Returns the first connection that is ready, and starts to connect those before it. Returns an avoided
-   * one only when no other is left to try.
+   * Returns the first ready connection and starts connecting the ones before it. Returns an avoided connection
+   * only if there is no alternative.
    */
   #pickReady(connections: readonly Connection[], now: number): Connection | undefined {
     const isAvoided = ({ endpoint }: Connection): boolean =>
@@ -132,7 +132,7 @@ export class ConnectionPool {
   }
 }
 
-/** Programs without types may pass a text, each character of which would be taken for a host. */
+/** JavaScript callers may pass a string, whose characters would each be treated as a host. */
 function checkEndpoints(endpoints: unknown): void {
   if (!Array.isArray(endpoints)) {
     throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
@@ -149,7 +149,7 @@ async function failuresOf(
   return found.toSorted((a, b) => (a.address < b.address ? -1 : 1));
 }
 
-/** The reasons why no endpoint can be reached; undefined while one is reachable or may still become so. */
+/** Returns why every endpoint is unreachable, or undefined if one is reachable or still connecting. */
 async function commonFailure(
   connections: readonly Connection[],
 ): Promise<UnreachableError | undefined> {

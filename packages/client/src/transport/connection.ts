@@ -1,4 +1,4 @@
-/** The gRPC channel to one endpoint, its state, and the reason of its last failure. */
+/** The gRPC channel to one endpoint, with its connectivity state and the reason for its last failure. */
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import type {
@@ -24,7 +24,7 @@ const KEEPALIVE_TIMEOUT_MS = 10_000;
 const SEND_BYTES_MAX = 2 * 1024 * 1024;
 const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
-/** How long a known reason of a failure counts as current. */
+/** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
 
 export interface UnaryScope {
@@ -139,8 +139,8 @@ export class Connection {
   }
 
   /**
-   * Finds out why there is no connection; undefined when the endpoint can be reached after all. If nothing
-   * has failed yet and no reason is found within `patienceMs`, the reason is "no response". Never rejects.
+   * Diagnoses why there is no connection. Resolves to undefined if the endpoint is reachable. If the channel
+   * has not failed yet and the probe takes longer than `timeoutMs`, reports "no response". Never rejects.
    */
   async failure(timeoutMs: number): Promise<EndpointFailure | undefined> {
     const now = performance.now();
@@ -205,7 +205,8 @@ function channelOptions(
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.enable_channelz": 0,
-    // The default of 64 KiB per round trip makes snapshots and lists crawl on a busy member or a long link.
+    // The default of 64 KiB per round trip limits the throughput of snapshots and large ranges on a busy member
+    // or a high-latency link.
     "grpc-node.flow_control_window": 4 * 1024 * 1024,
   };
   const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;

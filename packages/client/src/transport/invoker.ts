@@ -1,6 +1,7 @@
 /**
- * Makes calls: finds a connection, adds the metadata, and retries where that is safe. Declarations that use types of
- * grpc-js are tagged internal, which omits them from the published types: the package bundles grpc-js without its own.
+ * Invokes RPCs: picks a connection, adds metadata, and retries when that is safe. Declarations that use grpc-js
+ * types are tagged internal, which omits them from the published types, because the package bundles grpc-js
+ * without its types.
  */
 import { setMaxListeners } from "node:events";
 import type { ClientDuplexStream, Metadata } from "@grpc/grpc-js";
@@ -41,7 +42,7 @@ export class Invoker {
         this.#unary(method, request, "nonRepeatable", callOptions);
       this.#leaderCheck = new LeaderCheck(options, () => this.endpoints, invoke);
     }
-    // Every running call adds a listener, and the number of calls is unlimited.
+    // Every in-flight call adds a listener, and the number of calls is unlimited.
     setMaxListeners(0, this.#closed.signal);
   }
 
@@ -54,7 +55,7 @@ export class Invoker {
     this.#pool.setEndpoints(endpoints);
   }
 
-  /** From then on, every call carries a token from this source. */
+  /** Makes all subsequent calls carry a token from `source`. */
   useTokens(source: TokenSource): void {
     this.#fetchToken = source;
   }
@@ -71,7 +72,7 @@ export class Invoker {
     return this.#closed.signal.aborted;
   }
 
-  /** Ends all calls and streams with Canceled. */
+  /** Fails all in-flight calls and streams with Canceled. */
   close(): void {
     this.#closed.abort();
     this.#pool.close();
@@ -90,12 +91,12 @@ export class Invoker {
     options: CallOptions & { readonly headers?: ExtraHeaders } = {},
   ): Promise<Response> {
     const call = (): Promise<Response> => this.#unary(method, request, policy, options);
-    // The check itself needs a token. The call that fetches one would wait for itself for ever.
+    // The leader check needs a token, so checking the call that fetches the token would deadlock.
     if (this.#leaderCheck === undefined || options.withoutToken === true) return call();
     return this.#leaderCheck.run(call);
   }
 
-  /** The whole message, unless the guard refuses it. */
+  /** Builds the request message and passes it to the guard, which throws to reject it. */
   #applyGuard<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
@@ -121,8 +122,8 @@ export class Invoker {
   }
 
   /**
-   * Yields the responses. Retries only before the first response, because the consumer has seen the later
-   * ones. A slow consumer slows the server down, by flow control.
+   * Yields the responses. Retries only before the first response, since a later retry would repeat responses.
+   * Flow control applies backpressure from a slow consumer to the server.
    * @internal
    */
   async *serverStream<Request, Response>(
@@ -157,7 +158,7 @@ export class Invoker {
   }
 
   /**
-   * Opens a stream in both directions. The caller of this method ends it, and reopens it after a failure.
+   * Opens a bidirectional stream. The caller closes it, and reopens it after a failure.
    * @internal
    */
   async bidiStream<Request, Response>(
@@ -172,7 +173,7 @@ export class Invoker {
     return { stream, responses, avoid: () => this.#pool.avoid(connection) };
   }
 
-  /** Runs `attempt` until it succeeds, fails for good, or the scope ends. @internal */
+  /** Runs `attempt` until it succeeds, fails permanently, or the scope is done. @internal */
   async attempts<Result>(
     path: string,
     policy: RetryPolicy,
@@ -214,7 +215,7 @@ export class Invoker {
     return canRetry(error, policy, endpointCount);
   }
 
-  /** Logs why a stream is opened again. */
+  /** Logs the failure of a stream that is about to be reopened. */
   logStreamFailure(path: string, thrown: unknown): void {
     const error = toEtcdError(thrown).toRpcString();
     this.#options.log?.("warn", "stream failed; reconnecting", { method: path, error });

@@ -10,7 +10,7 @@ import { NoLeaderError } from "../diagnostics/errors.ts";
 import type { CallOptions, TransportOptions } from "./options.ts";
 import { suggestsNoLeader } from "./retry.ts";
 
-/** After this time, the reason for a slow answer may be a missing leader. */
+/** A response slower than this triggers a check for a missing leader. */
 const SLOW_RESPONSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 500;
 
@@ -20,7 +20,7 @@ export type Invoke = <Request, Response>(
   options: CallOptions,
 ) => Promise<Response>;
 
-/** Checks if the cluster lacks a leader when an answer is slow or a call fails. */
+/** Checks whether the cluster has a leader when a call is slow or fails. */
 export class LeaderCheck {
   readonly #onWait: TransportOptions["onWait"];
   readonly #endpoints: () => readonly string[];
@@ -33,7 +33,7 @@ export class LeaderCheck {
     this.#invoke = invoke;
   }
 
-  /** Makes a call. If it fails because there is no leader, its error has a `NoLeaderError` as cause. */
+  /** Runs `call`. If it fails because there is no leader, the error's cause is a `NoLeaderError`. */
   async run<T>(call: () => Promise<T>): Promise<T> {
     const stopReporting = this.#reportSlowResponse();
     try {
@@ -47,7 +47,7 @@ export class LeaderCheck {
     }
   }
 
-  /** Calls that fail together share one search. */
+  /** Concurrent failures share one check. */
   #findNoLeader(): Promise<NoLeaderError | undefined> {
     this.#pending ??= findNoLeader(this.#endpoints(), this.#invoke).finally(() => {
       this.#pending = undefined;
@@ -56,8 +56,8 @@ export class LeaderCheck {
   }
 
   /**
-   * Calls `onWait` when the answer is slow because there is no leader. Returns a function that ends the
-   * notice.
+   * Calls `onWait` if the response is slow because there is no leader. Returns a function to call when the RPC
+   * has completed.
    */
   #reportSlowResponse(): () => void {
     const onWait = this.#onWait;
@@ -76,7 +76,7 @@ export class LeaderCheck {
   }
 }
 
-/** The status of the member at an endpoint; undefined when it does not answer. */
+/** Returns the status of the member at `endpoint`, or undefined if it does not respond. */
 function statusAt(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
   const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
   return status.catch(() => undefined);
@@ -87,7 +87,7 @@ async function statusesAt(endpoints: readonly string[], invoke: Invoke): Promise
   return statuses.filter((status) => status !== undefined);
 }
 
-/** The voting members, from any member's local state, because without a leader no read can be confirmed. */
+/** Lists the voters with a serializable read, because a linearizable read needs a leader. */
 async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
   const lists = endpoints.map((endpoint) =>
     invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
@@ -96,7 +96,7 @@ async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<r
   return members.filter(({ isLearner }) => !isLearner);
 }
 
-/** Resolves to undefined when there is a leader, or when no member answers. Never rejects. */
+/** Resolves to undefined if there is a leader or if no member responds. Never rejects. */
 async function findNoLeader(
   endpoints: readonly string[],
   invoke: Invoke,

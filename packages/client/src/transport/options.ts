@@ -2,7 +2,7 @@ import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/tls.ts";
 import type { RetryPolicy } from "./retry.ts";
 
-/** How to reach a cluster. All times are milliseconds, all sizes bytes. */
+/** Options for connecting to a cluster. Durations are in milliseconds and sizes in bytes. */
 export interface TransportOptions {
   /**
    * host:port, http://…, https://…, unix://… or unixs://…; at least one. http means no TLS, https and unixs
@@ -10,9 +10,8 @@ export interface TransportOptions {
    */
   readonly endpoints: readonly string[];
   /**
-   * "roundRobin" (default): calls and streams go to the connected endpoints in turn. "pinned": they stay
-   * with one endpoint, at first a random one, as long as it works. Both avoid an endpoint for a while after
-   * a failure.
+   * "roundRobin" (default) spreads calls and streams over the connected endpoints. "pinned" starts with a
+   * random endpoint and stays with it until it fails. Both temporarily avoid an endpoint after a failure.
    */
   readonly balancing?: "roundRobin" | "pinned" | undefined;
   /**
@@ -21,35 +20,34 @@ export interface TransportOptions {
    */
   readonly dialTimeoutMs?: number | undefined;
   /**
-   * For programs whose users wait. A call fails at once with "context deadline exceeded" when no endpoint
-   * can be reached for a lasting reason, such as an expired certificate. After a call without an answer,
-   * the client checks if the cluster has a leader. Default: false.
+   * For interactive applications. A call fails immediately with "context deadline exceeded" if every endpoint
+   * is unreachable for a permanent reason, such as an expired certificate. After a call gets no response, the
+   * client checks whether the cluster has a leader. Default: false.
    */
   readonly failFast?: boolean | undefined;
   /**
-   * With `failFast`: called with the reason why a call has to wait, because no endpoint can be reached at
-   * the moment or there is no leader. May be called several times, and with undefined when the wait is
-   * over.
+   * With `failFast`, reports why a call is waiting: no endpoint is reachable, or there is no leader. May be
+   * called several times, and is called with undefined when the wait is over.
    */
   readonly onWait?: ((cause: UnreachableError | NoLeaderError | undefined) => void) | undefined;
   /** Timeout of unary calls that do not set their own. Default: no limit. */
   readonly commandTimeoutMs?: number | undefined;
   readonly tls?: TlsOptions | undefined;
   /**
-   * Silence after which a connection with open calls is probed. Probes end the streams of a member that
-   * hangs. At least 10 s, as in Go. 0: never. Default: 30 s.
+   * Idle time after which a connection with open calls is pinged, to detect an unresponsive member and fail its
+   * streams. At least 10 s, as in Go; 0 disables pings. Default: 30 s.
    */
   readonly keepaliveTimeMs?: number | undefined;
-  /** How long to wait for the answer to a probe before the connection counts as dead. Default: 10 s. */
+  /** How long to wait for a ping response before the connection is considered dead. Default: 10 s. */
   readonly keepaliveTimeoutMs?: number | undefined;
-  /** Largest response. Default: 2^31 - 1. */
+  /** Maximum response size. Default: 2^31 - 1. */
   readonly maxRecvBytes?: number | undefined;
-  /** Largest request. Default: 2 MiB. */
+  /** Maximum request size. Default: 2 MiB. */
   readonly maxSendBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
   /**
-   * Called before each request is sent, with the path of its method, such as "/etcdserverpb.KV/Put". The call fails
-   * with what it throws. Watches and keep-alives, which change nothing, are not asked about.
+   * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the
+   * call fails with that error. It is not called for watches and keep-alives, which modify nothing.
    *
    * If the decision depends on where the request goes, the guard returns a check of the endpoint.
    */
@@ -57,8 +55,8 @@ export interface TransportOptions {
 }
 
 /**
- * Called before each attempt of a call, with the endpoint that is about to get it. The call fails if it rejects. Its
- * time does not count towards the call's timeout, so it needs a limit of its own.
+ * Called with the target endpoint before each attempt. If it rejects, the call fails. Its duration does not
+ * count toward the call's timeout, so it needs its own timeout.
  */
 export type EndpointCheck = (endpoint: string) => Promise<void>;
 
@@ -70,23 +68,23 @@ export type ClientLog = (
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Time for the whole call: connecting, retries and the answer. 0: no limit. */
+  /** The timeout for the whole call, including connecting and retries. 0 means no limit. */
   readonly timeoutMs?: number | undefined;
   /** Aborting fails the call with Canceled; the server may have processed it nevertheless. */
   readonly signal?: AbortSignal | undefined;
-  /** Fail, at once or later, when the asked member knows no leader. */
+  /** Fails the call or stream if the member has no leader or loses it, like clientv3's `WithRequireLeader`. */
   readonly hasLeader?: boolean | undefined;
-  /** Ask this endpoint and no other; it need not be among the client's. */
+  /** Sends the call to this endpoint only. It need not be one of the client's endpoints. */
   readonly endpoint?: string | undefined;
   /** Send no auth token. */
   readonly withoutToken?: boolean | undefined;
 }
 
-/** Options of calls that change something. */
+/** Options of writes. */
 export interface WriteOptions extends CallOptions {
   /**
-   * "repeatable" when processing the call twice does no harm. It is then sent again even if a server may
-   * have processed it already. Default: "nonRepeatable".
+   * "repeatable" declares the call idempotent, so that it is retried even if a server may already have
+   * processed it. Default: "nonRepeatable".
    */
   readonly retry?: RetryPolicy | undefined;
 }

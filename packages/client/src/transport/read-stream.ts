@@ -3,15 +3,14 @@ import type { CallScope } from "./call-scope.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
 /**
- * Yields the responses of a stream, at the consumer's pace. Throws EtcdError when the stream fails or the
- * scope is aborted. Leaving the loop cancels the call. A caller that never starts the loop must cancel the
- * stream itself.
+ * Yields the responses of a stream, with backpressure. Throws EtcdError if the stream fails or the scope is
+ * aborted. Exiting the loop cancels the call. A caller that never iterates must cancel the stream itself.
  */
 export function readStream<Request, Response>(
   stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
   scope: CallScope,
 ): AsyncGenerator<Response, void, void> {
-  // A call also emits an error when it fails while nothing reads it, or when it is cancelled at the end.
+  // A call also emits an error when it fails while nothing reads it, or when it is canceled at the end.
   stream.on("error", () => undefined);
   return responsesOf(stream, scope);
 }

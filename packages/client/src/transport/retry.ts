@@ -1,19 +1,16 @@
-/**
- * Decides when a call is repeated, by the rules of etcd's own client, except those that could apply a write
- * twice.
- */
+/** The retry policy. It follows clientv3, except where that could apply a write twice. */
 import { type EtcdError, EtcdErrors, GrpcCode, quorumOf } from "@kvorum/proto";
 import { UnreachableError } from "../diagnostics/errors.ts";
 
-/** "repeatable": processing it twice does no harm. */
+/** "repeatable" means that the call is idempotent. */
 export type RetryPolicy = "nonRepeatable" | "repeatable";
 
 export const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
 const BACKOFF_JITTER = 0.1;
 
-// grpc-js itself repeats calls that a server refused before processing them. These errors are left: the
-// call found no connection.
+// grpc-js transparently retries calls that a server rejected before processing them. The remaining errors of
+// unsent calls are those without a connection.
 const NOT_SENT = /^(No connection established|Name resolution failed|Channel closed before call)/;
 
 /** True when the request certainly did not reach a server. */
@@ -27,9 +24,7 @@ export function canRetry(error: EtcdError, policy: RetryPolicy, endpointCount: n
   return policy === "repeatable" || isNotSent(error);
 }
 
-/**
- * True when another endpoint may do better, because this one is gone, has no leader, hangs or is a learner.
- */
+/** True if the error is specific to the endpoint: it is down, has no leader, timed out or is a learner. */
 export function isEndpointFailure(error: EtcdError): boolean {
   return (
     error.code === GrpcCode.Unavailable ||
@@ -38,7 +33,7 @@ export function isEndpointFailure(error: EtcdError): boolean {
   );
 }
 
-/** True when a member received the call and may have waited in vain for a leader. */
+/** True if a member received the call and may have failed it for lack of a leader. */
 export function suggestsNoLeader(error: EtcdError): boolean {
   const isTimeout = error.is(EtcdErrors.contextDeadlineExceeded);
   return (
@@ -46,7 +41,7 @@ export function suggestsNoLeader(error: EtcdError): boolean {
   );
 }
 
-/** True when a server refused the call because of its token, without processing it. */
+/** True when a server rejected the call because of its token, without processing it. */
 export function isStaleToken(error: EtcdError): boolean {
   return (
     error.is(EtcdErrors.invalidAuthToken) ||
@@ -56,8 +51,8 @@ export function isStaleToken(error: EtcdError): boolean {
 }
 
 /**
- * Milliseconds to wait before an attempt; attempt 0 is the first. There is a pause after each quorum of
- * attempts.
+ * Returns the backoff before an attempt, counted from 0. As in clientv3, it backs off only after a quorum of
+ * endpoints has been tried.
  */
 export function backoffMs(attempt: number, endpointCount: number): number {
   if (attempt === 0 || attempt % quorumOf(endpointCount) !== 0) return 0;

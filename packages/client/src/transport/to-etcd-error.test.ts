@@ -10,7 +10,7 @@ describe("toEtcdError", () => {
     assert.ok(error.is(EtcdErrors.compacted));
   });
 
-  test("grpc-js's own words for a deadline and a cancel become Go's", () => {
+  test("grpc-js's deadline and cancellation messages become Go's", () => {
     const late = toEtcdError({ code: 4, details: "Deadline exceeded after 0.1s,LB pick: 0.0s" });
     assert.ok(late.is(EtcdErrors.contextDeadlineExceeded));
     const ended = toEtcdError({ code: 1, details: "Cancelled on client" });
@@ -30,11 +30,11 @@ describe("parseCancelReason", () => {
     assert.ok(parseCancelReason(text).is(EtcdErrors.permissionDenied));
   });
 
-  test("a text of the table alone becomes its entry", () => {
+  test("a bare etcd message maps to its status", () => {
     assert.ok(parseCancelReason(EtcdErrors.compacted.message).is(EtcdErrors.compacted));
   });
 
-  test("another text is kept", () => {
+  test("any other message is preserved", () => {
     const { code, message } = parseCancelReason("mvcc: watcher range is empty");
     assert.deepEqual([code, message], [2, "mvcc: watcher range is empty"]);
   });
@@ -44,25 +44,25 @@ describe("retry", () => {
   const unavailable = new EtcdError(14, "read ECONNRESET");
   const notSent = new EtcdError(14, "No connection established. Last error: connect ECONNREFUSED");
 
-  test("a read is repeated when a server is not available", () => {
+  test("a read is retried when a server is not available", () => {
     assert.ok(canRetry(unavailable, "repeatable", 1));
     assert.ok(!canRetry(EtcdError.from(EtcdErrors.compacted), "repeatable", 3));
     assert.ok(!canRetry(EtcdError.from(EtcdErrors.contextDeadlineExceeded), "repeatable", 3));
   });
 
-  test("a write is repeated only when it was not sent", () => {
+  test("a write is retried only when it was not sent", () => {
     assert.ok(!canRetry(unavailable, "nonRepeatable", 3));
     assert.ok(canRetry(notSent, "nonRepeatable", 1));
     assert.ok(!isNotSent(unavailable));
   });
 
-  test("a call that a learner refuses goes to another endpoint", () => {
-    const refused = EtcdError.from(EtcdErrors.notSupportedForLearner);
-    assert.ok(canRetry(refused, "nonRepeatable", 2));
-    assert.ok(!canRetry(refused, "repeatable", 1));
+  test("a call that a learner rejects goes to another endpoint", () => {
+    const rejection = EtcdError.from(EtcdErrors.notSupportedForLearner);
+    assert.ok(canRetry(rejection, "nonRepeatable", 2));
+    assert.ok(!canRetry(rejection, "repeatable", 1));
   });
 
-  test("there is a pause after each quorum of attempts", () => {
+  test("backs off after each quorum of attempts", () => {
     const pauses = [0, 1, 2, 3, 4].map((attempt) => backoffMs(attempt, 3) > 0);
     assert.deepEqual(pauses, [false, false, true, false, true]);
   });

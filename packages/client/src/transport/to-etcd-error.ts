@@ -2,8 +2,8 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 
 /**
- * Converts errors of grpc-js. Errors that grpc-js itself reports, without a server's answer, get the texts
- * of Go's gRPC, which scripts and people know. Errors of a server keep their text.
+ * Converts a grpc-js error. Errors that originate in grpc-js get the messages of grpc-go, which scripts match.
+ * Errors from a server keep their message.
  */
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
@@ -29,7 +29,7 @@ export function toEtcdError(error: unknown): EtcdError {
   return new EtcdError(code, tooLarge, { cause: error });
 }
 
-/** Parses the reason that a server gives for cancelling a watch into the original error. */
+/** Parses the cancel reason of a watch back into the original error. */
 export function parseCancelReason(reason: string): EtcdError {
   const rpc = /^rpc error: code = (\w+) desc = (.*)$/s.exec(reason);
   if (rpc !== null) {

@@ -5,7 +5,7 @@ import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 
 export interface UserAddOptions {
-  /** A user without a password can only sign in with a certificate. */
+  /** A user without a password can only authenticate with a certificate. */
   noPassword: boolean;
 }
 

@@ -8,7 +8,7 @@ import { ResponseHeader } from "./rpc.ts";
 
 export interface CampaignRequest {
   name: Uint8Array;
-  /** Leadership ends with this lease. 0: the server grants a lease of 60 s. */
+  /** Leadership is lost when this lease expires. 0: the server grants a lease of 60 s. */
   lease: bigint;
   value: Uint8Array;
 }

@@ -1,5 +1,5 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
-// The past of the keys: what changed, when, and by whom, also after compactions.
+// Key history: what changed, when, and by whom, including compacted revisions.
 import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
@@ -7,16 +7,16 @@ import { Event, KeyValue } from "./kv.ts";
 import { ResponseHeader } from "./rpc.ts";
 
 /**
- * How far back the answering member's history reaches. Members may differ: one that has joined or received a
- * snapshot begins there.
+ * The start of the responding member's history. It may differ between members, because a member's history
+ * starts where it joined or last installed a snapshot.
  */
 export interface Reach {
   /**
    * The oldest revision that RangeAt can read. All changes above it are known, with the versions they replaced.
-   * 0: all changes since the cluster's beginning are known.
+   * 0: all changes since the cluster was bootstrapped are known.
    */
   revision: number;
-  /** When that revision was made; 0 if unknown. */
+  /** The time of that revision; 0 if unknown. */
   time: number;
 }
 
@@ -80,11 +80,11 @@ function readReach(r: BinaryReader, end: number, target?: Reach): Reach {
   return m;
 }
 
-/** When a change was made, and by whom. */
+/** Revision metadata: the time and the author of a change. */
 export interface Origin {
-  /** 0 for a change from before the members recorded times. */
+  /** 0 if the change predates the recording of timestamps. */
   time: number;
-  /** The user. While authentication is off, the common name of the client's certificate. Empty if unknown. */
+  /** The user. While authentication is disabled, the common name of the client's certificate. Empty if unknown. */
   user: string;
   /** The client's address without its port; empty if unknown. */
   address: string;
@@ -256,7 +256,7 @@ function readChange(r: BinaryReader, end: number, target?: Change): Change {
   return m;
 }
 
-/** The place of a change among all changes. */
+/** The position of a change in the history. */
 export interface ChangePosition {
   revision: number;
   sub: number;
@@ -326,21 +326,21 @@ export interface ChangesRequest {
   /** The range of keys, as in RangeRequest. */
   key: Uint8Array;
   rangeEnd: Uint8Array;
-  /** First and last revision; 0 for no bound. Both are included. */
+  /** First and last revision; inclusive; 0 for no limit. */
   fromRevision: number;
   toRevision: number;
-  /** Earliest and latest time; 0 for no bound. Both are included. */
+  /** Earliest and latest time; inclusive; 0 for no limit. */
   fromTime: number;
   toTime: number;
   /** Default: the oldest change comes first. */
   newestFirst: boolean;
-  /** Largest number of changes; 0 for all. */
+  /** Maximum number of changes; 0 for all. */
   limit: number;
   /** Omits values. */
   keysOnly: boolean;
   /** Adds the version that each change replaced or deleted. */
   prevKv: boolean;
-  /** Continues an answer that ended at its limit: the position of the last change received. */
+  /** Resumes a request that reached its limit: the position of the last change received. */
   after: ChangePosition | undefined;
 }
 
@@ -502,11 +502,11 @@ export interface ChangesResponse {
   header: ResponseHeader | undefined;
   reach: Reach | undefined;
   changes: Change[];
-  /** Set in the last response if the limit left changes out. */
+  /** Set in the last response if the limit truncated the result. */
   more: boolean;
   /**
-   * Set in the first response if the request names a single key that was purged on its own before, so that the name
-   * is known as a key even if no version of it is left. The cluster remembers the last thousand such keys.
+   * Set in the first response if the request names a single key that was purged individually, so that it is
+   * recognized as a key even if no version remains. The cluster retains the last 1000 such keys.
    */
   purged: boolean;
 }
@@ -618,12 +618,12 @@ export interface RangeAtRequest {
   /** The revision to read; 0 for the newest, or for the one that `time` finds. */
   revision: number;
   time: number;
-  /** Largest number of keys; 0 for all. */
+  /** Maximum number of keys; 0 for all. */
   limit: number;
   /** Omits values. */
   keysOnly: boolean;
   countOnly: boolean;
-  /** Adds when and by whom each version was written. */
+  /** Adds the time and the author of each version. */
   origins: boolean;
 }
 
@@ -818,18 +818,18 @@ export interface RangeAtResponse {
   /** The first response has header, reach, revision, time and unknown. */
   header: ResponseHeader | undefined;
   reach: Reach | undefined;
-  /** The revision that was read, and when it was made; time 0 if unknown. */
+  /** The revision that was read, and its time, which is 0 if unknown. */
   revision: number;
   time: number;
   kvs: KeyValue[];
   /** One for each of `kvs`, if they were requested. */
   origins: Origin[];
-  /** The last response has `more`, if the limit left keys out, and the number of all keys in the range. */
+  /** The last response has `more`, if the limit truncated the result, and the number of all keys in the range. */
   more: boolean;
   count: number;
   /**
-   * The parts of the requested range whose state at the revision is not fully known, because versions were purged or
-   * damaged. Returned keys are correct, but an absent key may have existed. Sorted and disjoint.
+   * The parts of the requested range whose state at the revision is not fully known, because versions were
+   * purged or are corrupt. Returned keys are correct, but an absent key may have existed. Sorted and disjoint.
    */
   unknown: KeyRange[];
 }
@@ -1053,7 +1053,7 @@ export interface RevisionAtResponse {
   reach: Reach | undefined;
   /** The newest revision that existed at the requested time, or the requested one. */
   revision: number;
-  /** When it was made; 0 if unknown. */
+  /** The time of that revision; 0 if unknown. */
   time: number;
 }
 
@@ -1211,16 +1211,16 @@ function readPurgeRequest(r: BinaryReader, end: number, target?: PurgeRequest): 
 
 export interface PurgeResponse {
   header: ResponseHeader | undefined;
-  /** Replaced and deleted versions that were removed from the answering member's history. */
+  /** Replaced and deleted versions that were removed from the responding member's history. */
   removed: number;
   /**
-   * etcd's API still serves versions that were replaced or deleted after this revision, until a compaction to the
-   * header's revision removes them. This service hides them at once.
+   * the etcd API still serves versions that were replaced or deleted after this revision, until a compaction to
+   * the header's revision removes them. This service hides them immediately.
    */
   compactRevision: number;
   /** Versions that this purge has hidden, in addition to `removed`, because they are still in the store. */
   hidden: number;
-  /** Purged values in the range that etcd's API still serves, including those of earlier purges. */
+  /** Purged values in the range that the etcd API still serves, including those of earlier purges. */
   uncompacted: number;
 }
 
@@ -1475,29 +1475,29 @@ function readEraseResponse(r: BinaryReader, end: number, target?: EraseResponse)
   return m;
 }
 
-/** Reading needs the permission to read all keys of the range, as a Range does now. */
+/** Reads require read permission on the whole range, as Range does. */
 export const History: {
   /**
-   * Streams the changes of a range of keys, deletions included. JSON: /v3/kvorum/history/changes.
-   * If from_revision lies above the reach, and the history is cut beyond it before the changes are read, the answer
-   * ends with the error "required revision has been compacted".
+   * Streams the changes of a range of keys, deletions included. JSON: /v3/kvorum/history/changes. If
+   * from_revision is within the retained history, but is trimmed before its changes are read, the stream fails
+   * with "required revision has been compacted".
    */
   readonly changes: MethodDefinition<ChangesRequest, ChangesResponse>;
   /**
-   * Streams a range of keys as it was at a revision or a time. JSON: /v3/kvorum/history/range.
-   * Ends with Aborted if a purge or damage makes more of the range unknown than the first response has said.
+   * Streams a range of keys as it was at a revision or a time. JSON: /v3/kvorum/history/range. Fails with
+   * Aborted if a purge or corruption makes more of the range unknown than the first response reported.
    */
   readonly rangeAt: MethodDefinition<RangeAtRequest, RangeAtResponse>;
   /** Finds the revision of a time, or the time of a revision. JSON: /v3/kvorum/history/revision. */
   readonly revisionAt: MethodDefinition<RevisionAtRequest, RevisionAtResponse>;
   /**
-   * Removes the past of a range of keys for good, on all members. Needs the permission to write all keys of the
+   * Permanently removes the history of a key range on all members. Requires write permission on the whole
    * range. JSON: /v3/kvorum/history/purge.
    */
   readonly purge: MethodDefinition<PurgeRequest, PurgeResponse>;
   /**
-   * Makes every member rewrite its files, so that they hold no purged value that a compaction has dropped. Sends one
-   * response for each member, when it is done or has failed. Needs the role root, and can be repeated.
+   * Makes every member rewrite its files, so that they hold no purged value that a compaction has dropped.
+   * Sends one response for each member, when it is done or has failed. Requires the root role. Idempotent.
    * JSON: /v3/kvorum/history/erase.
    */
   readonly erase: MethodDefinition<EraseRequest, EraseResponse>;

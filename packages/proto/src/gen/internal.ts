@@ -1,5 +1,5 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
-// The content of a proposal to the log: a client request and what the proposing member has added.
+// The payload of a Raft proposal: a client request and the metadata that the proposing member adds.
 import type { MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
@@ -18,13 +18,13 @@ export interface RequestHeader {
   /** The user that the proposing member has authenticated; empty when there is none. */
   username: string;
   /**
-   * The auth revision at which the user was checked. The request is refused if it has changed when the
-   * entry is applied.
+   * The auth revision at which the user was checked. The request is rejected if it has changed when the entry
+   * is applied.
    */
   authRevision: number;
   /**
-   * The following are for the keys' history. The first release ignores them.
-   * When the proposing member received the request, in milliseconds since the Unix epoch.
+   * The following fields are for key history. Release 0.1.0 ignores them. When the proposing member received
+   * the request, in milliseconds since the Unix epoch.
    */
   time: number;
   /** The client's IP address; empty if unknown. */
@@ -135,7 +135,7 @@ function readRequestHeader(r: BinaryReader, end: number, target?: RequestHeader)
 
 /** The union of all requests that change state. Exactly one request field is set. */
 export interface InternalRaftRequest {
-  /** The older place of `header.ID`, which is read when there is no header. */
+  /** The legacy location of `header.ID`, used if there is no header. */
   ID: bigint;
   range: RangeRequest | undefined;
   put: PutRequest | undefined;
@@ -167,11 +167,11 @@ export interface InternalRaftRequest {
   clusterVersionSet: ClusterVersionSetRequest | undefined;
   clusterMemberAttrSet: ClusterMemberAttrSetRequest | undefined;
   downgradeInfoSet: DowngradeInfoSetRequest | undefined;
-  /** Not in etcd. The first release ignores it, because it keeps no history. */
+  /** Not in etcd. Release 0.1.0 ignores it, because it keeps no history. */
   historyPurge: PurgeRequest | undefined;
-  /** Not in etcd, and unknown to the first release. It is refused while the cluster has such a member. */
+  /** Not in etcd, and unknown to release 0.1.0. Rejected while any member runs that release. */
   invitation: InvitationChange | undefined;
-  /** As `invitation`. The values are checked, and in the form that SettingState has. */
+  /** Restricted like `invitation`. The values are validated and normalized as in SettingState. */
   settingsChange: SettingsChangeRequest | undefined;
   downgradeVersionTest: DowngradeVersionTestRequest | undefined;
 }

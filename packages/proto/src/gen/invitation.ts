@@ -1,5 +1,5 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
-// New members that join by an invitation, with one line: `kvorum --join TOKEN`.
+// Joining a cluster by invitation: `kvorum --join TOKEN`.
 import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
@@ -74,11 +74,14 @@ function readInvitationCreateRequest(r: BinaryReader, end: number, target?: Invi
 
 export interface InvitationCreateResponse {
   header: ResponseHeader | undefined;
-  /** `kvorum --join` takes it. Keep it secret: it admits one member. */
+  /** The argument of `kvorum --join`. Keep it secret: it admits one member. */
   token: string;
   name: string;
   expires: number;
-  /** Flags with certificates that the new member needs besides the token, because the answering member cannot sign any. */
+  /**
+   * The certificate flags that the new member needs in addition to the token, because the responding member
+   * cannot issue certificates.
+   */
   neededFlags: string[];
 }
 
@@ -208,9 +211,9 @@ function readGreetRequest(r: BinaryReader, end: number, target?: GreetRequest): 
 
 export interface GreetResponse {
   header: ResponseHeader | undefined;
-  /** The certificate of the cluster's authority, in PEM. The token has its SHA-256. */
+  /** The cluster's CA certificate, PEM-encoded. The token contains its SHA-256 hash. */
   authority: string;
-  /** The answering member's clock. */
+  /** The responding member's clock. */
   time: number;
 }
 
@@ -294,7 +297,7 @@ export interface JoinRequest {
   /** The cluster that the token is for; 0 without an invitation. */
   clusterId: bigint;
   name: string;
-  /** The new member's peer URLs. One without a scheme gets that of the answering member. */
+  /** The new member's peer URLs. A URL without a scheme gets the responding member's scheme. */
   peerUrls: string[];
   /** The new member's clock. */
   time: number;
@@ -430,7 +433,7 @@ export interface JoinResponse {
   /** The new member's id, and all members including it. */
   memberId: bigint;
   members: Member[];
-  /** Flags of the daemon that all members should have alike. */
+  /** Daemon flags that should be equal on all members. */
   settings: Setting[];
   /** Files that the new member needs, certificates for example. */
   files: SettingFile[];
@@ -673,14 +676,14 @@ function readSettingFile(r: BinaryReader, end: number, target?: SettingFile): Se
   return m;
 }
 
-/** The log stores one when an invitation is made, and when a new member uses it. */
+/** The log entry for creating an invitation or redeeming it. */
 export interface InvitationChange {
   id: string;
   /** When this was requested, by the clock of the member that received the request. */
   time: number;
   /** The member that uses the invitation; 0 for a new invitation. */
   memberId: bigint;
-  /** Only a new invitation has these: SHA-256 of its secret, the member's name, and its end. */
+  /** Set only for a new invitation: the SHA-256 hash of its secret, the member's name, and the expiry time. */
   secretHash: Uint8Array;
   name: string;
   expires: number;
@@ -787,17 +790,18 @@ function readInvitationChange(r: BinaryReader, end: number, target?: InvitationC
 }
 
 export const Invitations: {
-  /** Makes an invitation for one new member. Needs the role root. JSON: /v3/kvorum/invitation/create. */
+  /** Creates an invitation for one new member. Requires the root role. JSON: /v3/kvorum/invitation/create. */
   readonly create: MethodDefinition<InvitationCreateRequest, InvitationCreateResponse>;
   /**
-   * Tells a new member what it must know before it trusts the cluster. Anybody may ask.
-   * JSON: /v3/kvorum/invitation/greet.
+   * Returns what a joining member needs to verify the cluster. Requires no authentication. JSON:
+   * /v3/kvorum/invitation/greet.
    */
   readonly greet: MethodDefinition<GreetRequest, GreetResponse>;
   /**
-   * Adds the caller to the cluster as a learner, and says what it needs to start. The leader promotes it once it has
-   * caught up. Needs an invitation instead of a user. A cluster that asks clients neither for a user nor for a
-   * certificate accepts members without one. JSON: /v3/kvorum/invitation/join.
+   * Adds the caller as a learner and returns its startup configuration. The leader promotes it once it has
+   * caught up. Authenticated by an invitation instead of a user. A cluster that requires neither user
+   * authentication nor client certificates accepts members without an invitation. JSON:
+   * /v3/kvorum/invitation/join.
    */
   readonly join: MethodDefinition<JoinRequest, JoinResponse>;
 } = {

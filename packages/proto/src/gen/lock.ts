@@ -7,7 +7,7 @@ import { ResponseHeader } from "./rpc.ts";
 
 export interface LockRequest {
   name: Uint8Array;
-  /** The lock ends with this lease. 0: the server grants a lease of 60 s. */
+  /** The lock is released when this lease expires. 0: the server grants a lease of 60 s. */
   lease: bigint;
 }
 

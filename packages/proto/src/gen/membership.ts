@@ -127,9 +127,9 @@ function readClusterVersionSetRequest(r: BinaryReader, end: number, target?: Clu
 
 export interface ClusterMemberAttrSetRequest {
   memberID: bigint;
-  /** Unset if only the release is told. */
+  /** Unset if the request only publishes the release. */
   memberAttributes: Attributes | undefined;
-  /** Not in etcd: the release of Kvorum that the member runs. Members of the first release ignore it, and tell none. */
+  /** Not in etcd: the release of Kvorum that the member runs. Release 0.1.0 neither reads nor sets it. */
   release: string;
 }
 

@@ -8,7 +8,7 @@ import { Event, KeyValue } from "./kv.ts";
 
 export interface ResponseHeader {
   clusterId: bigint;
-  /** The member that answered. */
+  /** The responding member. */
   memberId: bigint;
   /** Revision of the store when the request was applied; 0 for calls that do not use the store. */
   revision: number;
@@ -99,13 +99,13 @@ export interface RangeRequest {
   key: Uint8Array;
   /** Empty: one key. "\0": every key from `key` on. Otherwise the exclusive end. */
   rangeEnd: Uint8Array;
-  /** Largest number of keys to return; 0 or less for no limit. */
+  /** Maximum number of keys to return; 0 or less for no limit. */
   limit: number;
   /** Revision to read at; 0 or less for the newest. */
   revision: number;
   sortOrder: RangeRequest_SortOrder;
   sortTarget: RangeRequest_SortTarget;
-  /** Read the local state of the member, without asking the others. This is fast, but may be stale. */
+  /** Reads the member's local state without a quorum. This is faster, but may be stale. */
   serializable: boolean;
   keysOnly: boolean;
   countOnly: boolean;
@@ -464,7 +464,7 @@ export interface PutRequest {
   lease: bigint;
   /** Return the previous version. */
   prevKv: boolean;
-  /** Keep the key's present value, or its lease. An error when the key does not exist. */
+  /** Keep the key's current value, or its lease. An error when the key does not exist. */
   ignoreValue: boolean;
   ignoreLease: boolean;
 }
@@ -1980,7 +1980,7 @@ export interface WatchCreateRequest {
   rangeEnd: Uint8Array;
   /** First revision to report; 0 for the next one. */
   startRevision: number;
-  /** Send empty responses from time to time, which tell the client the revision that the watch has reached. */
+  /** Send periodic progress notifications, which report the revision that the watch has reached. */
   progressNotify: boolean;
   filters: WatchCreateRequest_FilterType[];
   prevKv: boolean;
@@ -2183,7 +2183,7 @@ function readWatchCancelRequest(r: BinaryReader, end: number, target?: WatchCanc
   return m;
 }
 
-/** Requests one response that tells the revision that all watches of the stream have reached. */
+/** Requests one response that reports the revision that all watches of the stream have reached. */
 export interface WatchProgressRequest {
 }
 
@@ -2219,7 +2219,7 @@ export interface WatchResponse {
   /** -1: the response concerns the whole stream, or a watch that could not be created. */
   watchId: number;
   created: boolean;
-  /** The watch has ended and sends no more events. */
+  /** The watch was canceled and sends no more events. */
   canceled: boolean;
   /**
    * Set when the watch was canceled because its next revision is compacted: the lowest
@@ -2628,7 +2628,7 @@ function readLeaseRevokeResponse(r: BinaryReader, end: number, target?: LeaseRev
   return m;
 }
 
-/** The remaining time of a lease, so that a new leader does not restart the lease with its full time. */
+/** The remaining TTL of a lease, so that a new leader does not reset it to the full TTL. */
 export interface LeaseCheckpoint {
   ID: bigint;
   /** Seconds. */
@@ -3015,7 +3015,7 @@ export interface LeaseTimeToLiveResponse {
   ID: bigint;
   /** Seconds until expiry; -1 when there is no such lease. */
   TTL: number;
-  /** Seconds it was granted with. */
+  /** The granted TTL in seconds. */
   grantedTTL: number;
   keys: Uint8Array[];
 }
@@ -4245,7 +4245,7 @@ export type AlarmType = number;
 export const AlarmType = {
   /** In a request: all types. */
   NONE: 0,
-  /** The space quota is used up. */
+  /** The space quota is exhausted. */
   NOSPACE: 1,
   /** The data of the members differs. */
   CORRUPT: 2,
@@ -4649,7 +4649,7 @@ export interface StatusResponse {
   version: string;
   /** Bytes on disk. */
   dbSize: number;
-  /** The leader that this member knows; 0 for none. */
+  /** The leader according to this member; 0 for none. */
   leader: bigint;
   raftIndex: number;
   raftTerm: number;

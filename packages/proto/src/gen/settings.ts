@@ -1,5 +1,5 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
-// Settings that a cluster has for all its members, in place of their own flags.
+// Cluster-wide settings, which override the flags of individual members.
 import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
@@ -9,7 +9,7 @@ import { ResponseHeader } from "./rpc.ts";
 export interface SettingsChangeRequest {
   /** Sizes may have a unit, as in 8GiB. */
   set: Setting[];
-  /** Names of settings for which the members go by their own flags again. */
+  /** The settings to unset, so that each member uses its own flag again. */
   unset: string[];
 }
 
@@ -167,7 +167,7 @@ function readSettingsListRequest(r: BinaryReader, end: number, target?: Settings
 
 export interface SettingsListResponse {
   header: ResponseHeader | undefined;
-  /** All settings that a cluster can have. */
+  /** All settings that can be set cluster-wide. */
   settings: SettingState[];
 }
 
@@ -238,12 +238,12 @@ function readSettingsListResponse(r: BinaryReader, end: number, target?: Setting
   return m;
 }
 
-/** Equal values have equal texts. */
+/** Values are normalized, so they can be compared as strings. */
 export interface SettingState {
   name: string;
-  /** Counts for all members; empty if the cluster has not set it. */
+  /** The cluster-wide value; empty if it is not set. */
   cluster: string;
-  /** The answering member's own flag, which counts otherwise. */
+  /** The responding member's own flag value, which applies if there is no cluster-wide value. */
   own: string;
 }
 
@@ -318,12 +318,9 @@ function readSettingState(r: BinaryReader, end: number, target?: SettingState): 
 }
 
 export const Settings: {
-  /**
-   * Sets some settings and unsets others: all of it, or nothing. Needs the role root.
-   * JSON: /v3/kvorum/settings/change.
-   */
+  /** Sets and unsets settings atomically. Requires the root role. JSON: /v3/kvorum/settings/change. */
   readonly change: MethodDefinition<SettingsChangeRequest, SettingsChangeResponse>;
-  /** Tells what the cluster has set, and the flags of the answering member. JSON: /v3/kvorum/settings/list. */
+  /** Returns the cluster-wide values and the flags of the responding member. JSON: /v3/kvorum/settings/list. */
   readonly list: MethodDefinition<SettingsListRequest, SettingsListResponse>;
 } = {
   change: {

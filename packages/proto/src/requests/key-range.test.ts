@@ -28,7 +28,7 @@ describe("prefixEnd", () => {
     });
   }
 
-  test("leaves its argument alone", () => {
+  test("does not modify its argument", () => {
     const prefix = Buffer.from("a");
     prefixEnd(prefix);
     assert.equal(prefix.toString(), "a");
@@ -51,7 +51,7 @@ describe("ranges", () => {
     assert.deepEqual(fromKey(""), allKeys());
   });
 
-  test("take text and bytes", () => {
+  test("accept strings and bytes", () => {
     assert.deepEqual(keyRange("a", "b"), keyRange(Buffer.from("a"), Buffer.from("b")));
     assert.equal(contains(fromKey("b"), Buffer.from("a")), false);
     assert.equal(contains(fromKey("b"), Buffer.from("\xff")), true);

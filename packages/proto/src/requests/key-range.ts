@@ -1,6 +1,6 @@
 /**
- * The keys that a request concerns: on the wire, a key and an exclusive end. An empty end means the key
- * alone, and the end "\0" every key from there on.
+ * Key ranges in wire form: a key and an exclusive end. An empty end selects the key alone, and the end "\0"
+ * selects all keys from the key onward.
  */
 import { EMPTY_BYTES } from "../wire/reader.ts";
 import { type Bytes, toBytes } from "./bytes.ts";

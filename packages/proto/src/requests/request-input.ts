@@ -1,4 +1,4 @@
-/** Requests as callers write them: the protocol's fields, all optional, with text for bytes. */
+/** Request inputs: the protocol's fields, all optional, with strings allowed for bytes. */
 import {
   DeleteRangeRequest,
   PutRequest,

@@ -11,7 +11,7 @@ import {
   toRangeRequest,
 } from "./request-input.ts";
 
-/** Reads; sees the writes that come before it in the transaction. */
+/** A range operation. It sees earlier writes of the same transaction. */
 export function getOp(
   target: KeyTarget,
   options?: Omit<RangeInput, "key" | "rangeEnd">,
@@ -20,7 +20,7 @@ export function getOp(
   return RequestOp.create({ requestRange });
 }
 
-/** A transaction may write a key once only. */
+/** A transaction may write each key only once. */
 export function putOp(
   key: Bytes,
   value: Bytes,

@@ -1,5 +1,5 @@
 /**
- * Reads protobuf's wire format. Generated code asks for the next tag and calls the method for its type.
+ * Reads protobuf's wire format. Generated code reads the next tag and calls the method for its type.
  *
  * Bounds: no method reads outside the buffer. The loop of each message checks once, with `expectEnd`, that
  * no value ran over the end of its message. The fast paths need no check of their own: beyond its end a
@@ -39,7 +39,7 @@ export class BinaryReader {
   }
 
   /**
-   * Starts over with `bytes`, without copying them: fields of type `bytes` become views into the same
+   * Resets the reader to `bytes`, without copying them: fields of type `bytes` become views into the same
    * memory.
    */
   open(bytes: Uint8Array): void {
@@ -221,8 +221,8 @@ export class BinaryReader {
     this.pos += count;
   }
 
-  // The first four bytes bring 28 bits of the low half. The fifth brings its last four bits, and three bits
-  // of the high half. The tenth byte may bring only one bit.
+  // The first four bytes hold 28 bits of the low half. The fifth holds its remaining four bits and three bits
+  // of the high half. The tenth byte may hold only one bit.
   #varint(): void {
     let low = 0;
     for (let shift = 0; shift < 28; shift += 7) {

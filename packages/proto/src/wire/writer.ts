@@ -18,7 +18,7 @@ const TWO_POW_64 = 2 ** 64;
 const SLAB_BYTES = 16 * 1024;
 /** A larger buffer is not kept for the next message. */
 const SCRATCH_BYTES_MAX = 256 * 1024;
-/** A slab with less room than this is replaced before the next message. */
+/** A slab with less free space than this is replaced before the next message. */
 const SLAB_FREE_MIN = 512;
 /** Up to this size, a loop is faster than a call that copies. */
 const LOOP_COPY_BYTES_MAX = 64;

@@ -1,9 +1,9 @@
 /**
- * The keys of a group: `<group>/<member>`, each with the lease of its member, as clientv3's recipes keep ephemeral keys.
- * A key without a lease, or with further slashes, belongs to no member. So groups may be nested.
+ * A group's keys are `<group>/<member>`, each attached to its member's lease, like the ephemeral keys of
+ * clientv3's recipes. Keys without a lease or with further slashes are ignored, so groups can be nested.
  *
- * The key `<group>/` counts the numbers given to members: its version is the last one. Versions never go back, not even
- * when all members have left.
+ * The version of the key `<group>/` is the last sequence number assigned. It never decreases, even after all
+ * members have left.
  */
 import {
   type KeyValue,
@@ -31,7 +31,7 @@ export function memberKey(prefix: Uint8Array, name: string): Uint8Array {
   return Buffer.concat([prefix, Buffer.from(name)]);
 }
 
-/** Throws a RangeError for a name that no member can have. */
+/** Throws a RangeError if the name is invalid. */
 export function assertMemberName(name: string): void {
   if (name === "" || name.includes("/")) {
     throw new RangeError(
@@ -40,7 +40,7 @@ export function assertMemberName(name: string): void {
   }
 }
 
-/** "worker-0000000012", as ZooKeeper writes it. */
+/** Formats a name like ZooKeeper's sequential nodes: "worker-0000000012". */
 export function sequentialName(name: string, number: number): string {
   return `${name}-${String(number).padStart(NUMBER_DIGITS, "0")}`;
 }
@@ -58,7 +58,7 @@ export function memberName(prefix: Uint8Array, key: Uint8Array): string {
   return toText(key.subarray(prefix.length));
 }
 
-/** The member that a key stands for, if any. */
+/** Returns the member that a key represents, if any. */
 export function toMember(prefix: Uint8Array, kv: KeyValue): GroupMember | undefined {
   const name = memberName(prefix, kv.key);
   if (name === "" || name.includes("/") || kv.lease === 0n) return undefined;

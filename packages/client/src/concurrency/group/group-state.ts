@@ -1,14 +1,14 @@
-/** The members of a group as a watcher knows them, and what reads and events change. */
+/** A watcher's view of a group, updated from reads and events. */
 import { type Event, Event_EventType, type KeyValue } from "@kvorum/proto";
 import { type GroupMember, memberName, toMember } from "./group-keys.ts";
 
-/** The members that one revision has left in the group, and how they differ from those before. */
+/** The members of the group at one revision, and the changes since the previous update. */
 export interface GroupChange {
   readonly revision: number;
   /** All members, in the order in which they joined. */
   readonly members: readonly GroupMember[];
   readonly joined: readonly GroupMember[];
-  /** Members that are gone, with their last values. */
+  /** Members that left, with their last values. */
   readonly left: readonly GroupMember[];
   /** Members with a new value. */
   readonly changed: readonly GroupMember[];
@@ -27,7 +27,7 @@ export class GroupState {
     this.#prefix = prefix;
   }
 
-  /** Takes over the result of a new read. */
+  /** Replaces the state with the result of a full read. */
   load(kvs: readonly KeyValue[]): void {
     const names = new Set(kvs.map(({ key }) => memberName(this.#prefix, key)));
     for (const name of this.#members.keys()) {

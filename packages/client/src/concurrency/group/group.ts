@@ -10,8 +10,8 @@ import { watchGroup } from "./watch-group.ts";
 export interface JoinOptions extends MembershipOptions, WaitOptions {}
 
 /**
- * The programs that are there under one name: each member has a key `<group>/<member>` with its value, which goes when
- * the member does. Programs that write such keys themselves, with their lease, are members, too.
+ * Group membership for service discovery. Each member has an ephemeral key `<group>/<member>` with its value.
+ * Any client that writes such a key with a lease is also a member.
  */
 export class Group {
   readonly #client: KeyspaceClient;
@@ -29,21 +29,21 @@ export class Group {
   }
 
   /**
-   * Yields the present members at first, and then every change, revision by revision: who joined, who left, whose value
-   * is new. Survives broken connections and elections in the cluster. Ends when its loop is left or the signal aborts.
-   * Throws all other errors of reads and watches.
+   * Yields the current members, and then the joins, departures and value changes of each revision. Survives
+   * broken connections and Raft elections. Stops when the loop exits or the signal aborts. Throws any other
+   * read or watch error.
    *
-   * With Kvorum, nothing is missed. With etcd, a compaction while the watch is cut off can hide members that came and
-   * went meanwhile.
+   * With Kvorum, no change is missed. With etcd, a compaction while the watch is disconnected can hide members
+   * that joined and left during that time.
    */
   watch(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<GroupChange, void, void> {
     return watchGroup(this.#client, this.#prefix, options.signal);
   }
 
   /**
-   * Joins with a session of its own. While another session has the name, for instance that of this program before a
-   * crash, waits until that session ends. Throws `contextDeadlineExceeded` or `contextCanceled` when the limits end the
-   * wait, and leaves nothing behind.
+   * Joins the group with a new session. If another session holds the name, such as this process's session from
+   * before a crash, waits for it to expire. Throws `contextDeadlineExceeded` on timeout and `contextCanceled`
+   * on abort, after cleaning up.
    */
   async join(
     name: string,

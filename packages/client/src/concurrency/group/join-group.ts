@@ -1,6 +1,6 @@
 /**
- * Puts the key of a new member. Each member has a session of its own, so a key with its lease tells that an attempt
- * whose answer was lost did succeed. The transactions may therefore be repeated.
+ * Creates the key of a new group member. Each member has its own session, so a key with that session's lease
+ * proves that an attempt with a lost response succeeded. The transactions are therefore idempotent.
  */
 import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
@@ -18,12 +18,12 @@ export interface JoinRequest {
 
 /** The new key. */
 export interface Joined {
-  /** With its number, if it has one. */
+  /** Includes the sequence number, if there is one. */
   readonly name: string;
   readonly createRevision: number;
 }
 
-/** Takes the name, as soon as no other session has it. */
+/** Claims the name, waiting while another session holds it. */
 export async function joinGroup(
   client: KeyspaceClient,
   entry: JoinRequest,
@@ -46,7 +46,7 @@ export async function joinGroup(
   }
 }
 
-/** Takes the name with the group's next number behind it. */
+/** Claims the name with the group's next sequence number appended. */
 export async function joinSequential(
   client: KeyspaceClient,
   { prefix, name, value, lease }: JoinRequest,
@@ -66,13 +66,14 @@ export async function joinSequential(
     const createRevision = joinedAt(response, member, lease);
     if (createRevision !== undefined) return { name: numbered, createRevision };
     const count = counter?.version ?? 0;
-    // The number is taken, although nobody has counted it: the counter was deleted. One more version passes it over.
+    // The number is in use but the counter has not reached it, so the counter was deleted. Increment it to skip
+    // the number.
     if (count === last) await client.kv.put({ key: prefix }, repeatable(scope));
     last = count === last ? last + 1 : count;
   }
 }
 
-/** When the session put its key: with this request or one before it. Undefined if it has not. */
+/** Returns the revision at which this or an earlier attempt created the key, or undefined if none did. */
 function joinedAt(
   { succeeded, header }: TxnResponse,
   member: KeyValue | undefined,

@@ -13,21 +13,18 @@ export interface MembershipOptions extends Omit<ScopedSessionOptions, keyof Wait
   /** The value that others read, such as the member's address. Default: "". */
   readonly value?: Bytes | undefined;
   /**
-   * Adds a number to the name, as in `worker-0000000012`. Numbers are unique in the group and rise, whatever the names
-   * before them.
+   * Appends a sequence number to the name, as in `worker-0000000012`. Numbers increase and are unique across
+   * all names in the group.
    */
   readonly sequential?: boolean | undefined;
 }
 
 /**
- * A member of a group, from `Group.join` until `leave`. If its session is lost, it joins again under the same name as
- * soon as the cluster answers.
+ * A member of a group, from `Group.join` until `leave`. If its session is lost, it rejoins under the same name
+ * as soon as the cluster is available.
  */
 export class Membership {
-  /**
-   * Resolves when it no longer takes part: after `leave`, or with the error that no other attempt can cure, such as a
-   * missing permission. Never rejects.
-   */
+  /** Resolves after `leave`, or with a permanent error such as a missing permission. Never rejects. */
   readonly done: Promise<Error | undefined>;
   readonly #client: KeyspaceClient;
   readonly #prefix: Uint8Array;
@@ -36,7 +33,7 @@ export class Membership {
   #name: string;
   #needsNumber: boolean;
   #value: Uint8Array;
-  /** The key of the present session. */
+  /** The current session's key. */
   #own: { readonly value: KeyUpdater; readonly createRevision: number } | undefined;
 
   constructor(
@@ -69,17 +66,17 @@ export class Membership {
     return this.#ownership.held !== undefined;
   }
 
-  /** Calls `listener` whenever it loses its place or has joined again. Returns a function that removes the listener. */
+  /** Calls `listener` whenever membership is lost or regained. Returns a function that removes the listener. */
   onChange(listener: (isMember: boolean) => void): () => void {
     return this.#ownership.onChange(listener);
   }
 
-  /** Waits until it is a member. Throws when the limits or `leave` end the wait, and the error of `done`. */
+  /** Waits until the member has joined. Throws on timeout, abort or `leave`, or the error from `done`. */
   async joined(options: WaitOptions = {}): Promise<void> {
     await this.#ownership.wait(options);
   }
 
-  /** Changes the value that others see. If the session is lost, the member joins again with the new value. */
+  /** Changes the value that others see. If the session is lost, the member rejoins with the new value. */
   async update(value: Bytes, { timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     this.#value = toBytes(value);
     await this.#write(new CallScope(timeoutMs, signal));

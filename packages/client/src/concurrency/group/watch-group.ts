@@ -16,7 +16,8 @@ export async function* watchGroup(
 ): AsyncGenerator<GroupChange, void, void> {
   const scope = new CallScope(undefined, signal);
   const state = new GroupState(prefix);
-  // Undefined when the events after the last known revision are not there, so that only a read helps.
+  // Undefined if a full read is needed: initially, and when the events after the last known revision are
+  // unavailable.
   let revision: number | undefined;
   while (!scope.isAborted) {
     try {
@@ -40,7 +41,7 @@ export async function* watchGroup(
   }
 }
 
-/** Yields the events after `revision`, those of each revision together. */
+/** Yields the events after `revision`, grouped by revision. */
 async function* revisionsAfter(
   client: KeyspaceClient,
   prefix: Uint8Array,
@@ -51,7 +52,7 @@ async function* revisionsAfter(
   let next = revision + 1;
   for (;;) {
     try {
-      // The server reports its progress now and then, so that a quiet watch does not fall behind compactions.
+      // Progress notifications keep an idle watch from falling behind compaction.
       const more = { startRevision: next, signal, hasLeader: true, progressNotify: true };
       for await (const { events } of client.watch({ ...range, ...more })) {
         yield* byRevision(events);
@@ -79,15 +80,15 @@ function* byRevision(events: readonly Event[]): Generator<readonly Event[], void
   }
 }
 
-/** Keys, and the first and last revision, both included. */
+/** A key range and an inclusive range of revisions. */
 interface Gap extends KeyRange {
   readonly from: number;
   readonly to: number;
 }
 
 /**
- * The events that a compaction has taken from a watch. Kvorum's members still know them. Undefined if the answering
- * member does not, as those of etcd.
+ * Reads the events that a watch missed due to compaction from Kvorum's history. Returns undefined if the
+ * responding member does not have them, as with etcd.
  */
 async function compactedEvents(
   client: KeyspaceClient,
@@ -104,6 +105,6 @@ async function compactedEvents(
     }
     return found;
   } catch {
-    return undefined; // The caller reads the keys instead, and learns whether that fails, too.
+    return undefined; // The caller falls back to a full read, which reports a persistent error.
   }
 }

@@ -18,9 +18,9 @@ import type { WaitOptions } from "../wait.ts";
 import { observeLeader } from "./observe-leader.ts";
 
 /**
- * An election among the sessions that campaign under one name. The first session leads until it resigns or
- * ends, then the next one leads. The keys are those of clientv3/concurrency: `<name>/<lease in hex>`. Each
- * candidate chooses the value of its key, such as its address.
+ * An election among the sessions that campaign under one name. The first session is the leader until it resigns
+ * or expires; then the next one takes over. The keys are those of clientv3/concurrency: `<name>/<lease in
+ * hex>`. Each candidate chooses the value of its key, such as its address.
  *
  * A leader whose session is lost no longer leads: watch `session.signal`.
  */
@@ -39,7 +39,7 @@ export class Election {
     this.#updater = new KeyUpdater(this.#client, this.key, session.leaseId);
   }
 
-  /** Continues as the leader with a session on the same lease as before, for instance after a restart. */
+  /** Resumes leadership with a session on the same lease, for example after a restart. */
   static resume(session: Session, name: Bytes, createRevision: number): Election {
     const election = new Election(session, name);
     election.#createRevision = createRevision;
@@ -62,10 +62,9 @@ export class Election {
   }
 
   /**
-   * Campaigns with `value`, and resolves when this session leads. A session that already campaigns or leads
-   * keeps its place and changes its value. Throws `contextDeadlineExceeded` or `contextCanceled` when the
-   * caller's limits end the wait, and `sessionExpired` when the session has ended. After an error the
-   * session is no longer a candidate.
+   * Campaigns with `value` and resolves when this session is the leader. A session that is already a candidate
+   * keeps its position and updates its value. Throws `contextDeadlineExceeded` on timeout, `contextCanceled` on
+   * abort, and `sessionExpired` if the session has expired. After an error the session is not a candidate.
    */
   campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const bytes = toBytes(value);
@@ -79,8 +78,8 @@ export class Election {
   }
 
   /**
-   * Changes the leader's value. Calls take effect in their order, even if a member that hung processes one late. Throws
-   * `electionNotLeader` when this session does not lead.
+   * Updates the leader's value. Updates take effect in call order, even if a stalled member processes one late.
+   * Throws `electionNotLeader` if this session is not the leader.
    */
   async proclaim(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const createRevision = this.createRevision;
@@ -88,7 +87,7 @@ export class Election {
     await this.#update(toBytes(value), createRevision, this.#waiter.scope(options));
   }
 
-  /** Gives up leadership to the next candidate. Does nothing when this session does not lead. */
+  /** Resigns, so that the next candidate takes over. Does nothing if this session is not the leader. */
   async resign(options: WaitOptions = {}): Promise<void> {
     const createRevision = this.createRevision;
     this.#createRevision = undefined;
@@ -98,22 +97,22 @@ export class Election {
     }
   }
 
-  /** The leader's key with its value; undefined when nobody campaigns. */
+  /** Returns the leader's key and value, or undefined if there are no candidates. */
   leader(options?: CallOptions): Promise<KeyValue | undefined> {
     return readLeader(this.#client, this.#waiter.prefix, options);
   }
 
   /**
-   * Yields the leader's key, and again whenever the leader or its value changes. Yields nothing while there
-   * is no leader. May skip values, but never the newest one. Survives broken connections, elections in the
-   * cluster and compaction. Ends when its loop is left or the signal aborts. Throws all other errors of
-   * reads and watches.
+   * Yields the leader's key initially and whenever the leader or its value changes. Yields nothing while there
+   * is no leader. May skip intermediate values, but never the latest. Survives broken connections, Raft
+   * elections and compaction. Stops when the loop exits or the signal aborts. Throws any other read or watch
+   * error.
    */
   observe(options: Pick<CallOptions, "signal"> = {}): AsyncGenerator<KeyValue, void, void> {
     return observeLeader(this.#client, this.#waiter.prefix, options.signal);
   }
 
-  /** Updates the value when the key existed already with another one. */
+  /** Updates the value if the key already existed with a different one. */
   async #updateIfChanged(
     { before, createRevision }: QueueEntry,
     value: Uint8Array,
@@ -134,7 +133,7 @@ export class Election {
   }
 }
 
-/** `prefix` is that of the election's keys. */
+/** `prefix` is the election's key prefix. */
 export async function readLeader(
   client: KeyspaceClient,
   prefix: Uint8Array,

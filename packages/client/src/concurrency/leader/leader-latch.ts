@@ -9,17 +9,15 @@ import { type LeadershipOptions, withLeadership } from "./with-leadership.ts";
 export type LatchOptions = Omit<LeadershipOptions, keyof WaitOptions | "requeue" | "again">;
 
 /**
- * Takes part in the election `name` from its creation until `close`, and tells whether it leads. After a loss it
- * competes again. Its keys are those of `Election`, so both compete with each other, and with Go's clientv3.
+ * Campaigns in the election `name` from construction until `close`, and reports whether it is the leader. It
+ * campaigns again after losing leadership. It uses the same keys as `Election` and Go's clientv3, so they can
+ * compete in one election.
  *
- * A leader that is cut off from the cluster is told before another one can lead, unless this process was stalled.
- * `graceSeconds` puts time between the two. For work that runs only while it leads, `withLead` is simpler.
+ * A partitioned leader is notified before another candidate can take over, unless this process is stalled.
+ * `graceSeconds` adds a safety margin. For work that only runs during leadership, `withLeadership` is simpler.
  */
 export class LeaderLatch {
-  /**
-   * Resolves when it no longer takes part: after `close`, or with the error that no other attempt can cure, such as a
-   * missing permission. Never rejects.
-   */
+  /** Resolves after `close`, or with a permanent error such as a missing permission. Never rejects. */
   readonly done: Promise<Error | undefined>;
   readonly #client: KeyspaceClient;
   readonly #name: Bytes;
@@ -38,25 +36,26 @@ export class LeaderLatch {
     return this.#ownership.held !== undefined;
   }
 
-  /** Calls `listener` whenever it begins or ceases to lead. Returns a function that removes the listener. */
+  /** Calls `listener` whenever leadership is gained or lost. Returns a function that removes the listener. */
   onChange(listener: (isLeader: boolean) => void): () => void {
     return this.#ownership.onChange(listener);
   }
 
   /**
-   * Waits until it leads. Resolves to a signal that aborts when it no longer does. Throws `contextDeadlineExceeded` or
-   * `contextCanceled` when the limits or `close` end the wait, and the error of `done`. It still takes part then.
+   * Waits for leadership. Resolves to a signal that aborts when leadership is lost. Throws
+   * `contextDeadlineExceeded` on timeout, `contextCanceled` on abort or `close`, or the error from `done`. A
+   * timeout or an abort does not withdraw the candidacy.
    */
   lead(options: WaitOptions = {}): Promise<AbortSignal> {
     return this.#ownership.wait(options);
   }
 
-  /** The key of whoever leads, with its value; undefined when nobody takes part. */
+  /** Returns the leader's key and value, or undefined if there are no candidates. */
   leader(options?: CallOptions): Promise<KeyValue | undefined> {
     return readLeader(this.#client, queuePrefix(this.#name), options);
   }
 
-  /** Leaves the election. If it leads, the next one does when this resolves. */
+  /** Leaves the election. If this latch was the leader, leadership has passed on when this resolves. */
   close(): Promise<void> {
     return this.#ownership.close();
   }

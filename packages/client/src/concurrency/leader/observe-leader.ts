@@ -58,7 +58,7 @@ async function* observeTerm(
   yield* putsUntilDelete(watch(client, { key: leader.key, startRevision, signal }));
 }
 
-/** A member without a leader receives no events. `hasLeader` turns that silence into an error. */
+/** A member without a leader receives no events. `hasLeader` makes the watch fail instead of blocking. */
 function watch(client: KeyspaceClient, options: WatchOptions): Watcher {
   return client.watch({ ...options, hasLeader: true });
 }

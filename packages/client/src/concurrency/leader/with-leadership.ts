@@ -13,8 +13,8 @@ export interface LeadershipOptions extends ScopedSessionOptions {
   /** The value that observers of the election read, such as the leader's address. Default: "". */
   readonly value?: Bytes | undefined;
   /**
-   * Competes again after the lead is lost, and runs the work again, until it ends while it leads. The limits apply to
-   * each wait. Default: false.
+   * After losing leadership, campaigns again and reruns the work, until the work finishes during leadership.
+   * The timeout applies to each campaign. Default: false.
    */
   readonly requeue?: boolean | undefined;
   /** @deprecated Use `requeue`. */
@@ -24,12 +24,12 @@ export interface LeadershipOptions extends ScopedSessionOptions {
 /** @deprecated Use `LeadershipOptions`. */
 export type LeadOptions = LeadershipOptions;
 
-/** The work of a leader. It must stop when `lead` aborts. With `election` it can change its value. */
+/** The leader's work. It must stop when the signal aborts, and can update the leader's value through `election`. */
 export type LeaderWork<Result> = HeldWork<Result, [election: Election]>;
 
 /**
- * Campaigns in the election `name` within the limits of the options, runs `work` as the leader, and resigns, even if
- * `work` fails. The signal of `work` aborts when the lead is lost, also because somebody has deleted the leader's key.
+ * Campaigns in the election `name`, runs `work` as the leader, and resigns even if `work` fails. The signal
+ * passed to `work` aborts when leadership is lost, including when the leader's key is deleted.
  */
 export function withLeadership<Result>(
   client: KeyspaceClient,
@@ -63,8 +63,9 @@ async function whileLeading<Result>(
 }
 
 /**
- * Aborts `over` when the leader's key is gone. The leader's key is the oldest, so that is when no key as old as it is
- * left. Never rejects: if the queue cannot be read, the session still tells whether its lease is alive.
+ * Aborts `lost` when the leader's key is deleted. That key is the oldest, so this waits until no key at or
+ * before its revision remains. Never rejects: if the keys cannot be read, the session still detects a lost
+ * lease.
  */
 async function watchLeadership(
   session: Session,

@@ -17,12 +17,12 @@ import { closeQuietly } from "../with-session.ts";
 const ATTEMPT_TTL_SECONDS = 10;
 
 export interface HoldOptions extends WaitOptions {
-  /** The lease of a session, whose end releases the barrier. Default: it stays until somebody releases it. */
+  /** A lease whose expiry releases the barrier. By default the barrier is held until it is released. */
   readonly lease?: bigint | undefined;
 }
 
 /**
- * A gate for many processes: while one holds it, the others wait. It is the key `name`, as with Go's
+ * A distributed barrier: while one process holds it, the others wait. It uses the key `name`, like Go's
  * `recipe.Barrier`.
  */
 export class Barrier {
@@ -34,10 +34,10 @@ export class Barrier {
     this.#client = client;
   }
 
-  /** From now on, `wait` waits. A barrier that is held already stays as it is, with the lease that it has. */
+  /** Holds the barrier, so that `wait` blocks. A barrier that is already held keeps its current lease. */
   async hold({ lease = 0n, timeoutMs, signal }: HoldOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
-    // The key begins with a lease that ends here: a member that hung can't put it again after its release.
+    // The key is created with a temporary lease, so that a stalled member cannot recreate it after its release.
     const attempt = await retryTransient(scope, (options) =>
       Session.create(this.#client, { ...options, ttlSeconds: ATTEMPT_TTL_SECONDS }),
     );
@@ -51,17 +51,17 @@ export class Barrier {
     }
   }
 
-  /** Lets all waiting processes go on. Does nothing when nobody holds the barrier. */
+  /** Unblocks all waiting processes. Does nothing if the barrier is not held. */
   async release({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
     const held = await retryTransient(scope, (options) => this.#client.kv.get(this.key, options));
     if (held === undefined) return;
-    // The revision keeps a repetition from releasing a barrier that somebody holds anew.
+    // Comparing the revision keeps a retry from releasing a barrier that was held again in the meantime.
     const deletion = leaveQueue(this.key, held.createRevision);
     await retryTransient(scope, (options) => this.#client.kv.txn(deletion, options));
   }
 
-  /** Resolves when the barrier is released, at once if nobody holds it. */
+  /** Resolves when the barrier is released, or immediately if it is not held. */
   async wait({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = new CallScope(timeoutMs, signal);
     const read = { key: this.key };
@@ -79,7 +79,7 @@ export class Barrier {
     }
   }
 
-  /** Resolves to the revision of the new key; undefined when somebody else holds the barrier. */
+  /** Resolves to the revision of the new key; undefined if another client holds the barrier. */
   async #put({ leaseId: lease }: Session, scope: CallScope): Promise<number | undefined> {
     const put = {
       compare: [keyMissing(this.key)],

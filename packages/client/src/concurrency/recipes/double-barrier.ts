@@ -23,25 +23,28 @@ import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
 import { waitForChange, waitForDeletes, type WaitOptions } from "../wait.ts";
 
-/** The barrier at one revision, as a process that enters finds it. */
+/** The state of the barrier at one revision. */
 interface BarrierState {
-  /** The keys of those who have entered and not left, the oldest first. */
+  /** The keys of the sessions that have entered and not left, oldest first. */
   readonly entered: readonly KeyValue[];
-  /** When the barrier was last complete; 0: never, or all have left since. */
+  /**
+   * The revision at which the barrier last filled up; 0 if it never has, or if all participants have left
+   * since.
+   */
   readonly completeAt: number;
-  /** When the last one of those came who were complete then. Whoever came later was too late. */
+  /** The create revision of the participant that filled the barrier. Later arrivals are not part of this round. */
   readonly lastArrival: number;
   readonly revision: number;
 }
 
 /**
- * Lets `count` sessions begin together, and end together: `enter` waits until all have entered, `leave` until
- * all have left. Go's `recipe.DoubleBarrier` takes part by the same keys: `<name>/waiters/…` for each session,
- * and `<name>/ready`, which the last one to enter writes. Its value, which Go leaves empty, is the revision at which
- * that one came.
+ * Synchronizes the start and the end of a computation among `count` sessions: `enter` waits until all have
+ * entered, and `leave` until all have left. It uses the same keys as Go's `recipe.DoubleBarrier`:
+ * `<name>/waiters/…` for each session, and `<name>/ready`, which the last session to enter writes. The value of
+ * `ready`, which Go leaves empty, is the create revision of that session's key.
  *
- * A session that ends counts as one that has left, so nobody waits for a dead process for longer than its
- * lease. The name can be used again when all have left.
+ * An expired session counts as having left, so a crashed process blocks the others for at most its TTL. The
+ * name can be reused after all sessions have left.
  */
 export class DoubleBarrier {
   readonly #client: KeyspaceClient;
@@ -49,7 +52,7 @@ export class DoubleBarrier {
   readonly #ready: Uint8Array;
   readonly #name: Bytes;
   readonly #count: number;
-  /** Set while this session is inside: since when its key exists, and since when the barrier is complete. */
+  /** Set while this session is inside: the revisions at which its key was created and the barrier filled up. */
   #entry: { readonly createRevision: number; readonly completeAt: number } | undefined;
 
   constructor(session: Session, name: Bytes, count: number) {
@@ -64,7 +67,7 @@ export class DoubleBarrier {
   }
 
   /**
-   * Resolves when `count` sessions have entered. Throws when that many are inside already, and like
+   * Resolves when `count` sessions have entered. Throws if the barrier is already full, and otherwise like
    * `Mutex.lock`. After an error the session is not inside.
    */
   enter(options: WaitOptions = {}): Promise<void> {
@@ -77,7 +80,7 @@ export class DoubleBarrier {
 
   /**
    * Leaves, and resolves when all others have left too. Does nothing when the session is not inside. If the
-   * caller's limits end the wait, the session has left nevertheless.
+   * wait times out or is aborted, the session has still left.
    */
   async leave(options: WaitOptions = {}): Promise<void> {
     if (this.#entry === undefined) return;
@@ -85,13 +88,13 @@ export class DoubleBarrier {
     this.#entry = undefined;
     await this.#waiter.attempt(options, async (scope) => {
       await retryTransient(scope, () => this.#waiter.leave(createRevision, scope));
-      // Whoever enters again meanwhile has a younger key, and is not waited for.
+      // A session that re-enters meanwhile has a newer key, so it does not block this wait.
       await waitForDeletes(this.#client, this.#waiter.prefix, completeAt, scope);
       await retryTransient(scope, (call) => this.#client.kv.txn(this.#cleanUp(completeAt), call));
     });
   }
 
-  /** Resolves to the revision at which the barrier was complete. */
+  /** Resolves to the revision at which the barrier filled up. */
   async #waitUntilComplete(createRevision: number, scope: CallScope): Promise<number> {
     for (;;) {
       scope.throwIfDone();
@@ -99,14 +102,15 @@ export class DoubleBarrier {
       const before = entered.findIndex((kv) => kv.createRevision === createRevision);
       if (before < 0) throw EtcdError.from(EtcdErrors.sessionExpired);
       if (createRevision <= lastArrival) return completeAt;
-      // The others are complete without this session, and have not all left.
+      // The barrier filled up without this session, and that round has not finished.
       if ((entered[0]?.createRevision ?? 0) <= lastArrival) throw this.#tooMany();
       if (before === this.#count - 1) {
-        // The next look finds it complete.
+        // The next read finds the barrier full.
         await this.#complete(createRevision, completeAt, scope);
         continue;
       }
-      // If there are too many, but not complete, one of them has died. This session then takes its place.
+      // With more than `count` waiters and no `ready` key, one of them has crashed. This session then replaces
+      // it.
       const isFull = before >= this.#count;
       const range = isFull ? prefixRange(queuePrefix(this.#name)) : { key: this.#ready };
       await waitForChange(this.#client, [{ ...range, startRevision: revision + 1 }], scope);
@@ -132,15 +136,18 @@ export class DoubleBarrier {
     return { entered, completeAt, lastArrival, revision: header?.revision ?? 0 };
   }
 
-  /** Go's processes do not say who was the last one. Once somebody has left, this takes a later one for it. */
+  /**
+   * Go clients do not record the last arrival. After a participant has left, this estimate may select a later
+   * session.
+   */
   #estimateLastArrival(entered: readonly KeyValue[], completeAt: number): number {
     const early = entered.filter(({ createRevision }) => createRevision < completeAt);
     return early.slice(0, this.#count).at(-1)?.createRevision ?? 0;
   }
 
   /**
-   * Tells the others that all have entered, unless somebody has done so since `completeAt`. A member that processes
-   * this late changes nothing, because this session has left by then.
+   * Writes the `ready` key, unless it has changed since `completeAt`. A delayed request has no effect, because
+   * this session's key is deleted by then.
    */
   async #complete(createRevision: number, completeAt: number, scope: CallScope): Promise<void> {
     const request = {
@@ -153,7 +160,7 @@ export class DoubleBarrier {
     await retryTransient(scope, (call) => this.#client.kv.txn(request, call));
   }
 
-  /** Deletes what told that all had entered, unless it tells so of the next ones. */
+  /** Deletes the `ready` key, unless it already belongs to the next round. */
   #cleanUp(completeAt: number): Partial<TxnRequest> {
     return {
       compare: [compare(this.#ready, "modRevision", "=", completeAt)],

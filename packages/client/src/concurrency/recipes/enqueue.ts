@@ -16,7 +16,7 @@ import type { Session } from "../session.ts";
 import { IdempotencyKey } from "./idempotency-key.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
-/** A key for a new item, with what must hold, and change, when it is put. */
+/** The key for a new item, with the conditions and extra operations of its transaction. */
 interface Slot extends Pick<TxnRequest, "compare" | "success"> {
   readonly key: Uint8Array;
 }
@@ -39,7 +39,7 @@ export async function enqueue(
       compare: [keyMissing(slot.key), ...slot.compare],
       success: [putOp(slot.key, value), ...slot.success],
     };
-    // Otherwise somebody else has taken the key or the number.
+    // This fails if another client has claimed the key or the sequence number.
     if (await idempotencyKey.applyOnce(request, scope)) {
       idempotencyKey.discard();
       return slot.key;
@@ -47,7 +47,7 @@ export async function enqueue(
   }
 }
 
-/** The number after the last one that is there. */
+/** Returns the slot after the highest existing sequence number. */
 async function nextNumber(
   client: KeyspaceClient,
   keys: QueueKeys,

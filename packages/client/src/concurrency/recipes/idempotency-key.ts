@@ -1,9 +1,8 @@
 /**
- * Transactions that must take effect once, although they are repeated when an answer is lost: adding an item to a
- * queue, or taking one.
+ * Exactly-once transactions, for adding and removing queue items when a response may be lost.
  *
- * The same transaction puts a key, the receipt. A repetition finds it and changes nothing. Receipts have the lease of
- * a session, so none stays behind. Without the lease, the transaction fails.
+ * The transaction also puts an idempotency key. A retry finds that key and changes nothing. The key is attached
+ * to the session's lease, so it cannot leak; if the lease has expired, the transaction fails.
  */
 import { randomUUID } from "node:crypto";
 import {
@@ -22,7 +21,7 @@ import type { Session } from "../session.ts";
 export class IdempotencyKey {
   readonly #session: Session;
   readonly #key: Uint8Array;
-  /** Tells this receipt from others under the same key. */
+  /** Distinguishes this transaction from others that use the same key. */
   readonly #id: string = randomUUID();
   #wasRetried = false;
 
@@ -32,8 +31,8 @@ export class IdempotencyKey {
   }
 
   /**
-   * Makes the changes if all conditions hold and nobody else has a receipt under this key. Resolves to true when
-   * they have taken effect, in this attempt or an earlier one.
+   * Applies the changes if all conditions hold and the key does not exist. Resolves to true if this or an
+   * earlier attempt applied them.
    */
   async applyOnce(
     { compare: conditions = [], success: changes = [] }: Partial<TxnRequest>,
@@ -53,14 +52,14 @@ export class IdempotencyKey {
   }
 
   /**
-   * Deletes the receipt in the background. After a repetition it stays until the session ends, because a member that
-   * hung may still process the first attempt.
+   * Deletes the key in the background. After a retry the key remains until the session expires, because a
+   * stalled member may still apply the first attempt.
    */
   discard(): void {
     if (!this.#wasRetried) this.release();
   }
 
-  /** Deletes the receipt in the background in any case, because others wait for that. */
+  /** Deletes the key in the background even after a retry, because other consumers are waiting for it. */
   release(): void {
     void this.#delete();
   }
@@ -74,7 +73,7 @@ export class IdempotencyKey {
     try {
       await retryTransient(scope, (options) => this.#session.client.kv.txn(request, options));
     } catch {
-      // The key goes with the lease.
+      // The key is deleted when the lease expires.
     }
   }
 }

@@ -12,26 +12,29 @@ import { retryTransient } from "../retry.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 export interface Head {
-  /** The next item on which nobody works; undefined when there is none. */
+  /** The next unclaimed item, or undefined if there is none. */
   readonly item: KeyValue | undefined;
   readonly revision: number;
 }
 
 interface Contents extends Pick<Head, "revision"> {
-  /** The first ones. */
+  /** The items at the head of the queue. */
   readonly items: readonly KeyValue[];
-  /** False when the items lack their values. */
+  /** False if the items were read without their values. */
   readonly hasValues: boolean;
-  /** The keys of those who work on items, as text. */
+  /** The claim keys, as latin1 strings. */
   readonly held: ReadonlySet<string>;
 }
 
 const { CREATE, KEY } = RangeRequest_SortTarget;
 
-/** To find the oldest of many items, a server reads all of them. Above this number, it is spared their values. */
+/**
+ * Sorting by create revision makes the server read all items. Above this count, values are omitted from the
+ * read.
+ */
 const ITEMS_WITH_VALUES_MAX = 100;
 
-/** Finds the next item. Items with priorities come in the order of their keys, others in that of their creation. */
+/** Finds the next item. Priority queues are ordered by key, and plain queues by create revision. */
 export class QueueHead {
   readonly #client: KeyspaceClient;
   readonly #keys: QueueKeys;
@@ -57,12 +60,12 @@ export class QueueHead {
     }
   }
 
-  /** Undefined when somebody has taken the item. */
+  /** Resolves to undefined if another consumer has removed the item. */
   #get(key: Uint8Array, scope: CallScope): Promise<KeyValue | undefined> {
     return retryTransient(scope, (options) => this.#client.kv.get(key, options));
   }
 
-  /** Reads again when the first item shows that the queue is of the other kind. */
+  /** Rereads in the other order if the first item shows that the assumed kind of queue was wrong. */
   async #read(limit: number, scope: CallScope): Promise<Contents> {
     const contents = await this.#readInOrder(limit, scope);
     const [first] = contents.items;

@@ -4,8 +4,8 @@
  *     <name>/<time>                   an item of a queue, the oldest first
  *     <name>/<priority>/<number>      an item of a priority queue, in the order of the keys
  *     __<name>/<priority>             is written with every new item of this priority
- *     __<name>/held/<end of the key>  somebody works on this item
- *     __<name>/done/<id>              a receipt (receipt.ts)
+ *     __<name>/held/<end of the key>  a claim: a consumer is processing this item
+ *     __<name>/done/<id>              an idempotency key (idempotency-key.ts)
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { type Bytes, queuePrefix } from "@kvorum/proto";
@@ -14,13 +14,13 @@ import { joinKey, keyToString } from "../keys.ts";
 export const PRIORITY_MAX = 65_535;
 const PRIORITY_DIGITS = 5;
 const NUMBER_DIGITS = 16;
-/** Go's keys end with the time in nanoseconds. What JavaScript's clock lacks is random. */
+/** Go's keys end with the time in nanoseconds. The digits below a millisecond are random here. */
 const NANOSECONDS_PER_MS = 1_000_000;
 
 export class QueueKeys {
   /** The prefix of all items. */
   readonly items: Uint8Array;
-  /** The prefix of the keys of those who work on items. */
+  /** The prefix of the claim keys. */
   readonly held: Uint8Array;
   readonly #metadata: Uint8Array;
 
@@ -45,12 +45,12 @@ export class QueueKeys {
     return joinKey(this.ofPriority(priority), digits(number, NUMBER_DIGITS));
   }
 
-  /** The key that changes with each new item of a priority, so that no two get the same number. */
+  /** The key that is written with each new item of a priority, so that sequence numbers are unique. */
   counter(priority: number): Uint8Array {
     return joinKey(this.#metadata, digits(priority, PRIORITY_DIGITS));
   }
 
-  /** The key that exists while somebody works on the item. */
+  /** The claim key, which exists while a consumer processes the item. */
   holderOf(item: Uint8Array): Uint8Array {
     return joinKey(this.held, item.subarray(this.items.length));
   }

@@ -1,4 +1,4 @@
-/** A queue when answers are lost, which real servers do rarely. */
+/** Tests the queue with lost responses, which are rare with real servers. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { toText } from "@kvorum/proto";
@@ -10,26 +10,27 @@ import { Queue } from "./queue.ts";
 const ITEM = { key: Buffer.from("jobs/1"), value: Buffer.from("wash"), modRevision: 3 };
 
 /**
- * A server that knows receipts and one item. It processes transactions that put a receipt, but loses its answer to the
- * first one. The item comes with the first watch, which finds its history compacted.
+ * A server that stores idempotency keys and one item. It applies transactions that put an idempotency key, but
+ * drops the response to the first one. The item appears with the first watch, which fails as compacted.
  */
 async function openQueue(t: TestContext, first?: Partial<rpc.KeyValue>) {
   let item = first;
-  const receipts = new Map<string, rpc.KeyValue>();
+  const idempotencyKeys = new Map<string, rpc.KeyValue>();
   const applied: rpc.TxnRequest[] = [];
   const found = (...kvs: rpc.KeyValue[]): rpc.ResponseOp =>
     rpc.ResponseOp.create({ responseRange: rpc.RangeResponse.create({ kvs }) });
   const txn = (request: rpc.TxnRequest): rpc.TxnResponse => {
     const [change] = request.success;
-    receipts.delete(toText(change?.requestDeleteRange?.key));
+    idempotencyKeys.delete(toText(change?.requestDeleteRange?.key));
     if (change?.requestPut === undefined) {
       const items = item === undefined ? [] : [rpc.KeyValue.create(item)];
       return rpc.TxnResponse.create({ succeeded: true, responses: [found(...items), found()] });
     }
     const { key, value } = change.requestPut;
-    const receipt = receipts.get(toText(key));
-    if (receipt !== undefined) return rpc.TxnResponse.create({ responses: [found(receipt)] });
-    receipts.set(toText(key), rpc.KeyValue.create({ key, value }));
+    const idempotencyKey = idempotencyKeys.get(toText(key));
+    if (idempotencyKey !== undefined)
+      return rpc.TxnResponse.create({ responses: [found(idempotencyKey)] });
+    idempotencyKeys.set(toText(key), rpc.KeyValue.create({ key, value }));
     if (applied.push(request) === 1) throw toStatus({ code: 14, message: "connection lost" });
     return rpc.TxnResponse.create({ succeeded: true });
   };
@@ -52,7 +53,7 @@ async function openQueue(t: TestContext, first?: Partial<rpc.KeyValue>) {
   return { queue: new Queue(await client.session(), "jobs"), applied, txn };
 }
 
-test("an item whose first answer is lost is added once", async (t) => {
+test("an item whose first response is lost is added once", async (t) => {
   const { queue, applied } = await openQueue(t);
   const key = await queue.add("wash");
   const [, put] = applied[0]?.success.map(({ requestPut }) => requestPut) ?? [];
@@ -61,7 +62,7 @@ test("an item whose first answer is lost is added once", async (t) => {
   assert.match(toText(key), /^jobs\/\d{19}$/);
 });
 
-test("an attempt that a member processes long after its repetition changes nothing", async (t) => {
+test("an attempt that a member processes long after its retry changes nothing", async (t) => {
   const { queue, applied, txn } = await openQueue(t);
   await queue.add("wash");
   await queue.add("dry");
@@ -69,13 +70,13 @@ test("an attempt that a member processes long after its repetition changes nothi
   assert.equal(applied.length, 2);
 });
 
-test("an item whose removal is not answered still reaches its taker", async (t) => {
+test("an item is delivered even if the response to its removal is lost", async (t) => {
   const { queue, applied } = await openQueue(t, ITEM);
   assert.equal(toText((await queue.take()).value), "wash");
   assert.equal(applied.length, 1);
 });
 
-test("a taker reads again when the history of its wait is compacted", async (t) => {
+test("a consumer reads again when its watch is compacted", async (t) => {
   const { queue } = await openQueue(t);
   assert.equal(toText((await queue.take()).value), "wash");
 });

@@ -22,22 +22,22 @@ import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
 
 export interface AddOptions extends WaitOptions {
-  /** 0 to 65535; the lowest number is taken first. Give one to all items of a queue, or to none. */
+  /** 0 to 65535; lower numbers are dequeued first. Set it for all items of a queue or for none. */
   readonly priority?: number | undefined;
 }
 
 export type Work = (item: KeyValue, signal: AbortSignal) => Promise<void>;
 
-/** Tries to get an item. Resolves to undefined when somebody else was faster. */
+/** Tries to claim an item. Resolves to undefined if another consumer claimed it first. */
 type Claim<Claimed> = (item: KeyValue) => Promise<Claimed | undefined>;
 
 /**
- * A queue that many processes fill and empty. Each item goes to one taker: the oldest first, or the one with the
- * lowest priority number. Go's `recipe.Queue` and `recipe.PriorityQueue` use the same keys (see queue-keys.ts).
+ * A distributed queue with multiple producers and consumers. Each item goes to one consumer, in FIFO or
+ * priority order. It uses the same keys as Go's `recipe.Queue` and `recipe.PriorityQueue` (see queue-keys.ts).
  *
- * `take` removes the item before it returns, so the item is lost if the taker then dies. `process` removes it after
- * the work, so that another taker gets it if this one dies. Go's programs don't see that somebody works on an item,
- * and may take it too.
+ * `take` is at-most-once: it removes the item before returning, so the item is lost if the consumer then
+ * crashes. `process` is at-least-once: it removes the item after the work. Go clients ignore the claims of
+ * `process` and may also take a claimed item.
  */
 export class Queue {
   readonly #session: Session;
@@ -52,9 +52,9 @@ export class Queue {
   }
 
   /**
-   * Adds an item, exactly once even if a member dies during the call. Resolves to its key. After an error it is
-   * open whether the item was added. Without a timeout, that of the client counts; with 0, the call goes on until
-   * it knows.
+   * Adds an item exactly once, even if a member fails during the call, and resolves to its key. After an error
+   * it is unknown whether the item was added. The default timeout is the client's; with 0, the call retries
+   * until the outcome is known.
    */
   async add(value: Bytes, { priority, ...limits }: AddOptions = {}): Promise<Uint8Array> {
     checkPriority(priority);
@@ -65,8 +65,8 @@ export class Queue {
   }
 
   /**
-   * Waits for an item, removes it and resolves to it. The caller's limits end the wait; an item that is being
-   * removed meanwhile is still returned.
+   * Waits for an item, removes it and resolves to it. The timeout and the signal apply to the wait; an item
+   * whose removal is in flight is still returned.
    */
   take(options: WaitOptions = {}): Promise<KeyValue> {
     return this.#next((item) => this.#remove(item), options);
@@ -78,8 +78,9 @@ export class Queue {
   }
 
   /**
-   * Waits for an item, runs `work` with it, and then removes it. If `work` fails or the session ends, the item
-   * keeps its place for the next taker. The signal that `work` gets aborts when the session ends; it must stop then.
+   * Waits for an item, runs `work` with it, and then removes it. If `work` fails or the session expires, the
+   * item keeps its position for the next consumer. `work` must stop when its signal aborts, which means that
+   * the session has expired.
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
     const held = await this.#next((item) => this.#hold(item), options);
@@ -93,7 +94,7 @@ export class Queue {
     return held !== undefined;
   }
 
-  /** One caller at a time looks for an item, because all would find the same one. */
+  /** Local callers are serialized, because they would all compete for the same item. */
   #next<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
     return inSession(this.#session, options, (scope) =>
       this.#mutex.run(scope, async () => {
@@ -106,7 +107,7 @@ export class Queue {
     );
   }
 
-  /** New items, and the ends of other takers' work, after which an item may be free again. */
+  /** Watches for new items and for released claims, which may make an item available again. */
   #watchesAfter(revision: number): WatchOptions[] {
     const startRevision = revision + 1;
     const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
@@ -136,7 +137,7 @@ export class Queue {
     }
   }
 
-  /** Not within the caller's limits, because nobody would have an item that was removed after they ended. */
+  /** Ignores the caller's limits, because an item that is removed after a timeout would be lost. */
   async #remove(item: KeyValue): Promise<KeyValue | undefined> {
     const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
@@ -163,7 +164,10 @@ function checkPriority(priority: number | undefined): void {
   }
 }
 
-/** An item that stays in its queue while its holder works on it. If the holder dies, the next taker gets it. */
+/**
+ * An item that remains in the queue while a consumer processes it. If the consumer crashes, the next one gets
+ * it.
+ */
 class ClaimedItem {
   readonly #session: Session;
   readonly #item: KeyValue;
@@ -175,7 +179,7 @@ class ClaimedItem {
     this.#idempotencyKey = idempotencyKey;
   }
 
-  /** Resolves to undefined when somebody else was faster. */
+  /** Resolves to undefined if another consumer claimed the item first. */
   static async hold(
     session: Session,
     keys: QueueKeys,
@@ -187,7 +191,7 @@ class ClaimedItem {
     return isClaimed ? new ClaimedItem(session, item, idempotencyKey) : undefined;
   }
 
-  /** Runs `work` and then removes the item. If `work` fails, others may have the item. */
+  /** Runs `work` and then removes the item. If `work` fails, the item is released to other consumers. */
   async finish(work: Work): Promise<void> {
     const removal = { compare: [isUnchanged(this.#item)], success: [deleteOp(this.#item.key)] };
     try {
@@ -202,8 +206,8 @@ class ClaimedItem {
 }
 
 /**
- * Runs `work` within the caller's limits and the life of the session. Throws `sessionExpired` when the session
- * has ended.
+ * Runs `work` in a scope with the caller's limits that also aborts when the session expires. Throws
+ * `sessionExpired` in that case.
  */
 async function inSession<Result>(
   session: Session,
@@ -220,7 +224,7 @@ async function inSession<Result>(
   }
 }
 
-/** Holds while the key is as it was read: not deleted, nor put again. */
+/** A condition that holds while the key has been neither deleted nor modified since it was read. */
 function isUnchanged({ key, modRevision }: KeyValue): Compare {
   return compare(key, "modRevision", "=", modRevision);
 }

@@ -5,12 +5,11 @@ import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**
- * A lock that many sessions hold at a time to read, or one to write. Who comes first gets it first: a reader
- * also waits for the writers that were waiting before it. Go's `recipe.RWMutex` queues with it, by the keys
- * `<name>/read/…` and `<name>/write/…`.
+ * A distributed read-write lock. It is fair: a reader also waits for writers that arrived before it. It uses
+ * the same keys as Go's `recipe.RWMutex`: `<name>/read/…` and `<name>/write/…`.
  *
  * The session is the owner, as with Mutex. A session that holds one of the two locks and waits for the other
- * would wait for itself, so release the first one before.
+ * deadlocks, so release the first lock beforehand.
  */
 export class RwLock {
   readonly read: QueueLock;

@@ -4,17 +4,18 @@ import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
 
 /**
- * A lock that up to `limit` sessions hold at a time; waiting sessions get it in the order of their arrival. Its keys
- * are those of a Mutex, so a semaphore of one and a Mutex with the same name exclude each other.
+ * A distributed semaphore with `limit` permits, granted in FIFO order. It uses the same keys as Mutex, so a
+ * semaphore with a limit of 1 and a Mutex of the same name exclude each other.
  *
- * The session is the holder: use one session for each permit, or `withSemaphore`. The permit ends with its session:
- * watch `session.signal`, and add `isOwner()` to transactions that must not be applied after that.
+ * The session is the holder: use one session for each permit, or `withSemaphore`. The permit is released when
+ * its session expires: watch `session.signal`, and add `isOwner()` to transactions that must not be applied
+ * after that.
  *
- * Each session goes by its own limit: it waits until fewer sessions than that are ahead of it. A new limit is therefore
- * in force once every session uses it.
+ * The limit is not stored: each session waits until fewer than its own `limit` sessions are ahead of it. A new
+ * limit therefore takes effect once every session uses it.
  */
 export class Semaphore extends QueueLock {
-  /** Throws a RangeError unless the limit is a whole number from 1 on. */
+  /** Throws a RangeError unless `limit` is a positive integer. */
   constructor(session: Session, name: Bytes, limit: number) {
     if (!Number.isSafeInteger(limit) || limit < 1) {
       throw new RangeError(`semaphore limit must be a positive integer, got ${limit}`);
