@@ -1,77 +1,109 @@
 import type { MethodDefinition } from "@kvorum/proto";
-import { Caller } from "./caller.ts";
-import { ClusterClient } from "./cluster-client.ts";
-import { EndpointSync } from "./endpoint-sync.ts";
-import { MaintenanceClient } from "./maintenance-client.ts";
-import { Namespace } from "./namespace/namespace.ts";
-import type { CallOptions, ClientOptions } from "./options.ts";
-import type { RetryPolicy } from "./retry.ts";
+import { Namespace } from "./namespace.ts";
+import { ClusterClient } from "./rpc/cluster-client.ts";
+import { MaintenanceClient } from "./rpc/maintenance-client.ts";
+import { Invoker } from "./transport/invoker.ts";
+import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
+import type { RetryPolicy } from "./transport/retry.ts";
+import { toEtcdError } from "./transport/to-etcd-error.ts";
+
+const SYNC_TIMEOUT_MS = 5000;
+
+/** Client configuration. Durations are in milliseconds and sizes in bytes. */
+export interface ClientOptions extends TransportOptions {
+  /** The interval between automatic calls of `syncEndpoints`. Default: disabled. */
+  readonly autoSyncIntervalMs?: number | undefined;
+  /**
+   * Provides the token that every call carries. Called before the first call, and again when a server
+   * rejects the token. It may use the client itself, with `withoutToken`.
+   */
+  readonly authToken?: ((client: Client) => Promise<string | undefined>) | undefined;
+}
 
 /**
- * A client of one cluster. Creating it is cheap, because it loads grpc-js and connects only for the first
- * call. Every failure is an EtcdError with the code and text that the server gave, or with "context
- * deadline exceeded", "context canceled" or gRPC's own text.
+ * A client for one cluster. Creating it is cheap: it loads grpc-js and connects on the first call. Every
+ * failure is an EtcdError with the server's code and message, or with "context deadline exceeded", "context
+ * canceled" or a gRPC message.
  */
 export class Client extends Namespace {
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
-  readonly #caller: Caller;
-  readonly #sync: EndpointSync;
+  readonly #invoker: Invoker;
+  readonly #syncTimer: NodeJS.Timeout | undefined;
+  #isSyncing = false;
 
   constructor(options: ClientOptions) {
-    const caller = new Caller(options);
-    super(caller, new Uint8Array());
-    this.#caller = caller;
-    this.cluster = new ClusterClient(caller);
-    this.maintenance = new MaintenanceClient(caller);
-    this.#sync = new EndpointSync(caller, this.cluster, options);
-    const { authToken } = options;
-    if (authToken !== undefined) caller.useTokens(() => authToken(this));
+    const invoker = new Invoker(options);
+    super(invoker, new Uint8Array());
+    this.#invoker = invoker;
+    this.cluster = new ClusterClient(invoker);
+    this.maintenance = new MaintenanceClient(invoker);
+    const { authToken, autoSyncIntervalMs = 0, log } = options;
+    if (autoSyncIntervalMs > 0) {
+      this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();
+    }
+    if (authToken !== undefined) invoker.useTokens(() => authToken(this));
   }
 
-  /** The endpoints that calls go to: those of the options, or the last ones synced or set. */
+  /** The current endpoints: the configured ones, or the result of the last sync or `setEndpoints`. */
   get endpoints(): readonly string[] {
-    return this.#caller.endpoints;
+    return this.#invoker.endpoints;
   }
 
-  /** Sends new calls to these endpoints, of which there must be at least one. Running calls continue. */
+  /** Sends new calls to these endpoints, of which there must be at least one. In-flight calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
-    this.#caller.setEndpoints(endpoints);
+    this.#invoker.setEndpoints(endpoints);
   }
 
   /**
-   * Replaces the endpoints by the client URLs of the cluster's members, without learners and members that
-   * have not started. Keeps the old endpoints when there are no such URLs.
+   * Replaces the endpoints with the client URLs of the cluster's members, excluding learners and members that
+   * have not started. Keeps the current endpoints if there are no such URLs.
    */
-  syncEndpoints(options?: CallOptions): Promise<void> {
-    return this.#sync.run(options);
+  async syncEndpoints(options?: CallOptions): Promise<void> {
+    const { members } = await this.cluster.memberList(options);
+    const usable = members.filter((member) => member.name !== "" && !member.isLearner);
+    const endpoints = usable.flatMap((member) => member.clientURLs);
+    if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }
 
-  /** Any other unary call: auth, the server's locks and elections, health. */
+  /** Invokes any unary RPC, such as those of the auth, lock, election and health services. */
   call<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
     options?: CallOptions & { readonly retry?: RetryPolicy },
   ): Promise<Response> {
-    return this.#caller.unary(method, request, options?.retry ?? "nonRepeatable", options);
+    return this.#invoker.unary(method, request, options?.retry ?? "nonRepeatable", options);
   }
 
-  /** Any other call with a stream of responses. */
+  /** Invokes any server-streaming RPC. */
   stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Partial<Request>,
     options?: CallOptions,
   ): AsyncGenerator<Response, void, void> {
-    return this.#caller.serverStream(method, request, options);
+    return this.#invoker.serverStream(method, request, options);
   }
 
   /**
-   * Ends all running calls with Canceled and closes the connections. Sessions are lost. Close them first if
-   * others should not wait until their leases expire.
+   * Fails all in-flight calls with Canceled and closes the connections. Sessions are lost; close them first so
+   * that other clients need not wait for their leases to expire.
    */
   close(): void {
-    this.#sync.stop();
-    this.#caller.close();
+    clearInterval(this.#syncTimer);
+    this.#invoker.close();
+  }
+
+  /** Logs a failure instead of throwing it, because the next attempt follows soon. */
+  async #autoSync(log: ClientLog | undefined): Promise<void> {
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
+    try {
+      await this.syncEndpoints({ timeoutMs: SYNC_TIMEOUT_MS });
+    } catch (thrown) {
+      log?.("warn", "failed to sync endpoints", { error: toEtcdError(thrown).toRpcString() });
+    } finally {
+      this.#isSyncing = false;
+    }
   }
 }
 

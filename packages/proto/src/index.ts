@@ -1,4 +1,4 @@
-/** The wire: messages, services and errors of the etcd v3 API, shorthand for requests, and the queue of its locks. */
+/** The etcd v3 API: messages, services and errors, request builders, and helpers that the other packages share. */
 export * from "./about-member.ts";
 export * from "./cluster-settings.ts";
 export * from "./error-codes.ts";
@@ -31,4 +31,5 @@ export * from "./url-scheme.ts";
 export { DecodeError } from "./wire/decode-error.ts";
 export type { FieldInfo, FieldKind, MessageType, MethodDefinition } from "./wire/message-type.ts";
 export { BinaryReader, decodeWith, EMPTY_BYTES, MESSAGE_DEPTH_MAX } from "./wire/reader.ts";
+export * from "./wire/varint.ts";
 export { BinaryWriter, encodeWith } from "./wire/writer.ts";

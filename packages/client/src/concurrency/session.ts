@@ -1,36 +1,35 @@
 import { setMaxListeners } from "node:events";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import type { Namespace } from "../namespace/namespace.ts";
-import type { CallOptions } from "../options.ts";
-import { toEtcdError } from "../to-etcd-error.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
 
 const TTL_SECONDS = 60;
 
 export interface SessionOptions extends CallOptions {
-  /** Time to live of the lease. Default: 60. Servers raise it to their minimum. */
+  /** The lease TTL. Default: 60. Servers raise it to their minimum. */
   readonly ttlSeconds?: number | undefined;
   /**
-   * Time for the owner to stop its work after a loss, before the lease can expire. A new lease gets this time in
-   * addition to `ttlSeconds`. Of an existing one, it is at most half. Default: 0.
+   * Time for the owner to stop its work between a reported loss and the earliest expiry of the lease. It is
+   * added to `ttlSeconds` for a new lease, and capped at half the TTL of an existing one. Default: 0.
    */
   readonly graceSeconds?: number | undefined;
-  /** An existing lease to continue with, for instance after a restart, instead of a new one. */
+  /** An existing lease to resume instead of granting a new one, for example after a restart. */
   readonly leaseId?: bigint | undefined;
 }
 
 /**
  * A lease that is kept alive while its owner runs, as in clientv3/concurrency. Keys put with it are deleted
- * when the owner is gone.
+ * when the owner exits.
  *
  * The session is alive until it is orphaned, closed or lost. It is lost when its lease no longer exists, or
- * when no server has answered for a whole time to live. The session reports its loss before the cluster
- * deletes the keys, unless this process was stalled. Signal and timeout of the options apply only to the
- * creation of the session.
+ * when no server has responded for a full TTL. The loss is reported before the cluster deletes the keys, unless
+ * this process is stalled. The `signal` and `timeoutMs` options apply only to creating the session.
  */
-export class Session {
-  readonly client: Namespace;
+export class Session<Client extends KeyspaceClient = KeyspaceClient> {
+  readonly client: Client;
   readonly leaseId: bigint;
-  /** The time to live that the server granted. */
+  /** The TTL that the server granted. */
   readonly ttlSeconds: number;
   /** Resolves when the session is no longer alive: with the reason if it was lost. Never rejects. */
   readonly done: Promise<EtcdError | undefined>;
@@ -38,7 +37,7 @@ export class Session {
   readonly #stop = new AbortController();
   #loss: EtcdError | undefined;
 
-  private constructor(client: Namespace, lease: GrantedLease) {
+  private constructor(client: Client, lease: GrantedLease) {
     this.client = client;
     this.leaseId = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
@@ -48,11 +47,14 @@ export class Session {
   }
 
   /** Throws `leaseNotFound` when the lease of the options does not exist. */
-  static async create(client: Namespace, options: SessionOptions = {}): Promise<Session> {
+  static async create<Client extends KeyspaceClient>(
+    client: Client,
+    options: SessionOptions = {},
+  ): Promise<Session<Client>> {
     return new Session(client, await obtainLease(client, options));
   }
 
-  /** Aborts when the session is no longer alive; give it to work that must not outlive it. */
+  /** Aborts when the session is no longer alive. Pass it to work that must not outlive it. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }
@@ -71,18 +73,18 @@ export class Session {
    * not count as a loss. Returns a function that removes the listener.
    */
   onLost(listener: (reason: EtcdError) => void): () => void {
-    let isWanted = true;
+    let isSubscribed = true;
     void this.done.then((reason) => {
-      if (isWanted && reason !== undefined) listener(reason);
+      if (isSubscribed && reason !== undefined) listener(reason);
     });
     return () => {
-      isWanted = false;
+      isSubscribed = false;
     };
   }
 
   /**
-   * Stops keeping the lease alive, but does not revoke it. The lease and its keys expire unless another
-   * owner continues with them.
+   * Stops keeping the lease alive, but does not revoke it. The lease and its keys expire unless another owner
+   * resumes the lease.
    */
   async orphan(): Promise<void> {
     this.#stop.abort();
@@ -101,8 +103,8 @@ export class Session {
   }
 
   async #keepAlive({ id, validUntil, graceMs }: GrantedLease): Promise<EtcdError | undefined> {
-    const firstAnswerMs = validUntil - performance.now();
-    const options = { signal: this.#stop.signal, firstAnswerMs, graceMs };
+    const firstResponseTimeoutMs = validUntil - performance.now();
+    const options = { signal: this.#stop.signal, firstResponseTimeoutMs, graceMs };
     try {
       for await (const response of this.client.lease.keepAlive(id, options)) {
         void response;
@@ -118,18 +120,18 @@ export class Session {
 interface GrantedLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** The session is alive at least until this time of the monotonic clock, and the lease for the grace period more. */
+  /** The monotonic time until which the session is valid. The lease is valid for `graceMs` longer. */
   readonly validUntil: number;
   readonly graceMs: number;
 }
 
-async function obtainLease(client: Namespace, options: SessionOptions): Promise<GrantedLease> {
+async function obtainLease(client: KeyspaceClient, options: SessionOptions): Promise<GrantedLease> {
   const { ttlSeconds = TTL_SECONDS, graceSeconds = 0, leaseId, ...call } = options;
-  const askedAt = performance.now();
+  const sentAt = performance.now();
   const { ID, TTL } =
     leaseId === undefined
       ? await client.lease.grant({ TTL: ttlSeconds + graceSeconds }, call)
       : await client.lease.keepAliveOnce(leaseId, call);
   const graceMs = 1000 * (leaseId === undefined ? graceSeconds : Math.min(graceSeconds, TTL / 2));
-  return { id: ID, ttlSeconds: TTL, validUntil: askedAt + TTL * 1000 - graceMs, graceMs };
+  return { id: ID, ttlSeconds: TTL, validUntil: sentAt + TTL * 1000 - graceMs, graceMs };
 }

@@ -15,12 +15,32 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { CallScope } from "../call-scope.ts";
-import type { Namespace } from "../namespace/namespace.ts";
-import { type Isolation, isPinned } from "./isolation.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import { keyToString } from "./keys.ts";
+
+/**
+ * The isolation levels of STM transactions, as in clientv3/concurrency:
+ *
+ * | level | reads | conflicts |
+ * | --- | --- | --- |
+ * | serializableSnapshot | all at one revision | with later writes to keys that it has read or writes |
+ * | serializable | all at one revision | with later writes to keys that it has read |
+ * | repeatableReads | each key once | with later writes to keys that it has read |
+ * | readCommitted | each key once, perhaps an old value | never |
+ */
+export type Isolation =
+  | "serializableSnapshot"
+  | "serializable"
+  | "repeatableReads"
+  | "readCommitted";
+
+function isPinned(isolation: Isolation): boolean {
+  return isolation === "serializable" || isolation === "serializableSnapshot";
+}
 
 export interface StmContext {
-  readonly client: Namespace;
+  readonly client: KeyspaceClient;
   readonly isolation: Isolation;
   readonly scope: CallScope;
   /** Counts from 0. */
@@ -40,27 +60,27 @@ interface Write {
   readonly op: RequestOp;
 }
 
-/** One attempt of a transaction in memory: the keys it has read, and its writes until the commit. */
+/** One attempt of an STM transaction: its read set and its buffered writes. */
 export class StmTransaction {
   readonly #context: StmContext;
   readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
   readonly #writes = new Map<string, Write>();
-  readonly #known: StmSnapshot | undefined;
+  readonly #prefetched: StmSnapshot | undefined;
   /** The revision at which a pinned transaction reads. Its first read determines it. */
   #base: Promise<number> | undefined;
   #isStale = false;
 
   /**
-   * `known` holds the keys that the last attempt read when its commit failed. A pinned transaction
+   * `prefetched` holds the values that the previous attempt's failed commit returned. A pinned transaction
    * continues at their revision.
    */
-  constructor(context: StmContext, known?: StmSnapshot) {
+  constructor(context: StmContext, prefetched?: StmSnapshot) {
     this.#context = context;
-    this.#known = known;
-    if (known !== undefined) this.#base = Promise.resolve(known.revision);
+    this.#prefetched = prefetched;
+    if (prefetched !== undefined) this.#base = Promise.resolve(prefetched.revision);
   }
 
-  /** True when the revision that it reads at has been compacted. Another attempt can succeed. */
+  /** True if the read revision has been compacted. A retry can succeed. */
   get isStale(): boolean {
     return this.#isStale;
   }
@@ -76,9 +96,9 @@ export class StmTransaction {
 
   /** Like `get`, for several keys with one request. */
   async getAll(keys: readonly Bytes[]): Promise<(Buffer | undefined)[]> {
-    const unwritten = keys.filter((key) => !this.#writes.has(nameOf(key)));
+    const unwritten = keys.filter((key) => !this.#writes.has(keyToString(key)));
     await this.#read(unwritten);
-    return Promise.all(keys.map((key) => this.#valueOf(nameOf(key))));
+    return Promise.all(keys.map((key) => this.#valueOf(keyToString(key))));
   }
 
   /**
@@ -86,25 +106,25 @@ export class StmTransaction {
    */
   async modRevision(key: Bytes): Promise<number> {
     await this.#read([key]);
-    return (await this.#reads.get(nameOf(key)))?.modRevision ?? 0;
+    return (await this.#reads.get(keyToString(key)))?.modRevision ?? 0;
   }
 
   /** Writes when the transaction commits. */
   put(key: Bytes, value: Bytes, options?: Omit<PutInput, "key" | "value">): void {
     const op = putOp(key, value, options);
     const written = toBuffer(toBytes(value));
-    this.#writes.set(nameOf(key), { key: toBytes(key), value: written, op });
+    this.#writes.set(keyToString(key), { key: toBytes(key), value: written, op });
   }
 
   /** Deletes when the transaction commits. */
   delete(key: Bytes): void {
     const op = deleteOp(key);
-    this.#writes.set(nameOf(key), { key: toBytes(key), value: undefined, op });
+    this.#writes.set(keyToString(key), { key: toBytes(key), value: undefined, op });
   }
 
   /**
-   * Makes all writes if there is no conflict. After a conflict, a pinned transaction resolves to the
-   * current values, which the next attempt can use.
+   * Applies all writes if there is no conflict. After a conflict, a pinned transaction resolves to the current
+   * values, which the next attempt can use.
    */
   async commit(): Promise<TxnResponse | StmSnapshot | undefined> {
     const { client, scope, isolation } = this.#context;
@@ -147,9 +167,9 @@ export class StmTransaction {
    * others.
    */
   async #read(keys: readonly Bytes[]): Promise<void> {
-    const names = [...new Set(keys.map(nameOf))].filter((name) => !this.#reads.has(name));
-    for (const name of names.filter((each) => this.#known?.kvs.has(each))) {
-      this.#reads.set(name, Promise.resolve(this.#known?.kvs.get(name)));
+    const names = [...new Set(keys.map(keyToString))].filter((name) => !this.#reads.has(name));
+    for (const name of names.filter((each) => this.#prefetched?.kvs.has(each))) {
+      this.#reads.set(name, Promise.resolve(this.#prefetched?.kvs.get(name)));
     }
     const missing = names.filter((name) => !this.#reads.has(name));
     if (missing.length > 0) {
@@ -181,8 +201,8 @@ export class StmTransaction {
   // because a member that lags may not have their revision yet.
   async #fetchAt(revision: number, names: readonly string[]): Promise<StmSnapshot> {
     const { client, scope, isolation, attempt } = this.#context;
-    const isLax = isolation === "readCommitted" || attempt === 0;
-    const serializable = !isPinned(isolation) && isLax;
+    const allowsStale = isolation === "readCommitted" || attempt === 0;
+    const serializable = !isPinned(isolation) && allowsStale;
     const success = names.map((name) => getOp(keyOf(name), { revision, serializable }));
     const options = { ...scope.callOptions(), retry: "repeatable" } as const;
     try {
@@ -197,11 +217,6 @@ export class StmTransaction {
 function toSnapshot(names: readonly string[], { header, responses }: TxnResponse): StmSnapshot {
   const kvs = new Map(names.map((name, i) => [name, responses[i]?.responseRange?.kvs[0]]));
   return { revision: header?.revision ?? 0, kvs };
-}
-
-/** Converts a key to a string that can be a key of a Map: one character for each byte. */
-function nameOf(key: Bytes): string {
-  return toBuffer(toBytes(key)).toString("latin1");
 }
 
 function keyOf(name: string): Buffer {

@@ -1,9 +1,8 @@
 import { type Bytes, EtcdError, GrpcCode, type TxnResponse } from "@kvorum/proto";
-import { CallScope } from "../call-scope.ts";
-import type { Namespace } from "../namespace/namespace.ts";
-import type { WaitOptions } from "./queue-place.ts";
-import type { Isolation } from "./isolation.ts";
-import { type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import { CallScope } from "../transport/call-scope.ts";
+import { type Isolation, type StmSnapshot, StmTransaction } from "./stm-transaction.ts";
+import type { WaitOptions } from "./wait.ts";
 
 export interface StmOptions extends WaitOptions {
   /** Default: "serializableSnapshot". */
@@ -20,7 +19,7 @@ export interface StmResult<Value> {
   readonly response: TxnResponse;
 }
 
-/** Every attempt met a conflict; nothing was written. */
+/** Every attempt conflicted; nothing was written. */
 export class StmConflictError extends EtcdError {
   override readonly name: string = "StmConflictError";
 
@@ -35,28 +34,28 @@ export class StmConflictError extends EtcdError {
  * again. `apply` must therefore have no effects except through the transaction. If it throws, nothing is
  * written and the error is passed on.
  *
- * A commit that may have been processed is not repeated. In that case this throws the server's or gRPC's
+ * A commit that may have been processed is not retried. In that case this throws the server's or gRPC's
  * Unavailable, and the caller must check the result.
  */
 export async function runStm<Value>(
-  client: Namespace,
+  client: KeyspaceClient,
   apply: (transaction: StmTransaction) => Promise<Value>,
   options: StmOptions = {},
 ): Promise<StmResult<Value>> {
   const { isolation = "serializableSnapshot", prefetch = [], attemptsMax = Infinity } = options;
   const scope = new CallScope(options.timeoutMs, options.signal);
-  let known: StmSnapshot | undefined;
+  let snapshot: StmSnapshot | undefined;
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     scope.throwIfDone();
-    const transaction = new StmTransaction({ client, isolation, scope, attempt }, known);
-    known = undefined;
+    const transaction = new StmTransaction({ client, isolation, scope, attempt }, snapshot);
+    snapshot = undefined;
     const applied = await tryToApply(transaction, apply, prefetch);
     if (applied !== undefined) {
       const outcome = await transaction.commit();
       if (outcome !== undefined && "succeeded" in outcome) {
         return { value: applied.value, response: outcome };
       }
-      known = outcome;
+      snapshot = outcome;
     }
   }
   throw new StmConflictError(attemptsMax);

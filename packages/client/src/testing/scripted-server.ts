@@ -1,6 +1,7 @@
-/** A gRPC server whose answers a test defines, for faults that are rare with a real server. */
-import type { EtcdStatus, MethodDefinition } from "@kvorum/proto";
+/** A gRPC server with scripted responses, for faults that are rare with a real server. */
 import type { Metadata, ServerDuplexStream } from "@grpc/grpc-js";
+import type { EtcdStatus, MethodDefinition } from "@kvorum/proto";
+
 import * as grpc from "@grpc/grpc-js";
 
 /** Returns a response, throws a status, or never settles. */
@@ -21,10 +22,10 @@ export class ScriptedServer {
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
   ): this {
-    const answer: grpc.handleUnaryCall<Request, Response> = (call, callback) => {
-      void answerWith(handler, call, callback);
+    const handle: grpc.handleUnaryCall<Request, Response> = (call, callback) => {
+      void respondWith(handler, call, callback);
     };
-    this.#server.addService(definition(method), { [method.name]: answer });
+    this.#server.addService(definition(method), { [method.name]: handle });
     return this;
   }
 
@@ -52,7 +53,7 @@ export class ScriptedServer {
   }
 }
 
-async function answerWith<Request, Response>(
+async function respondWith<Request, Response>(
   handler: UnaryHandler<Request, Response>,
   call: grpc.ServerUnaryCall<Request, Response>,
   callback: grpc.sendUnaryData<Response>,

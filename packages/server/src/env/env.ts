@@ -5,6 +5,7 @@
  * standard streams directly. The simulator replaces every member of `Env` with a deterministic fake and
  * controls time, so a whole cluster can run from one seed.
  */
+import type { CallSite } from "../lib/call-site.ts";
 import type { FileSystem } from "./file-system.ts";
 
 /** A pending timer created by `Clock.setTimer`. */
@@ -47,18 +48,14 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * responsible for exiting.
  */
 export interface Log {
-  debug(msg: string, fields?: LogFields): void;
-  info(msg: string, fields?: LogFields): void;
-  warn(msg: string, fields?: LogFields): void;
-  error(msg: string, fields?: LogFields): void;
-  fatal(msg: string, fields?: LogFields): void;
+  // `caller` is the line of the call. A wrapper passes `captureCallSite(1)` as `site` to report its own caller.
+  debug(msg: string, fields?: LogFields, site?: CallSite): void;
+  info(msg: string, fields?: LogFields, site?: CallSite): void;
+  warn(msg: string, fields?: LogFields, site?: CallSite): void;
+  error(msg: string, fields?: LogFields, site?: CallSite): void;
+  fatal(msg: string, fields?: LogFields, site?: CallSite): void;
   /** Reports whether this level is enabled. Use it to guard fields that are expensive to build. */
   enabled(level: LogLevel): boolean;
-  /**
-   * Returns the same log with a different `caller`: a path relative to `src`, for example
-   * `member/apply/apply.ts:1`.
-   */
-  withCaller(caller: string): Log;
 }
 
 export interface Env {

@@ -10,7 +10,6 @@ import {
   getUint32,
   getUint64,
   keyToBytes,
-  prefixEnd,
   putBigUint64,
   putUint32,
   putUint64,
@@ -23,7 +22,6 @@ import { errorCode, toError } from "./error-code.ts";
 import { Heap } from "./heap.ts";
 import { Prng } from "./prng.ts";
 import { RingBuffer } from "./ring-buffer.ts";
-import { VarintReader, writeVarint } from "./varint.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 100 });
 
@@ -102,14 +100,6 @@ test("unsafe integers are rejected when encoding and decoding", () => {
   bytes.fill(255);
   assert.equal(tryGetUint64(bytes, 0), undefined);
   assert.throws(() => getUint64(bytes, 0), { name: "InvariantError" });
-});
-
-test("prefixEnd is the first key after all keys with the prefix", () => {
-  assert.deepEqual(prefixEnd(Uint8Array.of(1, 2)), Uint8Array.of(1, 3));
-  const prefix = Buffer.from([1, 255]);
-  assert.deepEqual(prefixEnd(prefix), Uint8Array.of(2));
-  assert.deepEqual([...prefix], [1, 255]);
-  assert.equal(prefixEnd(Uint8Array.of(255, 255)), undefined);
 });
 
 /**
@@ -268,15 +258,4 @@ test("a native crc32c is used for long inputs, unless its results are wrong", ()
   assert.equal(calls, 1);
   speedUpCrc32c(() => 1);
   assert.equal(crc32c(long, 5, 100, 4900), expected);
-});
-
-test("a varint holds seven bits per byte, both below and above 2^31", () => {
-  const numbers = [0, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 5, Number.MAX_SAFE_INTEGER];
-  for (const number of numbers) {
-    const bytes = Buffer.alloc(9);
-    const end = writeVarint(bytes, 1, number);
-    assert.equal(end - 1, Math.max(1, Math.ceil(number.toString(2).length / 7)));
-    const reader = new VarintReader(bytes, 1);
-    assert.deepEqual([reader.next(), reader.at], [number, end]);
-  }
 });

@@ -2,6 +2,7 @@
  * Parses the fields that the index needs from an encoded `mvccpb.KeyValue`, skipping the value and allocating
  * less than a full decode. A restore does this for every record of a backup.
  */
+import { VARINT_BYTES_MAX } from "../lib/varint.ts";
 import type { PutMeta } from "./key-meta.ts";
 
 const TAG = {
@@ -11,9 +12,6 @@ const TAG = {
   version: 0x20,
   value: 0x2a,
 } as const;
-
-/** Each byte carries seven bits. */
-const VARINT_BYTES_MAX = 8;
 
 /** Mutable, so that one instance can be reused for a whole import. */
 export class RecordHead implements PutMeta {
@@ -65,6 +63,7 @@ export class RecordHead implements PutMeta {
   }
 
   #varint(): number {
+    // Inlined: with `readVarint`, reading a head takes 40% longer.
     let value = 0;
     let scale = 1;
     for (let i = 0; i < VARINT_BYTES_MAX; i++) {

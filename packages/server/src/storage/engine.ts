@@ -10,12 +10,12 @@
 import type { SlabArena } from "../lib/slab-arena.ts";
 
 /** A half-open key range. A missing bound means unbounded. */
-export interface KeyRange {
+export interface KeyBounds {
   readonly gte?: Uint8Array | undefined;
   readonly lt?: Uint8Array | undefined;
 }
 
-export interface IterateOptions extends KeyRange {
+export interface IterateOptions extends KeyBounds {
   /** Iterates in descending key order. */
   readonly reverse?: boolean;
   /** Skips reading values and returns empty ones. */
@@ -145,11 +145,8 @@ export interface Engine {
   iterate(options?: IterateOptions): EngineIterator;
   /** Flushes buffered writes to tables, and removes files that only finished reads were using. */
   flush(): Promise<void>;
-  /**
-   * Removes a range's deleted and overwritten data from disk, unless a snapshot pins it. Defaults to all
-   * keys.
-   */
-  compact(range?: KeyRange): Promise<void>;
+  /** Removes a range's deleted and overwritten data from disk, unless a snapshot pins it. Default: all keys. */
+  compact(range?: KeyBounds): Promise<void>;
   /** Resolves when all currently open snapshots have been closed. */
   snapshotsClosed?(): Promise<void>;
   /**
@@ -162,7 +159,7 @@ export interface Engine {
   /** On-disk size of all entries, including garbage. */
   sizeBytes(): Promise<number>;
   /** Approximate on-disk size of a range's flushed entries, including garbage. */
-  rangeBytes(range: KeyRange): Promise<number>;
+  rangeBytes(range: KeyBounds): Promise<number>;
   /** True if the engine has accumulated a lot of metadata that only reopening discards. */
   readonly needsReopen?: boolean;
   /** Reopens the engine in another directory. Reads and open snapshots keep working, while writes wait. */

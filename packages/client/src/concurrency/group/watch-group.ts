@@ -1,23 +1,23 @@
-import { type Event, prefixRange } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import { WatchCompactedError } from "../../watcher.ts";
-import { throwUnlessPassing } from "../throw-unless-passing.ts";
-import { compactedEvents } from "./compacted-events.ts";
+import { type Event, type KeyRange, prefixRange } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { WatchCompactedError } from "../../rpc/watcher.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { throwUnlessTransient } from "../retry.ts";
 import { groupRange } from "./group-keys.ts";
 import { type GroupChange, GroupState } from "./group-state.ts";
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /** See Group.watch. */
 export async function* watchGroup(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<GroupChange, void, void> {
   const scope = new CallScope(undefined, signal);
   const state = new GroupState(prefix);
-  // Undefined when the events after the last known revision are not there, so that only a read helps.
+  // Undefined if a full read is needed: initially, and when the events after the last known revision are
+  // unavailable.
   let revision: number | undefined;
   while (!scope.isAborted) {
     try {
@@ -25,25 +25,25 @@ export async function* watchGroup(
         const { kvs, header } = await client.kv.range(groupRange(prefix), { signal });
         revision = header?.revision ?? 0;
         state.load(kvs);
-        if (state.hasNews) yield state.take(revision);
+        if (state.hasChanges) yield state.take(revision);
       }
       for await (const events of revisionsAfter(client, prefix, revision, signal)) {
         revision = events[0]?.kv?.modRevision ?? revision;
         for (const event of events) state.apply(event);
-        if (state.hasNews) yield state.take(revision);
+        if (state.hasChanges) yield state.take(revision);
       }
     } catch (thrown) {
       if (scope.isAborted) return;
-      throwUnlessPassing(thrown);
+      throwUnlessTransient(thrown);
       if (thrown instanceof WatchCompactedError) revision = undefined;
-      await scope.sleep(PAUSE_MS);
+      await scope.sleep(RETRY_DELAY_MS);
     }
   }
 }
 
-/** Yields the events after `revision`, those of each revision together. */
+/** Yields the events after `revision`, grouped by revision. */
 async function* revisionsAfter(
-  client: Namespace,
+  client: KeyspaceClient,
   prefix: Uint8Array,
   revision: number,
   signal: AbortSignal | undefined,
@@ -52,7 +52,7 @@ async function* revisionsAfter(
   let next = revision + 1;
   for (;;) {
     try {
-      // The server reports its progress now and then, so that a quiet watch does not fall behind compactions.
+      // Progress notifications keep an idle watch from falling behind compaction.
       const more = { startRevision: next, signal, hasLeader: true, progressNotify: true };
       for await (const { events } of client.watch({ ...range, ...more })) {
         yield* byRevision(events);
@@ -77,5 +77,34 @@ function* byRevision(events: readonly Event[]): Generator<readonly Event[], void
     const end = next < 0 ? events.length : next;
     yield events.slice(first, end);
     first = end;
+  }
+}
+
+/** A key range and an inclusive range of revisions. */
+interface Gap extends KeyRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Reads the events that a watch missed due to compaction from Kvorum's history. Returns undefined if the
+ * responding member does not have them, as with etcd.
+ */
+async function compactedEvents(
+  client: KeyspaceClient,
+  { from, to, ...range }: Gap,
+  signal: AbortSignal | undefined,
+): Promise<Event[] | undefined> {
+  const found: Event[] = [];
+  const request = { ...range, fromRevision: from, toRevision: to };
+  try {
+    for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
+      const isComplete = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
+      if (!isComplete) return undefined;
+      found.push(...changes.flatMap(({ event }) => event ?? []));
+    }
+    return found;
+  } catch {
+    return undefined; // The caller falls back to a full read, which reports a persistent error.
   }
 }

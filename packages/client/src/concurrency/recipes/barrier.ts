@@ -4,72 +4,71 @@ import {
   keyMissing,
   leaveQueue,
   putOp,
-  sayInQueue,
   toBytes,
+  updateInQueue,
 } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { retryTransient } from "../retry.ts";
 import { Session } from "../session.ts";
-import { untilAnswered } from "../until-answered.ts";
-import { waitForChange } from "../wait-for-change.ts";
+import { waitForChange, type WaitOptions } from "../wait.ts";
 import { closeQuietly } from "../with-session.ts";
 
 const ATTEMPT_TTL_SECONDS = 10;
 
 export interface HoldOptions extends WaitOptions {
-  /** The lease of a session, whose end releases the barrier. Default: it stays until somebody releases it. */
+  /** A lease whose expiry releases the barrier. By default the barrier is held until it is released. */
   readonly lease?: bigint | undefined;
 }
 
 /**
- * A gate for many processes: while one holds it, the others wait. It is the key `name`, as with Go's
+ * A distributed barrier: while one process holds it, the others wait. It uses the key `name`, like Go's
  * `recipe.Barrier`.
  */
 export class Barrier {
   readonly key: Uint8Array;
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
 
-  constructor(client: Namespace, name: Bytes) {
+  constructor(client: KeyspaceClient, name: Bytes) {
     this.key = toBytes(name);
     this.#client = client;
   }
 
-  /** From now on, `wait` waits. A barrier that is held already stays as it is, with the lease that it has. */
+  /** Holds the barrier, so that `wait` blocks. A barrier that is already held keeps its current lease. */
   async hold({ lease = 0n, timeoutMs, signal }: HoldOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
-    // The key begins with a lease that ends here: a member that hung can't put it again after its release.
-    const attempt = await untilAnswered(scope, (options) =>
+    // The key is created with a temporary lease, so that a stalled member cannot recreate it after its release.
+    const attempt = await retryTransient(scope, (options) =>
       Session.create(this.#client, { ...options, ttlSeconds: ATTEMPT_TTL_SECONDS }),
     );
     try {
       const createRevision = await this.#put(attempt, scope);
       if (createRevision === undefined) return;
-      const change = sayInQueue(this.key, createRevision, { lease });
-      await untilAnswered(scope, (options) => this.#client.kv.txn(change, options));
+      const change = updateInQueue(this.key, createRevision, { lease });
+      await retryTransient(scope, (options) => this.#client.kv.txn(change, options));
     } finally {
       await closeQuietly(attempt);
     }
   }
 
-  /** Lets all waiting processes go on. Does nothing when nobody holds the barrier. */
+  /** Unblocks all waiting processes. Does nothing if the barrier is not held. */
   async release({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = this.#callScope(timeoutMs, signal);
-    const held = await untilAnswered(scope, (options) => this.#client.kv.get(this.key, options));
+    const held = await retryTransient(scope, (options) => this.#client.kv.get(this.key, options));
     if (held === undefined) return;
-    // The revision keeps a repetition from releasing a barrier that somebody holds anew.
+    // Comparing the revision keeps a retry from releasing a barrier that was held again in the meantime.
     const deletion = leaveQueue(this.key, held.createRevision);
-    await untilAnswered(scope, (options) => this.#client.kv.txn(deletion, options));
+    await retryTransient(scope, (options) => this.#client.kv.txn(deletion, options));
   }
 
-  /** Resolves when the barrier is released, at once if nobody holds it. */
+  /** Resolves when the barrier is released, or immediately if it is not held. */
   async wait({ timeoutMs, signal }: WaitOptions = {}): Promise<void> {
     const scope = new CallScope(timeoutMs, signal);
     const read = { key: this.key };
     let first: number | undefined;
     for (;;) {
       scope.throwIfDone();
-      const { kvs, header } = await untilAnswered(scope, (options) =>
+      const { kvs, header } = await retryTransient(scope, (options) =>
         this.#client.kv.range(read, options),
       );
       const held = kvs[0]?.createRevision;
@@ -80,14 +79,14 @@ export class Barrier {
     }
   }
 
-  /** Resolves to the revision of the new key; undefined when somebody else holds the barrier. */
+  /** Resolves to the revision of the new key; undefined if another client holds the barrier. */
   async #put({ leaseId: lease }: Session, scope: CallScope): Promise<number | undefined> {
     const put = {
       compare: [keyMissing(this.key)],
       success: [putOp(this.key, "", { lease })],
       failure: [getOp(this.key)],
     };
-    const { succeeded, header, responses } = await untilAnswered(scope, (options) =>
+    const { succeeded, header, responses } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(put, options),
     );
     if (succeeded) return header?.revision;

@@ -4,65 +4,68 @@ import {
   prefixRange,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
-  toBuffer,
 } from "@kvorum/proto";
-import type { CallScope } from "../../call-scope.ts";
-import type { Namespace } from "../../namespace/namespace.ts";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import { keyToString } from "../keys.ts";
+import { retryTransient } from "../retry.ts";
 import type { QueueKeys } from "./queue-keys.ts";
-import { untilAnswered } from "../until-answered.ts";
 
 export interface Head {
-  /** The next item on which nobody works; undefined when there is none. */
+  /** The next unclaimed item, or undefined if there is none. */
   readonly item: KeyValue | undefined;
   readonly revision: number;
 }
 
 interface Contents extends Pick<Head, "revision"> {
-  /** The first ones. */
+  /** The items at the head of the queue. */
   readonly items: readonly KeyValue[];
-  /** False when the items lack their values. */
-  readonly isWhole: boolean;
-  /** The keys of those who work on items, as text. */
+  /** False if the items were read without their values. */
+  readonly hasValues: boolean;
+  /** The claim keys, as latin1 strings. */
   readonly held: ReadonlySet<string>;
 }
 
 const { CREATE, KEY } = RangeRequest_SortTarget;
 
-/** To find the oldest of many items, a server reads all of them. Above this number, it is spared their values. */
+/**
+ * Sorting by create revision makes the server read all items. Above this count, values are omitted from the
+ * read.
+ */
 const ITEMS_WITH_VALUES_MAX = 100;
 
-/** Finds the next item. Items with priorities come in the order of their keys, others in that of their creation. */
+/** Finds the next item. Priority queues are ordered by key, and plain queues by create revision. */
 export class QueueHead {
-  readonly #client: Namespace;
+  readonly #client: KeyspaceClient;
   readonly #keys: QueueKeys;
   #order: RangeRequest_SortTarget = KEY;
   #count = 0;
 
-  constructor(client: Namespace, keys: QueueKeys) {
+  constructor(client: KeyspaceClient, keys: QueueKeys) {
     this.#client = client;
     this.#keys = keys;
   }
 
   async find(scope: CallScope): Promise<Head> {
     for (let limit = 1; ; ) {
-      const { items, held, revision, isWhole } = await this.#read(limit, scope);
-      const item = items.find(({ key }) => !held.has(textOf(this.#keys.holderOf(key))));
+      const { items, held, revision, hasValues } = await this.#read(limit, scope);
+      const item = items.find(({ key }) => !held.has(keyToString(this.#keys.holderOf(key))));
       if (item === undefined) {
         if (items.length < limit) return { item, revision };
         limit = held.size + 1;
         continue;
       }
-      const whole = isWhole ? item : await this.#get(item.key, scope);
-      if (whole !== undefined) return { item: whole, revision };
+      const withValue = hasValues ? item : await this.#get(item.key, scope);
+      if (withValue !== undefined) return { item: withValue, revision };
     }
   }
 
-  /** Undefined when somebody has taken the item. */
+  /** Resolves to undefined if another consumer has removed the item. */
   #get(key: Uint8Array, scope: CallScope): Promise<KeyValue | undefined> {
-    return untilAnswered(scope, (options) => this.#client.kv.get(key, options));
+    return retryTransient(scope, (options) => this.#client.kv.get(key, options));
   }
 
-  /** Reads again when the first item shows that the queue is of the other kind. */
+  /** Rereads in the other order if the first item shows that the assumed kind of queue was wrong. */
   async #read(limit: number, scope: CallScope): Promise<Contents> {
     const contents = await this.#readInOrder(limit, scope);
     const [first] = contents.items;
@@ -75,27 +78,23 @@ export class QueueHead {
 
   async #readInOrder(limit: number, scope: CallScope): Promise<Contents> {
     const order = { sortTarget: this.#order, sortOrder: RangeRequest_SortOrder.ASCEND };
-    const isWhole = this.#order === KEY || this.#count <= ITEMS_WITH_VALUES_MAX;
+    const hasValues = this.#order === KEY || this.#count <= ITEMS_WITH_VALUES_MAX;
     const request = {
       success: [
-        getOp(prefixRange(this.#keys.items), { limit, keysOnly: !isWhole, ...order }),
+        getOp(prefixRange(this.#keys.items), { limit, keysOnly: !hasValues, ...order }),
         getOp(prefixRange(this.#keys.held), { keysOnly: true }),
       ],
     };
-    const { responses, header } = await untilAnswered(scope, (options) =>
+    const { responses, header } = await retryTransient(scope, (options) =>
       this.#client.kv.txn(request, options),
     );
     const [items, held] = responses.map(({ responseRange }) => responseRange);
     this.#count = items?.count ?? 0;
     return {
       items: items?.kvs ?? [],
-      isWhole,
-      held: new Set(held?.kvs.map(({ key }) => textOf(key))),
+      hasValues,
+      held: new Set(held?.kvs.map(({ key }) => keyToString(key))),
       revision: header?.revision ?? 0,
     };
   }
-}
-
-function textOf(key: Uint8Array): string {
-  return toBuffer(key).toString("latin1");
 }

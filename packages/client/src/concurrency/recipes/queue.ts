@@ -1,46 +1,49 @@
 import {
   type Bytes,
+  compare,
+  type Compare,
   deleteOp,
+  EtcdError,
+  EtcdErrors,
   keyMissing,
   type KeyValue,
   prefixRange,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
-import { CallScope } from "../../call-scope.ts";
-import type { WatchOptions } from "../../watcher.ts";
-import type { WaitOptions } from "../queue-place.ts";
+import type { WatchOptions } from "../../rpc/watcher.ts";
+import { CallScope } from "../../transport/call-scope.ts";
+import { LocalMutex } from "../local-mutex.ts";
+import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
-import { addToQueue } from "./add-to-queue.ts";
-import { HeldItem, type Work } from "./held-item.ts";
-import { inSession } from "./in-session.ts";
-import { isUnchanged } from "./is-unchanged.ts";
+import { waitForChange, type WaitOptions } from "../wait.ts";
+import { enqueue } from "./enqueue.ts";
+import { IdempotencyKey } from "./idempotency-key.ts";
 import { QueueHead } from "./queue-head.ts";
 import { PRIORITY_MAX, QueueKeys } from "./queue-keys.ts";
-import { Receipt } from "./receipt.ts";
-import { Turns } from "../turns.ts";
-import { waitForChange } from "../wait-for-change.ts";
 
 export interface AddOptions extends WaitOptions {
-  /** 0 to 65535; the lowest number is taken first. Give one to all items of a queue, or to none. */
+  /** 0 to 65535; lower numbers are dequeued first. Set it for all items of a queue or for none. */
   readonly priority?: number | undefined;
 }
 
-/** Tries to get an item. Resolves to undefined when somebody else was faster. */
+export type Work = (item: KeyValue, signal: AbortSignal) => Promise<void>;
+
+/** Tries to claim an item. Resolves to undefined if another consumer claimed it first. */
 type Claim<Claimed> = (item: KeyValue) => Promise<Claimed | undefined>;
 
 /**
- * A queue that many processes fill and empty. Each item goes to one taker: the oldest first, or the one with the
- * lowest priority number. Go's `recipe.Queue` and `recipe.PriorityQueue` use the same keys (see queue-keys.ts).
+ * A distributed queue with multiple producers and consumers. Each item goes to one consumer, in FIFO or
+ * priority order. It uses the same keys as Go's `recipe.Queue` and `recipe.PriorityQueue` (see queue-keys.ts).
  *
- * `take` removes the item before it returns, so the item is lost if the taker then dies. `process` removes it after
- * the work, so that another taker gets it if this one dies. Go's programs don't see that somebody works on an item,
- * and may take it too.
+ * `take` is at-most-once: it removes the item before returning, so the item is lost if the consumer then
+ * crashes. `process` is at-least-once: it removes the item after the work. Go clients ignore the claims of
+ * `process` and may also take a claimed item.
  */
 export class Queue {
   readonly #session: Session;
   readonly #keys: QueueKeys;
   readonly #head: QueueHead;
-  readonly #turns = new Turns();
+  readonly #mutex = new LocalMutex();
 
   constructor(session: Session, name: Bytes) {
     this.#session = session;
@@ -49,21 +52,21 @@ export class Queue {
   }
 
   /**
-   * Adds an item, exactly once even if a member dies during the call. Resolves to its key. After an error it is
-   * open whether the item was added. Without a timeout, that of the client counts; with 0, the call goes on until
-   * it knows.
+   * Adds an item exactly once, even if a member fails during the call, and resolves to its key. After an error
+   * it is unknown whether the item was added. The default timeout is the client's; with 0, the call retries
+   * until the outcome is known.
    */
   async add(value: Bytes, { priority, ...limits }: AddOptions = {}): Promise<Uint8Array> {
     checkPriority(priority);
     const timeoutMs = limits.timeoutMs ?? this.#session.client.commandTimeoutMs;
     return inSession(this.#session, { ...limits, timeoutMs }, (scope) =>
-      addToQueue(this.#session, this.#keys, { value, priority }, scope),
+      enqueue(this.#session, this.#keys, { value, priority }, scope),
     );
   }
 
   /**
-   * Waits for an item, removes it and resolves to it. The caller's limits end the wait; an item that is being
-   * removed meanwhile is still returned.
+   * Waits for an item, removes it and resolves to it. The timeout and the signal apply to the wait; an item
+   * whose removal is in flight is still returned.
    */
   take(options: WaitOptions = {}): Promise<KeyValue> {
     return this.#next((item) => this.#remove(item), options);
@@ -75,8 +78,9 @@ export class Queue {
   }
 
   /**
-   * Waits for an item, runs `work` with it, and then removes it. If `work` fails or the session ends, the item
-   * keeps its place for the next taker. The signal that `work` gets aborts when the session ends; it must stop then.
+   * Waits for an item, runs `work` with it, and then removes it. If `work` fails or the session expires, the
+   * item keeps its position for the next consumer. `work` must stop when its signal aborts, which means that
+   * the session has expired.
    */
   async process(work: Work, options: WaitOptions = {}): Promise<void> {
     const held = await this.#next((item) => this.#hold(item), options);
@@ -90,21 +94,21 @@ export class Queue {
     return held !== undefined;
   }
 
-  /** One caller at a time looks for an item, because all would find the same one. */
+  /** Local callers are serialized, because they would all compete for the same item. */
   #next<Claimed>(claim: Claim<Claimed>, options: WaitOptions): Promise<Claimed> {
     return inSession(this.#session, options, (scope) =>
-      this.#turns.run(scope, async () => {
+      this.#mutex.run(scope, async () => {
         for (;;) {
           const { claimed, revision } = await this.#claim(claim, scope);
           if (claimed !== undefined) return claimed;
-          await waitForChange(this.#session.client, this.#newsAfter(revision), scope);
+          await waitForChange(this.#session.client, this.#watchesAfter(revision), scope);
         }
       }),
     );
   }
 
-  /** New items, and the ends of other takers' work, after which an item may be free again. */
-  #newsAfter(revision: number): WatchOptions[] {
+  /** Watches for new items and for released claims, which may make an item available again. */
+  #watchesAfter(revision: number): WatchOptions[] {
     const startRevision = revision + 1;
     const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
     return [
@@ -133,26 +137,94 @@ export class Queue {
     }
   }
 
-  /** Not within the caller's limits, because nobody would have an item that was removed after they ended. */
+  /** Ignores the caller's limits, because an item that is removed after a timeout would be lost. */
   async #remove(item: KeyValue): Promise<KeyValue | undefined> {
-    const receipt = new Receipt(this.#session, this.#keys.newReceipt());
+    const idempotencyKey = new IdempotencyKey(this.#session, this.#keys.newIdempotencyKey());
     const removal = {
       compare: [isUnchanged(item), keyMissing(this.#keys.holderOf(item.key))],
       success: [deleteOp(item.key)],
     };
-    const isOurs = await receipt.applyOnce(removal, new CallScope(undefined, this.#session.signal));
-    if (isOurs) receipt.discard();
-    return isOurs ? item : undefined;
+    const isClaimed = await idempotencyKey.applyOnce(
+      removal,
+      new CallScope(undefined, this.#session.signal),
+    );
+    if (isClaimed) idempotencyKey.discard();
+    return isClaimed ? item : undefined;
   }
 
-  #hold(item: KeyValue): Promise<HeldItem | undefined> {
-    return HeldItem.hold(this.#session, this.#keys, item);
+  #hold(item: KeyValue): Promise<ClaimedItem | undefined> {
+    return ClaimedItem.hold(this.#session, this.#keys, item);
   }
 }
 
 function checkPriority(priority: number | undefined): void {
   if (priority === undefined) return;
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
-    throw new RangeError(`a priority is a whole number from 0 to ${PRIORITY_MAX}, not ${priority}`);
+    throw new RangeError(`priority must be an integer from 0 to ${PRIORITY_MAX}, got ${priority}`);
   }
+}
+
+/**
+ * An item that remains in the queue while a consumer processes it. If the consumer crashes, the next one gets
+ * it.
+ */
+class ClaimedItem {
+  readonly #session: Session;
+  readonly #item: KeyValue;
+  readonly #idempotencyKey: IdempotencyKey;
+
+  private constructor(session: Session, item: KeyValue, idempotencyKey: IdempotencyKey) {
+    this.#session = session;
+    this.#item = item;
+    this.#idempotencyKey = idempotencyKey;
+  }
+
+  /** Resolves to undefined if another consumer claimed the item first. */
+  static async hold(
+    session: Session,
+    keys: QueueKeys,
+    item: KeyValue,
+  ): Promise<ClaimedItem | undefined> {
+    const idempotencyKey = new IdempotencyKey(session, keys.holderOf(item.key));
+    const scope = new CallScope(undefined, session.signal);
+    const isClaimed = await idempotencyKey.applyOnce({ compare: [isUnchanged(item)] }, scope);
+    return isClaimed ? new ClaimedItem(session, item, idempotencyKey) : undefined;
+  }
+
+  /** Runs `work` and then removes the item. If `work` fails, the item is released to other consumers. */
+  async finish(work: Work): Promise<void> {
+    const removal = { compare: [isUnchanged(this.#item)], success: [deleteOp(this.#item.key)] };
+    try {
+      await work(this.#item, this.#session.signal);
+      await inSession(this.#session, {}, (scope) =>
+        retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
+      );
+    } finally {
+      this.#idempotencyKey.release();
+    }
+  }
+}
+
+/**
+ * Runs `work` in a scope with the caller's limits that also aborts when the session expires. Throws
+ * `sessionExpired` in that case.
+ */
+async function inSession<Result>(
+  session: Session,
+  { timeoutMs, signal }: WaitOptions,
+  work: (scope: CallScope) => Promise<Result>,
+): Promise<Result> {
+  const scope = new CallScope(timeoutMs, signal, session.signal);
+  try {
+    scope.throwIfDone();
+    return await work(scope);
+  } catch (error) {
+    if (!session.isAlive) throw EtcdError.from(EtcdErrors.sessionExpired, { cause: error });
+    throw error;
+  }
+}
+
+/** A condition that holds while the key has been neither deleted nor modified since it was read. */
+function isUnchanged({ key, modRevision }: KeyValue): Compare {
+  return compare(key, "modRevision", "=", modRevision);
 }

@@ -1,16 +1,15 @@
 import { type Bytes, queuePrefix } from "@kvorum/proto";
+import { joinKey } from "../keys.ts";
 import { QueueLock } from "../queue-lock.ts";
-import { QueuePlace } from "../queue-place.ts";
+import { QueueWaiter } from "../queue-waiter.ts";
 import type { Session } from "../session.ts";
-import { joinedKey } from "./joined-key.ts";
 
 /**
- * A lock that many sessions hold at a time to read, or one to write. Who comes first gets it first: a reader
- * also waits for the writers that were waiting before it. Go's `recipe.RWMutex` queues with it, by the keys
- * `<name>/read/…` and `<name>/write/…`.
+ * A distributed read-write lock. It is fair: a reader also waits for writers that arrived before it. It uses
+ * the same keys as Go's `recipe.RWMutex`: `<name>/read/…` and `<name>/write/…`.
  *
  * The session is the owner, as with Mutex. A session that holds one of the two locks and waits for the other
- * would wait for itself, so release the first one before.
+ * deadlocks, so release the first lock beforehand.
  */
 export class RwLock {
   readonly read: QueueLock;
@@ -18,10 +17,10 @@ export class RwLock {
 
   constructor(session: Session, name: Bytes) {
     const all = queuePrefix(name);
-    const readers = joinedKey(all, "read");
-    const writers = joinedKey(all, "write");
-    const reader = new QueuePlace(session, readers, { rivals: queuePrefix(writers) });
-    const writer = new QueuePlace(session, writers, { rivals: all });
+    const readers = joinKey(all, "read");
+    const writers = joinKey(all, "write");
+    const reader = new QueueWaiter(session, readers, { competitors: queuePrefix(writers) });
+    const writer = new QueueWaiter(session, writers, { competitors: all });
     this.read = new QueueLock(session, reader);
     this.write = new QueueLock(session, writer);
   }

@@ -67,7 +67,7 @@ export async function askCluster(
 function isPassing(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const failures = error.cause instanceof UnreachableError ? error.cause.failures : undefined;
-  if (failures?.every(({ mayPass }) => !mayPass) === true) return false;
+  if (failures?.every(({ isTransient }) => !isTransient) === true) return false;
   if (error.code === GrpcCode.Unavailable || error.code === GrpcCode.DeadlineExceeded) return true;
   // Match by prefix, because the cluster may have appended an explanation.
   return PASSING.some(({ code, message }) => {

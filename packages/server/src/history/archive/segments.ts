@@ -3,6 +3,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction.ts";
 import { TurnSlicer } from "../../mvcc/turn.ts";
+import { captureCallSite } from "../../lib/call-site.ts";
 import type { OfferedSegment } from "./backfill.ts";
 import { chainTo, outdated } from "./chain.ts";
 import { missingBytes } from "./disk-space.ts";
@@ -186,7 +187,8 @@ export class Segments {
 
   /** Logs the error and removes all segments. Never rejects. */
   async lose(what: string, error: unknown): Promise<void> {
-    this.#options.log?.warn(`${what}; the history restarts at the next compaction`, { error });
+    const message = `${what}; the history restarts at the next compaction`;
+    this.#options.log?.warn(message, { error }, captureCallSite(1));
     await this.removeAll();
   }
 

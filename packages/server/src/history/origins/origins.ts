@@ -69,7 +69,7 @@ export class Origins {
   /** Must be called before anything is written to the backend. */
   static async load(backend: Backend): Promise<Origins> {
     const firsts: number[] = [];
-    const range = { gte: PREFIX, lt: prefixEnd(PREFIX)!, keysOnly: true };
+    const range = { gte: PREFIX, lt: prefixEnd(PREFIX), keysOnly: true };
     const iterator = backend.iterate(buckets.meta, range);
     try {
       for (;;) {

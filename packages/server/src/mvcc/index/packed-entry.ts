@@ -206,6 +206,7 @@ export class EntryReader {
 
   /** Reads a varint without validation. Entries are either written by this process or checksummed. */
   number(): number {
+    // Inlined and unchecked: with `readVarint`, scanning entries takes 50% longer.
     const { bytes } = this;
     let byte = bytes[this.at++]!;
     if (byte < 128) return byte;

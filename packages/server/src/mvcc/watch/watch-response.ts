@@ -3,7 +3,7 @@
  * consecutive watchers that receive the same events share both. Watchers on different streams often have the
  * same ID too, and then share the whole response.
  */
-import { type Event, ResponseHeader, type WatchResponse } from "@kvorum/proto";
+import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
 import type { Change } from "../change.ts";
 
 /** The member-specific header fields. */
@@ -180,17 +180,6 @@ function writePart(bytes: Uint8Array, start: number, tag: number, content: Uint8
   const at = writeVarint(bytes, start + 1, content.length);
   bytes.set(content, at);
   return at + content.length;
-}
-
-function writeVarint(bytes: Uint8Array, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  while (rest > 127) {
-    bytes[at++] = (rest % 128) | 128;
-    rest = Math.floor(rest / 128);
-  }
-  bytes[at++] = rest;
-  return at;
 }
 
 function writeInt64(bytes: Uint8Array, start: number, value: number): number {

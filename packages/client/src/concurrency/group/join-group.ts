@@ -1,0 +1,93 @@
+/**
+ * Creates the key of a new group member. Each member has its own session, so a key with that session's lease
+ * proves that an attempt with a lost response succeeded. The transactions are therefore idempotent.
+ */
+import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
+import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import type { CallScope } from "../../transport/call-scope.ts";
+import type { WriteOptions } from "../../transport/options.ts";
+import { waitForDelete } from "../wait.ts";
+import { memberKey, sequentialName } from "./group-keys.ts";
+
+export interface JoinRequest {
+  readonly prefix: Uint8Array;
+  readonly name: string;
+  readonly value: Uint8Array;
+  readonly lease: bigint;
+}
+
+/** The new key. */
+export interface Joined {
+  /** Includes the sequence number, if there is one. */
+  readonly name: string;
+  readonly createRevision: number;
+}
+
+/** Claims the name, waiting while another session holds it. */
+export async function joinGroup(
+  client: KeyspaceClient,
+  entry: JoinRequest,
+  scope: CallScope,
+): Promise<Joined> {
+  const key = memberKey(entry.prefix, entry.name);
+  const request = {
+    compare: [keyMissing(key)],
+    success: [putOp(key, entry.value, { lease: entry.lease })],
+    failure: [getOp(key)],
+  };
+  for (;;) {
+    scope.throwIfDone();
+    const response = await client.kv.txn(request, repeatable(scope));
+    const [member] = found(response);
+    const createRevision = joinedAt(response, member, entry.lease);
+    if (createRevision !== undefined) return { name: entry.name, createRevision };
+    const revision = response.header?.revision ?? 0;
+    if (member !== undefined) await waitForDelete(client, member, revision, scope);
+  }
+}
+
+/** Claims the name with the group's next sequence number appended. */
+export async function joinSequential(
+  client: KeyspaceClient,
+  { prefix, name, value, lease }: JoinRequest,
+  scope: CallScope,
+): Promise<Joined> {
+  let last = (await client.kv.get(prefix, scope.callOptions()))?.version ?? 0;
+  for (;;) {
+    const numbered = sequentialName(name, last + 1);
+    const key = memberKey(prefix, numbered);
+    const request = {
+      compare: [compare(prefix, "version", "=", last), keyMissing(key)],
+      success: [putOp(prefix, ""), putOp(key, value, { lease })],
+      failure: [getOp(prefix), getOp(key)],
+    };
+    const response = await client.kv.txn(request, repeatable(scope));
+    const [counter, member] = found(response);
+    const createRevision = joinedAt(response, member, lease);
+    if (createRevision !== undefined) return { name: numbered, createRevision };
+    const count = counter?.version ?? 0;
+    // The number is in use but the counter has not reached it, so the counter was deleted. Increment it to skip
+    // the number.
+    if (count === last) await client.kv.put({ key: prefix }, repeatable(scope));
+    last = count === last ? last + 1 : count;
+  }
+}
+
+/** Returns the revision at which this or an earlier attempt created the key, or undefined if none did. */
+function joinedAt(
+  { succeeded, header }: TxnResponse,
+  member: KeyValue | undefined,
+  lease: bigint,
+): number | undefined {
+  if (succeeded) return header?.revision ?? 0;
+  return member?.lease === lease ? member.createRevision : undefined;
+}
+
+/** The keys that the failure branch has read. */
+function found({ responses }: TxnResponse): (KeyValue | undefined)[] {
+  return responses.map(({ responseRange }) => responseRange?.kvs[0]);
+}
+
+function repeatable(scope: CallScope): WriteOptions {
+  return { ...scope.callOptions(), retry: "repeatable" };
+}

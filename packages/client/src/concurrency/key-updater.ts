@@ -1,0 +1,60 @@
+import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
+import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import { LocalMutex } from "./local-mutex.ts";
+
+/**
+ * Updates the value of a session's key, such as a leader's address.
+ *
+ * A stalled member may apply an old update after a newer one was applied through another member. Updates are
+ * therefore serialized, and each is a compare-and-swap on the last known revision.
+ */
+export class KeyUpdater {
+  readonly #client: KeyspaceClient;
+  readonly #key: Uint8Array;
+  readonly #lease: bigint;
+  readonly #mutex = new LocalMutex();
+  /** The key's last known modification revision. */
+  #modRevision = 0;
+
+  constructor(client: KeyspaceClient, key: Uint8Array, lease: bigint) {
+    this.#client = client;
+    this.#key = key;
+    this.#lease = lease;
+  }
+
+  /** Resolves to undefined when the key is no longer the one put at `createRevision`. */
+  change(
+    value: Uint8Array,
+    createRevision: number,
+    scope: CallScope,
+  ): Promise<TxnResponse | undefined> {
+    return this.#mutex.run(scope, async () => {
+      this.#modRevision = Math.max(this.#modRevision, createRevision);
+      for (;;) {
+        scope.throwIfDone();
+        const response = await this.#replace(value, createRevision, scope);
+        if (response.succeeded) {
+          this.#modRevision = response.header?.revision ?? 0;
+          return response;
+        }
+        const found = response.responses[0]?.responseRange?.kvs[0];
+        if (found?.createRevision !== createRevision) return undefined;
+        this.#modRevision = found.modRevision;
+      }
+    });
+  }
+
+  /** Compare-and-swap. On a mismatch, the response contains the current key. */
+  #replace(value: Uint8Array, createRevision: number, scope: CallScope): Promise<TxnResponse> {
+    const request = {
+      compare: [
+        compare(this.#key, "createRevision", "=", createRevision),
+        compare(this.#key, "modRevision", "=", this.#modRevision),
+      ],
+      success: [putOp(this.#key, value, { lease: this.#lease })],
+      failure: [getOp(this.#key)],
+    };
+    return this.#client.kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Exactly-once transactions, for adding and removing queue items when a response may be lost.
+ *
+ * The transaction also puts an idempotency key. A retry finds that key and changes nothing. The key is attached
+ * to the session's lease, so it cannot leak; if the lease has expired, the transaction fails.
+ */
+import { randomUUID } from "node:crypto";
+import {
+  compare,
+  deleteOp,
+  getOp,
+  keyMissing,
+  putOp,
+  toText,
+  type TxnRequest,
+} from "@kvorum/proto";
+import { CallScope } from "../../transport/call-scope.ts";
+import { retryTransient } from "../retry.ts";
+import type { Session } from "../session.ts";
+
+export class IdempotencyKey {
+  readonly #session: Session;
+  readonly #key: Uint8Array;
+  /** Distinguishes this transaction from others that use the same key. */
+  readonly #id: string = randomUUID();
+  #wasRetried = false;
+
+  constructor(session: Session, key: Uint8Array) {
+    this.#session = session;
+    this.#key = key;
+  }
+
+  /**
+   * Applies the changes if all conditions hold and the key does not exist. Resolves to true if this or an
+   * earlier attempt applied them.
+   */
+  async applyOnce(
+    { compare: conditions = [], success: changes = [] }: Partial<TxnRequest>,
+    scope: CallScope,
+  ): Promise<boolean> {
+    const request = {
+      compare: [keyMissing(this.#key), ...conditions],
+      success: [putOp(this.#key, this.#id, { lease: this.#session.leaseId }), ...changes],
+      failure: [getOp(this.#key)],
+    };
+    let attempts = 0;
+    const { succeeded, responses } = await retryTransient(scope, (options) => {
+      this.#wasRetried ||= ++attempts > 1;
+      return this.#session.client.kv.txn(request, { ...options, retry: "nonRepeatable" });
+    });
+    return succeeded || toText(responses[0]?.responseRange?.kvs[0]?.value) === this.#id;
+  }
+
+  /**
+   * Deletes the key in the background. After a retry the key remains until the session expires, because a
+   * stalled member may still apply the first attempt.
+   */
+  discard(): void {
+    if (!this.#wasRetried) this.release();
+  }
+
+  /** Deletes the key in the background even after a retry, because other consumers are waiting for it. */
+  release(): void {
+    void this.#delete();
+  }
+
+  async #delete(): Promise<void> {
+    const request = {
+      compare: [compare(this.#key, "value", "=", this.#id)],
+      success: [deleteOp(this.#key)],
+    };
+    const scope = new CallScope(undefined, this.#session.signal);
+    try {
+      await retryTransient(scope, (options) => this.#session.client.kv.txn(request, options));
+    } catch {
+      // The key is deleted when the lease expires.
+    }
+  }
+}

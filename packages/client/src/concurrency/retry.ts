@@ -1,0 +1,40 @@
+import { EtcdErrors } from "@kvorum/proto";
+import { UnreachableError } from "../diagnostics/errors.ts";
+import { WatchCompactedError } from "../rpc/watcher.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { WriteOptions } from "../transport/options.ts";
+import { suggestsNoLeader } from "../transport/retry.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+
+const RETRY_DELAY_MS = 100;
+
+/** Retries an idempotent call through member failures, timeouts and leader elections, until the scope is done. */
+export async function retryTransient<Result>(
+  scope: CallScope,
+  call: (options: WriteOptions) => Promise<Result>,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await call({ ...scope.callOptions(), retry: "repeatable" });
+    } catch (error) {
+      if (scope.isAborted || scope.isExpired || !isTransient(error)) throw error;
+    }
+    await scope.sleep(RETRY_DELAY_MS);
+  }
+}
+
+function isTransient(thrown: unknown): boolean {
+  const error = toEtcdError(thrown);
+  return error.cause instanceof UnreachableError
+    ? error.cause.failures.some((failure) => failure.isTransient)
+    : suggestsNoLeader(error);
+}
+
+/**
+ * Rethrows a watch error unless it is transient: a compaction, or a member without a leader. After a transient
+ * error the caller reads again.
+ */
+export function throwUnlessTransient(thrown: unknown): void {
+  const error = toEtcdError(thrown);
+  if (!(error instanceof WatchCompactedError) && !error.is(EtcdErrors.noLeader)) throw error;
+}

@@ -1,0 +1,80 @@
+import { type Endpoint, shortAddress } from "../net/endpoint.ts";
+
+/** Why an endpoint cannot be reached. */
+export type UnreachableReason =
+  | "addressInvalid"
+  | "hostUnknown"
+  | "connectionRefused"
+  | "noAnswer"
+  | "proxyFailed"
+  | "certificateExpired"
+  | "certificateNotYetValid"
+  | "certificateForOthers"
+  | "authorityUnknown"
+  | "clientCertificateRequired"
+  | "clientCertificateRefused"
+  | "serverSpeaksTls"
+  | "serverSpeaksPlainText"
+  | "notGrpc"
+  | "other";
+
+export interface EndpointFailure {
+  /** The endpoint as the user specified it. */
+  readonly endpoint: string;
+  /** The endpoint without `http://` or `https://`, for display. */
+  readonly address: string;
+  readonly reason: UnreachableReason;
+  /** A human-readable line, such as "certificate expired on 2026-12-01". */
+  readonly text: string;
+  /** True if the failure may clear without intervention, for example after a member restarts. */
+  readonly isTransient: boolean;
+  /** @deprecated Use `isTransient`. */
+  readonly mayPass: boolean;
+}
+
+/** The reason why an endpoint cannot be used. */
+export interface Finding {
+  readonly reason: UnreachableReason;
+  readonly text: string;
+  /** True if the failure may clear without intervention, so that waiting can help. Default: false. */
+  readonly isTransient?: boolean;
+}
+
+export const NO_RESPONSE: Finding = { reason: "noAnswer", text: "no response", isTransient: true };
+
+export function toFailure(
+  endpoint: Endpoint,
+  { reason, text, isTransient = false }: Finding,
+): EndpointFailure {
+  const address = shortAddress(endpoint);
+  return { endpoint: endpoint.text, address, reason, text, isTransient, mayPass: isTransient };
+}
+
+/** The cause of a call's error when no endpoint could be reached. */
+export class UnreachableError extends Error {
+  override readonly name: string = "UnreachableError";
+  readonly failures: readonly EndpointFailure[];
+
+  constructor(failures: readonly EndpointFailure[]) {
+    super(failures.map(({ address, text }) => `${address}: ${text}`).join("; "));
+    this.failures = failures;
+  }
+}
+
+/** The cause of a call's error when the cluster has no leader. */
+export class NoLeaderError extends Error {
+  override readonly name: string = "NoLeaderError";
+  /** The number of voting members. */
+  readonly memberCount: number;
+  /** Names of the voting members that do not respond. An unnamed member is listed by its client URLs. */
+  readonly missing: readonly string[];
+
+  constructor(memberCount: number, missing: readonly string[]) {
+    const reachable = memberCount - missing.length;
+    const count = `${reachable} of ${memberCount} members reachable`;
+    const others = missing.length === 0 ? "" : ` (missing: ${missing.join(", ")})`;
+    super(`no leader: ${count}${others}`);
+    this.memberCount = memberCount;
+    this.missing = missing;
+  }
+}

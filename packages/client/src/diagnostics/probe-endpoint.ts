@@ -1,0 +1,213 @@
+/**
+ * Diagnoses an unreachable endpoint. gRPC's error has little detail, so this module reconnects and checks each
+ * step: TCP, the TLS handshake, and the HTTP/2 preface. Loaded only after a failure.
+ */
+import { isIP, type Socket } from "node:net";
+import { connect, type TLSSocket } from "node:tls";
+import { addressOf, type Endpoint } from "../net/endpoint.ts";
+import { type TlsOptions, verifyHost } from "../net/tls.ts";
+import { certificateFinding } from "./certificate-finding.ts";
+import { dial, PROBE_TIMEOUT_MS } from "./dial.ts";
+import { type EndpointFailure, type Finding, NO_RESPONSE, toFailure } from "./errors.ts";
+
+/** The first bytes of an HTTP/2 client: the preface and an empty SETTINGS frame. */
+const CLIENT_PREFACE = Buffer.concat([
+  Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+  Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
+]);
+const FRAME_TYPE_OFFSET = 3;
+const SETTINGS_FRAME = 4;
+const TLS_ALERT = 0x15;
+
+const CERTIFICATE_REQUIRED: Finding = {
+  reason: "clientCertificateRequired",
+  text: "the server requires a client certificate",
+};
+
+/** The server's reply to the client preface. */
+interface Reply {
+  /** Empty when the server sent nothing. */
+  readonly bytes: Buffer;
+  readonly isClosed: boolean;
+  readonly errorCode: string;
+}
+
+function sendPreface(socket: Socket): Promise<Reply> {
+  return new Promise((resolve) => {
+    let errorCode = "";
+    const finish = (bytes: Buffer, isClosed: boolean): void => {
+      resolve({ bytes, isClosed, errorCode });
+      socket.destroy();
+    };
+    socket.once("data", (bytes: Buffer) => finish(bytes, false));
+    socket.on("error", ({ code = "" }: NodeJS.ErrnoException) => (errorCode ||= code));
+    socket.once("close", () => finish(Buffer.alloc(0), true));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(Buffer.alloc(0), false));
+    socket.write(CLIENT_PREFACE);
+  });
+}
+
+function speaksHttp2({ bytes }: Reply): boolean {
+  return bytes[FRAME_TYPE_OFFSET] === SETTINGS_FRAME;
+}
+
+/** Explains a reply that is not from a gRPC server. */
+function unexpectedReply({ bytes, isClosed }: Reply): Finding {
+  if (bytes.length > 0) {
+    return { reason: "notGrpc", text: "not a gRPC server; check that this is the client port" };
+  }
+  if (!isClosed) return NO_RESPONSE;
+  return { reason: "noAnswer", text: "the server closed the connection", isTransient: true };
+}
+
+interface Handshake {
+  readonly socket: TLSSocket;
+  /** undefined when the handshake has succeeded. */
+  readonly error: NodeJS.ErrnoException | undefined;
+}
+
+/**
+ * Completes the TLS handshake even if the certificate is untrusted. `socket.authorizationError` has the
+ * verification result.
+ */
+function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshake> {
+  return new Promise((resolve) => {
+    const socket = connect({
+      socket: raw,
+      host,
+      servername: isIP(host) === 0 ? host : "",
+      ALPNProtocols: ["h2"],
+      rejectUnauthorized: false,
+      checkServerIdentity: verifyHost,
+      ...(tls.ca !== undefined && { ca: tls.ca }),
+      ...(tls.cert !== undefined && { cert: tls.cert }),
+      ...(tls.key !== undefined && { key: tls.key }),
+    });
+    const finish = (error?: Error): void => resolve({ socket, error });
+    socket.once("secureConnect", () => finish());
+    socket.on("error", finish);
+    socket.once("close", () => finish(new Error("the server closed the connection")));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(new Error("no response")));
+  });
+}
+
+/** Probes one endpoint. */
+class Probe {
+  readonly #endpoint: Endpoint;
+  readonly #tls: TlsOptions;
+
+  constructor(endpoint: Endpoint, tls: TlsOptions) {
+    this.#endpoint = endpoint;
+    this.#tls = tls;
+  }
+
+  #host(): string {
+    const address = addressOf(this.#endpoint);
+    return address !== undefined && "host" in address ? address.host : "";
+  }
+
+  /** True when the server speaks HTTP/2 without TLS. */
+  async #speaksPlainText(): Promise<boolean> {
+    const socket = await dial(this.#endpoint);
+    return !("reason" in socket) && speaksHttp2(await sendPreface(socket));
+  }
+
+  async #speaksTls(): Promise<boolean> {
+    const raw = await dial(this.#endpoint);
+    if ("reason" in raw) return false;
+    const { socket, error } = await handshake(raw, "", {});
+    socket.destroy();
+    return error === undefined || isAlert(error.code);
+  }
+
+  /** The URL of the same endpoint, with TLS or without. */
+  #urlWith(isSecure: boolean): string {
+    const { target } = this.#endpoint;
+    const s = isSecure ? "s" : "";
+    const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
+    return path === undefined ? `http${s}://${target.slice("dns:".length)}` : `unix${s}://${path}`;
+  }
+
+  async plain(): Promise<Finding | undefined> {
+    const socket = await dial(this.#endpoint);
+    if ("reason" in socket) return socket;
+    const reply = await sendPreface(socket);
+    if (speaksHttp2(reply)) return undefined;
+    if (reply.bytes[0] === TLS_ALERT || (await this.#speaksTls())) {
+      const text = `the server requires TLS; use ${this.#urlWith(true)}`;
+      return { reason: "serverSpeaksTls", text };
+    }
+    return unexpectedReply(reply);
+  }
+
+  async secure(): Promise<Finding | undefined> {
+    const raw = await dial(this.#endpoint);
+    if ("reason" in raw) return raw;
+    const host = this.#tls.serverName ?? this.#endpoint.serverName ?? this.#host();
+    const { socket, error } = await handshake(raw, host, this.#tls);
+    try {
+      if (error !== undefined) return await this.#failedHandshake(error);
+      const verifyError = socket.authorizationError as Error | string | null;
+      if (verifyError !== null && this.#tls.insecureSkipVerify !== true) {
+        return certificateFinding(String(verifyError), socket.getPeerCertificate(true), host);
+      }
+      return this.#afterHandshake(await sendPreface(socket));
+    } finally {
+      socket.destroy();
+    }
+  }
+
+  async #failedHandshake({ code = "", message }: NodeJS.ErrnoException): Promise<Finding> {
+    if (await this.#speaksPlainText()) {
+      const text = `the server does not use TLS; use ${this.#urlWith(false)}`;
+      return { reason: "serverSpeaksPlainText", text };
+    }
+    return (
+      this.#alert(code) ?? {
+        reason: "other",
+        text: `TLS handshake failed: ${message}`,
+        isTransient: true,
+      }
+    );
+  }
+
+  /** In TLS 1.3 a server checks the client's certificate after the client has finished its handshake. */
+  #afterHandshake(reply: Reply): Finding | undefined {
+    if (speaksHttp2(reply)) return undefined;
+    const alert = this.#alert(reply.errorCode);
+    if (alert !== undefined || !reply.isClosed || this.#tls.cert === undefined) {
+      return alert ?? unexpectedReply(reply);
+    }
+    // Some servers, Node's among them, close the connection without an alert.
+    const text = "the server closed the connection after receiving the client certificate";
+    return { reason: "clientCertificateRefused", text };
+  }
+
+  #alert(code: string): Finding | undefined {
+    if (!isAlert(code)) return undefined;
+    if (this.#tls.cert === undefined) return CERTIFICATE_REQUIRED;
+    const description = code
+      .replace(/^.*_ALERT_/, "")
+      .toLowerCase()
+      .replaceAll("_", " ");
+    const text = `the server rejected the client certificate (${description})`;
+    return { reason: "clientCertificateRefused", text };
+  }
+}
+
+function isAlert(code: string | undefined): boolean {
+  return code?.includes("_ALERT_") === true;
+}
+
+/** Resolves to undefined if the endpoint is reachable. Never rejects. */
+export async function probeEndpoint(
+  endpoint: Endpoint,
+  tls: TlsOptions = {},
+): Promise<EndpointFailure | undefined> {
+  const probe = new Probe(endpoint, tls);
+  const probing = endpoint.isSecure ? probe.secure() : probe.plain();
+  const finding = await probing.catch(
+    (error: unknown): Finding => ({ reason: "other", text: String(error), isTransient: true }),
+  );
+  return finding && toFailure(endpoint, finding);
+}

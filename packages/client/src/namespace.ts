@@ -1,0 +1,114 @@
+import { type Bytes, toBytes } from "@kvorum/proto";
+import {
+  type LeadershipOptions,
+  type LeaderWork,
+  withLeadership,
+} from "./concurrency/leader/with-leadership.ts";
+import { Mutex } from "./concurrency/mutex.ts";
+import { RwLock } from "./concurrency/recipes/rw-lock.ts";
+import { Semaphore } from "./concurrency/recipes/semaphore.ts";
+import { Session as GenericSession, type SessionOptions } from "./concurrency/session.ts";
+import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
+import type { StmTransaction } from "./concurrency/stm-transaction.ts";
+import { type LockOptions, withLock } from "./concurrency/with-session.ts";
+import { KeyspaceClient } from "./rpc/keyspace-client.ts";
+import { LeaseClient } from "./rpc/lease-client.ts";
+import type { Invoker } from "./transport/invoker.ts";
+
+/** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */
+export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<Client>;
+export const Session: typeof GenericSession = GenericSession;
+
+/**
+ * A view of the keys under a prefix. Keys in requests and responses omit the prefix. The stored keys are the
+ * same as with clientv3/namespace and npm's etcd3. The key that equals the prefix is not addressable.
+ * Revisions, leases and compaction are shared with the whole store.
+ *
+ * A client is itself a namespace, with an empty prefix. Namespaces hold no resources: they need not be closed,
+ * and are usable until their client is closed.
+ */
+export class Namespace extends KeyspaceClient {
+  readonly #invoker: Invoker;
+
+  constructor(invoker: Invoker, prefix: Uint8Array, parent?: LeaseClient) {
+    super(invoker, prefix, parent);
+    this.#invoker = invoker;
+  }
+
+  /** Returns a nested namespace. */
+  namespace(prefix: Bytes): Namespace {
+    const bytes = Buffer.concat([this.prefix, toBytes(prefix)]);
+    return new Namespace(this.#invoker, bytes, this.lease);
+  }
+
+  /** Creates a lease that is kept alive. Locks and elections need one. */
+  session(options?: SessionOptions): Promise<Session> {
+    return Session.create<Namespace>(this, options);
+  }
+
+  /** Runs `work` while holding the lock `name` in a dedicated session. The signal aborts if the lock is lost. */
+  withLock<Result>(
+    name: Bytes,
+    work: (signal: AbortSignal) => Promise<Result>,
+    options?: LockOptions,
+  ): Promise<Result> {
+    return withLock(this, (session) => new Mutex(session, name), work, options);
+  }
+
+  /** Like `withLock`, for the shared side of an `RwLock`. */
+  withReadLock<Result>(
+    name: Bytes,
+    work: (signal: AbortSignal) => Promise<Result>,
+    options?: LockOptions,
+  ): Promise<Result> {
+    return withLock(this, (session) => new RwLock(session, name).read, work, options);
+  }
+
+  /** Like `withLock`, for the exclusive side of an `RwLock`. */
+  withWriteLock<Result>(
+    name: Bytes,
+    work: (signal: AbortSignal) => Promise<Result>,
+    options?: LockOptions,
+  ): Promise<Result> {
+    return withLock(this, (session) => new RwLock(session, name).write, work, options);
+  }
+
+  /** Runs `work` while holding one of the `limit` permits of a `Semaphore`, in a dedicated session. */
+  withSemaphore<Result>(
+    name: Bytes,
+    limit: number,
+    work: (signal: AbortSignal) => Promise<Result>,
+    options?: LockOptions,
+  ): Promise<Result> {
+    return withLock(this, (session) => new Semaphore(session, name, limit), work, options);
+  }
+
+  /**
+   * Runs `work` as the leader of the election `name`, in a dedicated session. The signal aborts if leadership
+   * is lost.
+   */
+  withLeadership<Result>(
+    name: Bytes,
+    work: LeaderWork<Result>,
+    options?: LeadershipOptions,
+  ): Promise<Result> {
+    return withLeadership(this, name, work, options);
+  }
+
+  /** @deprecated Use `withLeadership`. */
+  withLead<Result>(
+    name: Bytes,
+    work: LeaderWork<Result>,
+    options?: LeadershipOptions,
+  ): Promise<Result> {
+    return this.withLeadership(name, work, options);
+  }
+
+  /** Runs `apply` as an STM transaction and retries it on conflict, so it must have no other side effects. */
+  stm<Value>(
+    apply: (transaction: StmTransaction) => Promise<Value>,
+    options?: StmOptions,
+  ): Promise<StmResult<Value>> {
+    return runStm(this, apply, options);
+  }
+}

@@ -1,0 +1,64 @@
+/** Parses user-supplied endpoints into gRPC targets. */
+
+/** gRPC's default for endpoints without a port. */
+export const PORT_DEFAULT = 443;
+const PORT_MAX = 65_535;
+
+export interface Endpoint {
+  /** The endpoint as the user specified it. */
+  readonly text: string;
+  /** The grpc-js target. */
+  readonly target: string;
+  readonly isSecure: boolean;
+  /** The name to verify the certificate against if the target has no host name. */
+  readonly serverName: string | undefined;
+}
+
+/** Accepts host:port, http(s)://host:port and unix(s)://path, absolute or relative. */
+export function parseEndpoint(text: string, hasTls: boolean): Endpoint {
+  const unix = /^unix(s?):(?:\/\/)?(.+)$/.exec(text);
+  if (unix !== null) {
+    const path = unix[2] as string;
+    const target = path.startsWith("/") ? `unix://${path}` : `unix:${path}`;
+    const serverName = path.slice(path.lastIndexOf("/") + 1).replace(/:\d+$/, "");
+    return { text, target, isSecure: unix[1] === "s" || hasTls, serverName };
+  }
+  const web = /^http(s?):\/\/([^/?#]+)/.exec(text);
+  if (web !== null) {
+    return {
+      text,
+      target: tcpTarget(web[2] as string),
+      isSecure: web[1] === "s",
+      serverName: undefined,
+    };
+  }
+  const bare = text.replace(/^[a-z]+:\/\//, "").replace(/\/+$/, "");
+  return { text, target: tcpTarget(bare), isSecure: hasTls, serverName: undefined };
+}
+
+// Without `dns:`, grpc-js would read "localhost" in "localhost:2379" as the name of a scheme.
+function tcpTarget(hostPort: string): string {
+  const host = hostPort.replace(/^[^@]*@/, "");
+  return `dns:${host === "" ? "localhost" : host.replace(/^:/, "localhost:")}`;
+}
+
+/** Returns host:port for an http or https endpoint, and any other endpoint unchanged. */
+export function shortAddress({ text }: Endpoint): string {
+  return text.replace(/^https?:\/\//, "").replace(/\/+$/, "") || text;
+}
+
+/** The address of an endpoint: a socket file, or a host and a port. */
+export type EndpointAddress =
+  | { readonly path: string }
+  | { readonly host: string; readonly port: number; readonly hasPort: boolean };
+
+/** Returns undefined for an invalid address. */
+export function addressOf({ target }: Endpoint): EndpointAddress | undefined {
+  const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
+  if (path !== undefined) return { path };
+  const parts = /^dns:(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(target);
+  const host = parts?.[1] ?? parts?.[2];
+  const port = Number(parts?.[3] ?? PORT_DEFAULT);
+  if (host === undefined || port > PORT_MAX) return undefined;
+  return { host, port, hasPort: parts?.[3] !== undefined };
+}

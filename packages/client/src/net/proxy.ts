@@ -1,0 +1,85 @@
+/** Selects the proxy for a host from HTTPS_PROXY and NO_PROXY, following Go's rules. */
+import { BlockList, isIP } from "node:net";
+import { withScheme } from "@kvorum/proto";
+
+export interface Proxy {
+  readonly host: string;
+  readonly port: number;
+  /** "name:password"; empty when the proxy needs none. */
+  readonly credentials: string;
+  /** The complete URL. */
+  readonly url: string;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
+const IPV4_BITS = 32;
+const IPV6_BITS = 128;
+
+function variable(env: Environment, name: string): string {
+  return env[name] || env[name.toLowerCase()] || "";
+}
+
+/** Returns undefined for an invalid URL, which Go ignores, too. */
+function parseProxy(text: string): Proxy | undefined {
+  const url = withScheme(text, "http");
+  if (text === "" || !URL.canParse(url)) return undefined;
+  const { hostname, port, protocol, username, password, href } = new URL(url);
+  return {
+    host: hostname.replace(/^\[(.*)\]$/, "$1"),
+    port: Number(port) || (PORTS[protocol] ?? 80),
+    credentials: username === "" ? "" : decodeURIComponent(`${username}:${password}`),
+    url: href,
+  };
+}
+
+/** True when the host is an address within a range such as "10.0.0.0/8", or equals a single address. */
+function isWithin(host: string, range: string): boolean {
+  const [address = "", bits] = range.split("/");
+  const family = isIP(address);
+  if (family === 0 || isIP(host) !== family) return false;
+  const [type, bitsMax] =
+    family === 6 ? (["ipv6", IPV6_BITS] as const) : (["ipv4", IPV4_BITS] as const);
+  const prefix = Number(bits ?? bitsMax);
+  if (!Number.isInteger(prefix) || prefix < 0 || prefix > bitsMax) return false;
+  const list = new BlockList();
+  list.addSubnet(address, prefix, type);
+  return list.check(host, type);
+}
+
+/** "foo.com" matches the host and its subdomains, ".foo.com" and "*.foo.com" match only the subdomains. */
+function isInDomain(host: string, pattern: string): boolean {
+  const domain = pattern.replace(/^\*\./, ".");
+  return domain.startsWith(".") ? host.endsWith(domain) : `.${host}`.endsWith(`.${domain}`);
+}
+
+/**
+ * True when an entry of NO_PROXY matches the host. An entry is `*`, a range, or an address or a domain with
+ * an optional port.
+ */
+function matchesNoProxy(entry: string, host: string, port: number): boolean {
+  if (entry === "*" || isWithin(host, entry)) return true;
+  const parts = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(entry);
+  const name = parts?.[1] ?? parts?.[2];
+  if (name === undefined || Number(parts?.[3] ?? port) !== port) return false;
+  return isIP(host) === 0 ? isInDomain(host, name) : isWithin(host, name);
+}
+
+function isLoopback(host: string): boolean {
+  return host === "localhost" || isWithin(host, "127.0.0.0/8") || isWithin(host, "::1");
+}
+
+/** Returns undefined for a direct connection. Loopback addresses are always direct. */
+export function proxyFor(
+  host: string,
+  port: number,
+  env: Environment = process.env,
+): Proxy | undefined {
+  const proxy = parseProxy(variable(env, "HTTPS_PROXY"));
+  const name = host.toLowerCase().replace(/^::ffff:(?=\d+\.)/, "");
+  if (proxy === undefined || isLoopback(name)) return undefined;
+  const exceptions = variable(env, "NO_PROXY").toLowerCase().split(",");
+  const isDirect = exceptions.some((entry) => matchesNoProxy(entry.trim(), name, port));
+  return isDirect ? undefined : proxy;
+}

@@ -1,0 +1,126 @@
+import {
+  Cluster,
+  EtcdError,
+  GrpcCode,
+  type InvitationCreateResponse,
+  Invitations,
+  type MemberAddRequest,
+  type MemberAddResponse,
+  type MemberListResponse,
+  type MemberPromoteResponse,
+  type MemberRemoveResponse,
+  type MemberUpdateRequest,
+  type MemberUpdateResponse,
+  ResponseHeader,
+  Setting,
+  Settings,
+  type SettingsChangeResponse,
+  type SettingsListResponse,
+  Watch,
+  WatchCreateRequest,
+  WatchRequest,
+} from "@kvorum/proto";
+import type { Invoker } from "../transport/invoker.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { readStream } from "../transport/read-stream.ts";
+
+export interface Identity extends ResponseHeader {
+  /** The endpoint that responded. */
+  readonly endpoint: string;
+}
+
+/** Cluster membership and cluster-wide settings. */
+export class ClusterClient {
+  readonly #invoker: Invoker;
+
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
+  }
+
+  /** Returns the IDs of the cluster and of the responding member. Needs no credentials and sends no token. */
+  identify(given: CallOptions = {}): Promise<Identity> {
+    // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
+    // watch is denied, so it needs neither credentials nor a leader.
+    const options = { ...given, withoutToken: true };
+    const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
+    const { path } = Watch.watch;
+    return this.#invoker.attempts(
+      path,
+      "repeatable",
+      scope,
+      options,
+      async (connection, metadata) => {
+        const stream = connection.bidiStream(Watch.watch, metadata, scope);
+        const createRequest = WatchCreateRequest.create({ key: Uint8Array.of(0) });
+        stream.write(WatchRequest.create({ createRequest }));
+        for await (const { header = ResponseHeader.create() } of readStream(stream, scope)) {
+          return { ...header, endpoint: connection.endpoint.text };
+        }
+        throw new EtcdError(GrpcCode.Unavailable, "the watch stream ended without a response");
+      },
+    );
+  }
+
+  memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {
+    return this.#invoker.unary(Cluster.memberAdd, request, "nonRepeatable", options);
+  }
+
+  memberRemove(ID: bigint, options?: CallOptions): Promise<MemberRemoveResponse> {
+    return this.#invoker.unary(Cluster.memberRemove, { ID }, "nonRepeatable", options);
+  }
+
+  memberUpdate(
+    request: Partial<MemberUpdateRequest>,
+    options?: CallOptions,
+  ): Promise<MemberUpdateResponse> {
+    return this.#invoker.unary(Cluster.memberUpdate, request, "nonRepeatable", options);
+  }
+
+  /** Linearizable by default. */
+  memberList(options?: CallOptions & { linearizable?: boolean }): Promise<MemberListResponse> {
+    const request = { linearizable: options?.linearizable ?? true };
+    return this.#invoker.unary(Cluster.memberList, request, "repeatable", options);
+  }
+
+  memberPromote(ID: bigint, options?: CallOptions): Promise<MemberPromoteResponse> {
+    return this.#invoker.unary(Cluster.memberPromote, { ID }, "nonRepeatable", options);
+  }
+
+  /**
+   * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the
+   * first unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. etcd returns
+   * Unimplemented.
+   */
+  memberInvite(
+    { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},
+    options?: CallOptions,
+  ): Promise<InvitationCreateResponse> {
+    return this.#invoker.unary(
+      Invitations.create,
+      { name, ttl: ttlSeconds },
+      "nonRepeatable",
+      options,
+    );
+  }
+
+  /**
+   * Overrides flags on all members (`set`) or removes such overrides (`unset`), for example `changeSettings({
+   * set: { "quota-backend-bytes": "8GiB" } })`. etcd returns Unimplemented.
+   */
+  changeSettings(
+    {
+      set = {},
+      unset = [],
+    }: { readonly set?: Readonly<Record<string, string>>; readonly unset?: readonly string[] },
+    options?: CallOptions,
+  ): Promise<SettingsChangeResponse> {
+    const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
+    const request = { set: pairs, unset: [...unset] };
+    return this.#invoker.unary(Settings.change, request, "repeatable", options);
+  }
+
+  /** Lists the cluster-wide settings together with the responding member's own flag values. */
+  settings(options?: CallOptions): Promise<SettingsListResponse> {
+    return this.#invoker.unary(Settings.list, {}, "repeatable", options);
+  }
+}

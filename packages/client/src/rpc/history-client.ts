@@ -1,0 +1,109 @@
+import {
+  type Bytes,
+  ChangesRequest,
+  type ChangesResponse,
+  type EraseRequest,
+  type EraseResponse,
+  History,
+  type PurgeResponse,
+  RangeAtRequest,
+  RangeAtResponse,
+  rangeOf,
+  type RevisionAtRequest,
+  type RevisionAtResponse,
+  type WithText,
+} from "@kvorum/proto";
+import type { Invoker } from "../transport/invoker.ts";
+import type { CallOptions } from "../transport/options.ts";
+import type { KeyPrefix } from "./key-prefix.ts";
+
+export type ChangesInput = WithText<ChangesRequest>;
+export type RangeAtInput = WithText<RangeAtRequest>;
+
+/**
+ * Key history, including compacted revisions. etcd returns Unimplemented. Every result has `reach`, the oldest
+ * revision in the responding member's history.
+ */
+export class HistoryClient {
+  readonly #invoker: Invoker;
+  readonly #prefix: KeyPrefix;
+
+  constructor(invoker: Invoker, prefix: KeyPrefix) {
+    this.#invoker = invoker;
+    this.#prefix = prefix;
+  }
+
+  /** Streams the changes to a key range. The first chunk has `header` and `reach`; the last has `more`. */
+  async *changes(
+    input: ChangesInput,
+    options?: CallOptions,
+  ): AsyncGenerator<ChangesResponse, void, void> {
+    const request = this.#prefix.add(ChangesRequest.create({ ...input, ...rangeOf(input) }));
+    for await (const chunk of this.#invoker.serverStream(History.changes, request, options)) {
+      this.#prefix.stripEvents(chunk.changes.flatMap(({ event }) => event ?? []));
+      yield chunk;
+    }
+  }
+
+  /** Reads a key range as of a revision or a time. Within `unknown`, an absent key may have existed. */
+  async rangeAt(input: RangeAtInput, options?: CallOptions): Promise<RangeAtResponse> {
+    const merged = RangeAtResponse.create();
+    for await (const chunk of this.rangeAtStream(input, options)) {
+      const { header, reach, revision, time, unknown, kvs, origins, more, count } = chunk;
+      if (header !== undefined) Object.assign(merged, { header, reach, revision, time, unknown });
+      for (const kv of kvs) merged.kvs.push(kv);
+      for (const origin of origins) merged.origins.push(origin);
+      merged.more = more;
+      merged.count = count;
+    }
+    return merged;
+  }
+
+  /**
+   * Streams the result of `rangeAt`. The first chunk has `header`, `reach`, `revision`, `time` and `unknown`;
+   * the last has `more` and `count`.
+   */
+  async *rangeAtStream(
+    input: RangeAtInput,
+    options?: CallOptions,
+  ): AsyncGenerator<RangeAtResponse, void, void> {
+    const request = this.#prefix.add(RangeAtRequest.create({ ...input, ...rangeOf(input) }));
+    for await (const chunk of this.#invoker.serverStream(History.rangeAt, request, options)) {
+      this.#prefix.stripKeys(chunk.kvs);
+      chunk.unknown = chunk.unknown.map((range) => this.#prefix.stripInterval(range));
+      yield chunk;
+    }
+  }
+
+  /** Returns the latest revision at a given time, or the time of a given revision. */
+  revisionAt(
+    request: Partial<RevisionAtRequest>,
+    options?: CallOptions,
+  ): Promise<RevisionAtResponse> {
+    return this.#invoker.unary(History.revisionAt, request, "repeatable", options);
+  }
+
+  /** Permanently removes the history of a key range on all members. Current values are not affected. */
+  purge(
+    range: { readonly key: Bytes; readonly rangeEnd?: Bytes },
+    options?: CallOptions,
+  ): Promise<PurgeResponse> {
+    return this.#invoker.unary(
+      History.purge,
+      this.#prefix.add(rangeOf(range)),
+      "repeatable",
+      options,
+    );
+  }
+
+  /**
+   * Erases purged and compacted values from the files of all members, regardless of the namespace. Yields one
+   * result per member. Requires the root role.
+   */
+  erase(
+    request: Partial<EraseRequest> = {},
+    options?: CallOptions,
+  ): AsyncGenerator<EraseResponse, void, void> {
+    return this.#invoker.serverStream(History.erase, request, options);
+  }
+}

@@ -1,0 +1,258 @@
+/**
+ * Keeps any number of leases alive over one stream, which is reopened when it breaks.
+ *
+ * Each lease is renewed after a third of its TTL. The request is resent every second until a response arrives.
+ * After another third, the member is assumed to be stalled or partitioned, and the stream is reopened on
+ * another one. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since the
+ * last acknowledged request was sent.
+ */
+import type { ClientDuplexStream } from "@grpc/grpc-js";
+import {
+  EtcdError,
+  EtcdErrors,
+  Lease,
+  LeaseKeepAliveRequest,
+  type LeaseKeepAliveResponse,
+} from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Invoker } from "../transport/invoker.ts";
+import { ResponseQueue } from "./response-queue.ts";
+
+const TICK_MS = 250;
+const RESEND_MS = 1000;
+const REOPEN_MS = 500;
+/** The timeout for the first response, while the TTL is unknown. */
+const FIRST_RESPONSE_TIMEOUT_MS = 10_000;
+const RESPONSE_BUFFER_SIZE = 16;
+
+export interface KeepAliveOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** How long to wait for the first response before the lease is considered lost. Default: 10 s. */
+  readonly firstResponseTimeoutMs?: number | undefined;
+  /** @deprecated Use `firstResponseTimeoutMs`. */
+  readonly firstAnswerMs?: number | undefined;
+  /** Reports the lease as lost this long before it can expire. Must be less than the TTL. Default: 0. */
+  readonly graceMs?: number | undefined;
+}
+
+interface LeaseState {
+  /** The TTL minus the grace period. */
+  ttlMs: number;
+  graceMs: number;
+  nextSendAt: number;
+  /** The send time of the oldest unacknowledged request, or of the latest request if all are acknowledged. */
+  sentAt: number;
+  isAcked: boolean;
+  expiresAt: number;
+  readonly queues: Set<ResponseQueue<LeaseKeepAliveResponse>>;
+}
+
+type KeepAliveStream = ClientDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
+
+export class KeepAliveLoop {
+  readonly #invoker: Invoker;
+  readonly #leases = new Map<bigint, LeaseState>();
+  #stream: KeepAliveStream | undefined;
+  #stop: AbortController | undefined;
+
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
+  }
+
+  /** Starts renewing immediately. Stops when the generator is closed or `signal` aborts. */
+  keep(
+    ID: bigint,
+    {
+      signal,
+      firstAnswerMs = FIRST_RESPONSE_TIMEOUT_MS,
+      firstResponseTimeoutMs = firstAnswerMs,
+      graceMs = 0,
+    }: KeepAliveOptions,
+  ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
+    const queue = new ResponseQueue<LeaseKeepAliveResponse>(RESPONSE_BUFFER_SIZE);
+    const end = (): void => {
+      queue.end();
+      this.#removeConsumer(ID, queue);
+    };
+    signal?.addEventListener("abort", end, { once: true });
+    const unsubscribe = (): void => signal?.removeEventListener("abort", end);
+    if (signal?.aborted === true) {
+      queue.end();
+    } else {
+      this.#addConsumer(ID, queue, { firstResponseTimeoutMs, graceMs });
+    }
+    return this.#responses(ID, queue, unsubscribe);
+  }
+
+  async *#responses(
+    ID: bigint,
+    queue: ResponseQueue<LeaseKeepAliveResponse>,
+    unsubscribe: () => void,
+  ): AsyncGenerator<LeaseKeepAliveResponse, void, void> {
+    try {
+      yield* queue;
+    } finally {
+      unsubscribe();
+      this.#removeConsumer(ID, queue);
+    }
+  }
+
+  #addConsumer(
+    ID: bigint,
+    queue: ResponseQueue<LeaseKeepAliveResponse>,
+    {
+      firstResponseTimeoutMs,
+      graceMs,
+    }: { readonly firstResponseTimeoutMs: number; readonly graceMs: number },
+  ): void {
+    const now = performance.now();
+    let lease = this.#leases.get(ID);
+    if (lease === undefined) {
+      lease = {
+        ttlMs: firstResponseTimeoutMs,
+        graceMs,
+        nextSendAt: now,
+        sentAt: now,
+        isAcked: true,
+        expiresAt: now + firstResponseTimeoutMs,
+        queues: new Set(),
+      };
+      this.#leases.set(ID, lease);
+    }
+    lease.graceMs = Math.max(lease.graceMs, graceMs);
+    lease.queues.add(queue);
+    if (this.#stop === undefined) {
+      this.#start();
+    } else {
+      this.#sendDue(now);
+    }
+  }
+
+  #removeConsumer(ID: bigint, queue: ResponseQueue<LeaseKeepAliveResponse>): void {
+    const lease = this.#leases.get(ID);
+    lease?.queues.delete(queue);
+    if (lease?.queues.size === 0) this.#remove(ID);
+  }
+
+  #remove(ID: bigint): void {
+    this.#leases.delete(ID);
+    if (this.#leases.size === 0) this.#stop?.abort();
+  }
+
+  #fail(ID: bigint, error: EtcdError): void {
+    for (const queue of this.#leases.get(ID)?.queues ?? []) {
+      queue.fail(error);
+    }
+    this.#remove(ID);
+  }
+
+  #start(): void {
+    const stop = new AbortController();
+    this.#stop = stop;
+    const scope = this.#invoker.scope({ signal: stop.signal });
+    const timer = setInterval(() => this.#tick(), TICK_MS);
+    scope.onAbort(() => {
+      clearInterval(timer);
+      if (this.#stop === stop) this.#stop = undefined;
+      this.#failAll();
+    });
+    void this.#run(scope);
+  }
+
+  // A normal stop happens only when no leases remain. When the client closes, the remaining leases fail.
+  #failAll(): void {
+    if (!this.#invoker.isClosed) return;
+    for (const ID of [...this.#leases.keys()]) {
+      this.#fail(ID, EtcdError.from(EtcdErrors.contextCanceled));
+    }
+  }
+
+  async #run(scope: CallScope): Promise<void> {
+    while (!scope.isAborted) {
+      try {
+        await this.#runStream(scope);
+      } catch (error) {
+        if (!scope.isAborted) this.#invoker.logStreamFailure(Lease.leaseKeepAlive.path, error);
+      }
+      await scope.sleep(REOPEN_MS);
+    }
+  }
+
+  async #runStream(scope: CallScope): Promise<void> {
+    const open = await this.#invoker.bidiStream(Lease.leaseKeepAlive, scope, {});
+    this.#stream = open.stream;
+    this.#sendAll();
+    try {
+      for await (const response of open.responses) {
+        this.#onResponse(response);
+      }
+      open.avoid();
+    } catch (error) {
+      if (!scope.isAborted) open.avoid();
+      throw error;
+    } finally {
+      if (this.#stream === open.stream) this.#stream = undefined;
+    }
+  }
+
+  #onResponse(response: LeaseKeepAliveResponse): void {
+    const lease = this.#leases.get(response.ID);
+    if (lease === undefined) return;
+    if (response.TTL <= 0) {
+      this.#fail(response.ID, EtcdError.from(EtcdErrors.leaseNotFound));
+      return;
+    }
+    const ttlMs = response.TTL * 1000 - lease.graceMs;
+    lease.ttlMs = ttlMs;
+    lease.nextSendAt = lease.sentAt + ttlMs / 3;
+    lease.expiresAt = lease.sentAt + ttlMs;
+    lease.isAcked = true;
+    for (const queue of lease.queues) {
+      queue.push(response);
+    }
+  }
+
+  #tick(): void {
+    const now = performance.now();
+    for (const [ID, lease] of this.#leases) {
+      if (now >= lease.expiresAt) {
+        const cause = new Error("no keep-alive response within the lease TTL");
+        this.#fail(ID, EtcdError.from(EtcdErrors.leaseNotFound, { cause }));
+      }
+    }
+    this.#cancelIfUnresponsive(now);
+    this.#sendDue(now);
+  }
+
+  #cancelIfUnresponsive(now: number): void {
+    const isUnresponsive = [...this.#leases.values()].some(
+      (lease) => !lease.isAcked && now - lease.sentAt > lease.ttlMs / 3,
+    );
+    if (isUnresponsive) {
+      this.#stream?.cancel();
+      this.#stream = undefined;
+    }
+  }
+
+  #sendAll(): void {
+    for (const lease of this.#leases.values()) {
+      lease.nextSendAt = 0;
+      lease.isAcked = true;
+    }
+    this.#sendDue(performance.now());
+  }
+
+  #sendDue(now: number): void {
+    const stream = this.#stream;
+    if (stream === undefined) return;
+    for (const [ID, lease] of this.#leases) {
+      if (stream.writableNeedDrain) return;
+      if (now >= lease.nextSendAt) {
+        lease.sentAt = lease.isAcked ? now : lease.sentAt;
+        lease.isAcked = false;
+        lease.nextSendAt = now + RESEND_MS;
+        stream.write(LeaseKeepAliveRequest.create({ ID }));
+      }
+    }
+  }
+}

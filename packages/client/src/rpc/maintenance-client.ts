@@ -1,0 +1,108 @@
+import type { Metadata } from "@grpc/grpc-js";
+import {
+  ABOUT_REQUEST,
+  ABOUT_RESPONSE,
+  type AboutMember,
+  type AlarmRequest,
+  type AlarmResponse,
+  type DefragmentResponse,
+  type DowngradeRequest,
+  type DowngradeResponse,
+  type HashKVResponse,
+  type HashResponse,
+  Maintenance,
+  type MoveLeaderResponse,
+  type SnapshotResponse,
+  type StatusResponse,
+} from "@kvorum/proto";
+import type { Invoker } from "../transport/invoker.ts";
+import type { CallOptions } from "../transport/options.ts";
+
+export interface StatusOptions extends CallOptions {
+  /**
+   * Called before the call resolves, with details that only Kvorum members report. Never called for an etcd
+   * member.
+   */
+  readonly onAbout?: ((about: AboutMember) => void) | undefined;
+}
+
+export interface SnapshotOptions extends CallOptions {
+  /**
+   * If set, a member with corrupt records sends a snapshot without them instead of failing. If there are any,
+   * this is called with their names before the first chunk. Only Kvorum supports this.
+   */
+  readonly onSkipped?: ((names: string) => void) | undefined;
+  /** @deprecated Use `onSkipped`. */
+  readonly onLeftOut?: ((names: string) => void) | undefined;
+}
+
+/** The Maintenance service. Most methods take the endpoint of the target member. */
+export class MaintenanceClient {
+  readonly #invoker: Invoker;
+
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
+  }
+
+  alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
+    return this.#invoker.unary(Maintenance.alarm, request, "repeatable", options);
+  }
+
+  status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {
+    const call = { ...options, endpoint };
+    if (onAbout === undefined) {
+      return this.#invoker.unary(Maintenance.status, {}, "repeatable", call);
+    }
+    const onResponse = (metadata: Metadata): void => {
+      const [about] = metadata.get(ABOUT_RESPONSE);
+      if (about !== undefined) onAbout(JSON.parse(about.toString()) as AboutMember);
+    };
+    const headers = { request: { [ABOUT_REQUEST]: "true" }, onResponse };
+    return this.#invoker.unary(Maintenance.status, {}, "repeatable", { ...call, headers });
+  }
+
+  defragment(endpoint: string, options?: CallOptions): Promise<DefragmentResponse> {
+    const call = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.defragment, {}, "nonRepeatable", call);
+  }
+
+  hash(endpoint: string, options?: CallOptions): Promise<HashResponse> {
+    return this.#invoker.unary(Maintenance.hash, {}, "repeatable", { ...options, endpoint });
+  }
+
+  /** Hash of the history up to a revision, 0 for all. */
+  hashKV(endpoint: string, revision: number, options?: CallOptions): Promise<HashKVResponse> {
+    const call = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.hashKV, { revision }, "repeatable", call);
+  }
+
+  /** The endpoint must be the leader's. */
+  moveLeader(
+    endpoint: string,
+    targetID: bigint,
+    options?: CallOptions,
+  ): Promise<MoveLeaderResponse> {
+    const call = { ...options, endpoint };
+    return this.#invoker.unary(Maintenance.moveLeader, { targetID }, "repeatable", call);
+  }
+
+  downgrade(request: Partial<DowngradeRequest>, options?: CallOptions): Promise<DowngradeResponse> {
+    return this.#invoker.unary(Maintenance.downgrade, request, "nonRepeatable", options);
+  }
+
+  /** Yields the chunks in order. The last one is the digest of the others, which the caller must verify. */
+  snapshot(
+    endpoint: string,
+    { onLeftOut, onSkipped = onLeftOut, ...options }: SnapshotOptions = {},
+  ): AsyncGenerator<SnapshotResponse, void, void> {
+    const call = { ...options, endpoint };
+    if (onSkipped === undefined) return this.#invoker.serverStream(Maintenance.snapshot, {}, call);
+    return this.#invoker.serverStream(Maintenance.snapshot, {}, call, {
+      request: { "kvorum-partial": "true" },
+      onResponse: (headers) => {
+        const [names] = headers.get("kvorum-left-out-bin");
+        if (names !== undefined) onSkipped(names.toString());
+      },
+    });
+  }
+}

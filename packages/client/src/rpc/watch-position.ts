@@ -1,0 +1,56 @@
+/**
+ * Tracks the progress of a watch, so that it resumes after a broken stream without missing or repeating events.
+ *
+ * The server splits the events of one revision over several responses only if it marks them as fragments.
+ * Fragments are held back until they are complete. Delivered events therefore always end with a whole
+ * revision, and the watch resumes at the next one.
+ */
+import type { Event, WatchResponse } from "@kvorum/proto";
+
+export class WatchPosition {
+  #next: number;
+  #isCreated = false;
+  #fragments: Event[] = [];
+
+  /** With `startRevision` 0, the watch starts after the revision at which it is created. */
+  constructor(startRevision: number) {
+    this.#next = startRevision;
+  }
+
+  /** The `startRevision` of the next create request. Discards the fragments of the last stream. */
+  resume(): number {
+    this.#fragments = [];
+    return this.#next;
+  }
+
+  /** Returns the part of a response that is new to the consumer, if any. */
+  accept(response: WatchResponse): WatchResponse | undefined {
+    if (response.created) return this.#onCreated(response);
+    if (response.fragment) {
+      this.#fragments.push(...response.events);
+      return undefined;
+    }
+    if (response.events.length === 0 && this.#fragments.length === 0) {
+      this.#next = Math.max(this.#next, (response.header?.revision ?? 0) + 1);
+      return response;
+    }
+    return this.#onEvents(response);
+  }
+
+  #onCreated(response: WatchResponse): WatchResponse | undefined {
+    if (this.#next <= 0) this.#next = (response.header?.revision ?? 0) + 1;
+    const isFirst = !this.#isCreated;
+    this.#isCreated = true;
+    return isFirst ? response : undefined;
+  }
+
+  #onEvents(response: WatchResponse): WatchResponse | undefined {
+    const all = [...this.#fragments, ...response.events];
+    this.#fragments = [];
+    const events = all.filter((event) => (event.kv?.modRevision ?? 0) >= this.#next);
+    const last = events.at(-1)?.kv?.modRevision;
+    if (last === undefined) return undefined;
+    this.#next = last + 1;
+    return events.length === response.events.length ? response : { ...response, events };
+  }
+}

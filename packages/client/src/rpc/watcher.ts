@@ -1,0 +1,226 @@
+import type { ClientDuplexStream } from "@grpc/grpc-js";
+import {
+  EtcdError,
+  EtcdErrors,
+  type Event,
+  GrpcCode,
+  type KeyRange,
+  rangeOf,
+  Watch,
+  WatchCreateRequest,
+  type WatchInput,
+  WatchRequest,
+  type WatchResponse,
+} from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Invoker } from "../transport/invoker.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { isStaleToken } from "../transport/retry.ts";
+import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
+import type { KeyPrefix } from "./key-prefix.ts";
+import { WatchPosition } from "./watch-position.ts";
+
+const REOPEN_INITIAL_MS = 50;
+const REOPEN_MS_MAX = 1000;
+const TOKEN_RETRIES_MAX = 3;
+/** Servers watch this key when the request has an empty one. */
+const FIRST_KEY: Uint8Array = Uint8Array.of(0);
+
+/** Options of a watch. Key, range and most other fields are those of the protocol. */
+export type WatchOptions = WatchInput & Pick<CallOptions, "endpoint" | "hasLeader" | "signal">;
+
+/**
+ * The revision that the watch needs has been compacted. Only events from `compactRevision` onward can be
+ * watched.
+ */
+export class WatchCompactedError extends EtcdError {
+  override readonly name: string = "WatchCompactedError";
+  readonly compactRevision: number;
+
+  constructor(compactRevision: number) {
+    super(EtcdErrors.compacted.code, EtcdErrors.compacted.message);
+    this.compactRevision = compactRevision;
+  }
+}
+
+/**
+ * A watch that survives broken streams. It resumes after the last delivered revision, on any endpoint, so
+ * that every event is seen once and in order.
+ *
+ * The watch starts on the first `next()`. The first response has `created` set. Later responses carry events,
+ * always for complete revisions, even with `fragment`. Progress notifications have no events. Iteration stops
+ * after `cancel()` or an abort. It throws WatchCompactedError if the required revision is compacted, and
+ * EtcdError on any other failure. A slow consumer applies backpressure to the server, so responses do not
+ * accumulate in the client.
+ */
+export class Watcher implements AsyncIterable<WatchResponse> {
+  readonly #invoker: Invoker;
+  readonly #prefix: KeyPrefix;
+  readonly #options: WatchOptions;
+  readonly #range: KeyRange;
+  readonly #position: WatchPosition;
+  readonly #canceled = new AbortController();
+  readonly #scope: CallScope;
+  readonly #responses: AsyncGenerator<WatchResponse, void, void>;
+  #stream: ClientDuplexStream<WatchRequest, WatchResponse> | undefined;
+  #isProgressPending = false;
+  #wasOpen = false;
+  #tokenRetries = 0;
+
+  /** Watches within `prefix`. */
+  constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
+    this.#invoker = invoker;
+    this.#prefix = prefix;
+    this.#options = options;
+    const { key, rangeEnd } = rangeOf(options);
+    this.#range = prefix.add({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd });
+    this.#position = new WatchPosition(options.startRevision ?? 0);
+    this.#scope = invoker.scope({ signal: anySignal(this.#canceled, options.signal) });
+    this.#responses = this.#run();
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, void> {
+    return this.#responses;
+  }
+
+  /** The next response; `done` after the end. */
+  next(): Promise<IteratorResult<WatchResponse, void>> {
+    return this.#responses.next();
+  }
+
+  /** Yields individual events. Stops and throws like the watcher. */
+  async *events(): AsyncGenerator<Event, void, void> {
+    for await (const { events } of this) {
+      yield* events;
+    }
+  }
+
+  /** Requests a progress notification, which reports the revision that the watch has reached. */
+  requestProgress(): void {
+    if (this.#stream === undefined) {
+      this.#isProgressPending = true;
+    } else {
+      this.#stream.write(WatchRequest.create({ progressRequest: {} }));
+    }
+  }
+
+  cancel(): void {
+    this.#canceled.abort();
+  }
+
+  async *#run(): AsyncGenerator<WatchResponse, void, void> {
+    let failures = 0;
+    while (!this.#scope.isAborted) {
+      try {
+        for await (const response of this.#runStream()) {
+          failures = 0;
+          this.#prefix.stripEvents(response.events);
+          yield response;
+        }
+      } catch (error) {
+        if (this.#scope.isAborted) break;
+        this.#throwIfFatal(error);
+        this.#invoker.logStreamFailure(Watch.watch.path, error);
+      }
+      await this.#scope.sleep(Math.min(REOPEN_INITIAL_MS * 2 ** failures++, REOPEN_MS_MAX));
+    }
+    if (this.#invoker.isClosed && !this.#canceled.signal.aborted) {
+      throw EtcdError.from(EtcdErrors.contextCanceled);
+    }
+  }
+
+  /** Opens one stream and yields its responses until it closes. */
+  async *#runStream(): AsyncGenerator<WatchResponse, void, void> {
+    const open = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
+    this.#sendCreate(open.stream);
+    try {
+      for await (const response of open.responses) {
+        const delivered = this.#accept(response, open.stream);
+        if (delivered !== undefined) yield delivered;
+      }
+      open.avoid();
+    } catch (error) {
+      if (!this.#scope.isAborted && !(error instanceof WatchCanceledError)) open.avoid();
+      throw error;
+    } finally {
+      this.#stream = undefined;
+    }
+  }
+
+  #sendCreate(stream: ClientDuplexStream<WatchRequest, WatchResponse>): void {
+    const startRevision = this.#position.resume();
+    const createRequest = WatchCreateRequest.create({
+      ...this.#options,
+      ...this.#range,
+      startRevision,
+    });
+    stream.write(WatchRequest.create({ createRequest }));
+  }
+
+  #accept(
+    response: WatchResponse,
+    stream: ClientDuplexStream<WatchRequest, WatchResponse>,
+  ): WatchResponse | undefined {
+    if (response.canceled) throw canceledError(response);
+    if (response.created) {
+      this.#wasOpen = true;
+      this.#tokenRetries = 0;
+      this.#stream = stream;
+      if (this.#isProgressPending) {
+        this.#isProgressPending = false;
+        this.requestProgress();
+      }
+    }
+    return this.#position.accept(response);
+  }
+
+  #throwIfFatal(thrown: unknown): void {
+    if (thrown instanceof WatchCanceledError) {
+      this.#throwUnlessStale(thrown.reason);
+      return;
+    }
+    const error = toEtcdError(thrown);
+    const isDialTimeout = error.is(EtcdErrors.contextDeadlineExceeded) && this.#wasOpen;
+    if (isDialTimeout || isBrokenStream(error)) return;
+    this.#throwUnlessStale(error);
+  }
+
+  #throwUnlessStale(error: EtcdError): void {
+    const isStale = isStaleToken(error) && this.#invoker.hasTokenSource;
+    if (!isStale || ++this.#tokenRetries > TOKEN_RETRIES_MAX) throw error;
+    this.#invoker.discardToken();
+  }
+}
+
+/** The server canceled the watch rather than the stream, so reconnecting would not help. */
+class WatchCanceledError extends Error {
+  readonly reason: EtcdError;
+
+  constructor(reason: EtcdError) {
+    super(reason.message);
+    this.reason = reason;
+  }
+}
+
+function canceledError(response: WatchResponse): WatchCanceledError {
+  const reason =
+    response.compactRevision > 0
+      ? new WatchCompactedError(response.compactRevision)
+      : parseCancelReason(response.cancelReason);
+  return new WatchCanceledError(reason);
+}
+
+// A server that crashes or shuts down ends its streams with one of these errors. Only a watch with
+// `hasLeader` receives "no leader", which must reach its consumer.
+function isBrokenStream(error: EtcdError): boolean {
+  if (error.is(EtcdErrors.noLeader)) return false;
+  return (
+    error.code === GrpcCode.Unavailable ||
+    error.code === GrpcCode.Internal ||
+    (error.code === GrpcCode.Canceled && !error.is(EtcdErrors.watchCanceled))
+  );
+}
+
+function anySignal(own: AbortController, given: AbortSignal | undefined): AbortSignal {
+  return given === undefined ? own.signal : AbortSignal.any([own.signal, given]);
+}

@@ -1,0 +1,67 @@
+/**
+ * Orders endpoints for load balancing. It tracks names, not connections: the pool picks the first connected
+ * endpoint in `order` and reports it with `markUsed`.
+ */
+export type Balancing = "roundRobin" | "pinned";
+
+/** How long an endpoint is tried last after a call to it has failed. */
+const AVOID_DURATION_MS = 5000;
+
+export class Balancer {
+  readonly #balancing: Balancing;
+  readonly #avoidedUntil = new Map<string, number>();
+  #names: readonly string[];
+  #next: number;
+
+  /**
+   * `start` is the index of the first endpoint. It should be random, so that many clients spread over a
+   * cluster.
+   */
+  constructor(names: readonly string[], balancing: Balancing, start: number) {
+    this.#names = names;
+    this.#balancing = balancing;
+    this.#next = start % names.length;
+  }
+
+  get names(): readonly string[] {
+    return this.#names;
+  }
+
+  /** The names in the order in which to try them now. */
+  order(now: number): string[] {
+    const all = [...this.#names.slice(this.#next), ...this.#names.slice(0, this.#next)];
+    if (this.#avoidedUntil.size === 0) return all;
+    const isAvoided = (name: string): boolean => this.isAvoided(name, now);
+    return [...all.filter((name) => !isAvoided(name)), ...all.filter(isAvoided)];
+  }
+
+  isAvoided(name: string, now: number): boolean {
+    return (this.#avoidedUntil.get(name) ?? 0) > now;
+  }
+
+  /** Records that a call went to this endpoint. */
+  markUsed(name: string): void {
+    const index = this.#names.indexOf(name);
+    if (index >= 0) {
+      this.#next = this.#balancing === "pinned" ? index : (index + 1) % this.#names.length;
+    }
+  }
+
+  /** Puts this endpoint after all others for a while. */
+  avoid(name: string, now: number): void {
+    const index = this.#names.indexOf(name);
+    if (index < 0) return;
+    this.#avoidedUntil.set(name, now + AVOID_DURATION_MS);
+    if (index === this.#next) this.#next = (index + 1) % this.#names.length;
+  }
+
+  /** Replaces the names, of which there must be at least one. Names that stay keep their state. */
+  replace(names: readonly string[]): void {
+    const current = this.#names[this.#next] ?? "";
+    this.#names = names;
+    this.#next = Math.max(0, names.indexOf(current));
+    for (const name of this.#avoidedUntil.keys()) {
+      if (!names.includes(name)) this.#avoidedUntil.delete(name);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { type EtcdError, EtcdErrors } from "@kvorum/proto";
+import { CallScope } from "./call-scope.ts";
+
+describe("CallScope", () => {
+  test("expires at its deadline", async () => {
+    const scope = new CallScope(1);
+    await new Promise<void>((resolve) => scope.onEnd(resolve));
+    assert.equal(scope.isExpired, true);
+    const isExpired = (error: EtcdError): boolean => error.is(EtcdErrors.contextDeadlineExceeded);
+    assert.throws(() => scope.throwIfDone(), isExpired);
+  });
+
+  test("is not affected by a jump of the wall clock", (t) => {
+    t.mock.timers.enable({ apis: ["Date"], now: Date.UTC(2026, 0, 1) });
+    const scope = new CallScope(60_000);
+    for (const now of [Date.UTC(2027, 0, 1), Date.UTC(2025, 0, 1)]) {
+      t.mock.timers.setTime(now);
+      assert.equal(scope.isExpired, false);
+      for (const left of [scope.deadline - now, scope.callOptions().timeoutMs ?? 0]) {
+        assert.ok(left > 0 && left <= 60_000);
+      }
+    }
+  });
+
+  test("aborts once, on any of its signals", () => {
+    const [one, other] = [new AbortController(), new AbortController()];
+    const scope = new CallScope(60_000, one.signal, undefined, other.signal);
+    let ends = 0;
+    scope.onEnd(() => ends++);
+    other.abort();
+    one.abort();
+    assert.equal(ends, 1);
+    const isCanceled = (error: EtcdError): boolean => error.is(EtcdErrors.contextCanceled);
+    assert.throws(() => scope.throwIfDone(), isCanceled);
+  });
+
+  test("notifies a late listener immediately, and never a removed one", () => {
+    const stop = new AbortController();
+    const scope = new CallScope(undefined, stop.signal);
+    let ends = 0;
+    scope.onEnd(() => ends++)();
+    stop.abort();
+    assert.equal(ends, 0);
+    scope.onEnd(() => ends++);
+    assert.equal(ends, 1);
+  });
+
+  test("calls within it get the remaining time and its signals", () => {
+    assert.deepEqual(new CallScope(undefined).callOptions(), {
+      timeoutMs: undefined,
+      signal: undefined,
+    });
+    const stop = new AbortController();
+    const { timeoutMs = 0, signal } = new CallScope(60_000, stop.signal, stop.signal).callOptions();
+    assert.ok(timeoutMs > 0 && timeoutMs <= 60_000);
+    stop.abort();
+    assert.equal(signal?.aborted, true);
+  });
+});

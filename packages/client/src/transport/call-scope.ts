@@ -1,0 +1,105 @@
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+
+/** The longest delay that Node's timers accept. */
+export const TIMER_MS_MAX: number = 2 ** 31 - 1;
+
+/**
+ * The deadline and the abort signals of one call, shared by all its attempts, like Go's `context.Context`. The
+ * signals are the caller's and the one that aborts when the client closes.
+ */
+export class CallScope {
+  /** The deadline on the monotonic clock, since the wall clock may jump. Infinity if there is none. */
+  #expiresAt: number;
+  readonly #signals: readonly AbortSignal[];
+
+  constructor(timeoutMs: number | undefined, ...signals: (AbortSignal | undefined)[]) {
+    const isLimited = timeoutMs !== undefined && timeoutMs > 0;
+    this.#expiresAt = isLimited ? performance.now() + timeoutMs : Infinity;
+    this.#signals = signals.filter((signal) => signal !== undefined);
+  }
+
+  get isAborted(): boolean {
+    return this.#signals.some((signal) => signal.aborted);
+  }
+
+  get isExpired(): boolean {
+    return this.remainingMs === 0;
+  }
+
+  /** An integer, as timers require. Infinity if there is no deadline. */
+  get remainingMs(): number {
+    return Math.max(0, Math.ceil(this.#expiresAt - performance.now()));
+  }
+
+  /** The deadline as a wall-clock time. gRPC converts it to a timeout immediately. */
+  get deadline(): number {
+    return Date.now() + this.remainingMs;
+  }
+
+  throwIfDone(): void {
+    if (this.isAborted) throw EtcdError.from(EtcdErrors.contextCanceled);
+    if (this.isExpired) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+  }
+
+  /** Extends the deadline by the duration of `work`. Nothing else may wait on this scope meanwhile. */
+  async suspendedFor(work: () => Promise<void>): Promise<void> {
+    const start = performance.now();
+    await work();
+    this.#expiresAt += performance.now() - start;
+  }
+
+  /** Calls `listener` on abort. Returns a function that removes the listener. */
+  onAbort(listener: () => void): () => void {
+    for (const signal of this.#signals) {
+      signal.addEventListener("abort", listener, { once: true });
+    }
+    return () => {
+      for (const signal of this.#signals) {
+        signal.removeEventListener("abort", listener);
+      }
+    };
+  }
+
+  /**
+   * Calls `listener` once, on abort or at the deadline; immediately if the scope is already aborted. Returns a
+   * function that removes the listener.
+   */
+  onEnd(listener: () => void): () => void {
+    const unsubscribe = (): void => {
+      clearTimeout(timer);
+      unsubscribeAbort();
+    };
+    const end = (): void => {
+      unsubscribe();
+      listener();
+    };
+    // A timer may fire up to a millisecond early.
+    const remainingMs = this.remainingMs + 1;
+    const timer = remainingMs > TIMER_MS_MAX ? undefined : setTimeout(end, remainingMs);
+    const unsubscribeAbort = this.onAbort(end);
+    if (this.isAborted) end();
+    return unsubscribe;
+  }
+
+  /** Options for a call within this scope. Without a deadline, the client's default timeout applies. */
+  callOptions(): { timeoutMs: number | undefined; signal: AbortSignal | undefined } {
+    return {
+      timeoutMs: this.#expiresAt === Infinity ? undefined : Math.max(1, this.remainingMs),
+      signal: this.#signals.length > 1 ? AbortSignal.any([...this.#signals]) : this.#signals[0],
+    };
+  }
+
+  /** Resolves after the delay, or as soon as the scope is aborted or expires. Never rejects. */
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        clearTimeout(timer);
+        unsubscribe();
+        resolve();
+      };
+      const timer = setTimeout(finish, Math.min(milliseconds, this.remainingMs));
+      const unsubscribe = this.onAbort(finish);
+      if (this.isAborted) finish();
+    });
+  }
+}

@@ -1,0 +1,273 @@
+/** The gRPC channel to one endpoint, with its connectivity state and the reason for its last failure. */
+import { isIP } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+import type {
+  ChannelCredentials,
+  Client,
+  ClientDuplexStream,
+  ClientReadableStream,
+  Metadata,
+} from "@grpc/grpc-js";
+import type { MethodDefinition } from "@kvorum/proto";
+import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
+import { addressOf, type Endpoint } from "../net/endpoint.ts";
+import { proxyFor } from "../net/proxy.ts";
+import { type TlsOptions, verifyHost } from "../net/tls.ts";
+import type { CallScope } from "./call-scope.ts";
+import type { GrpcJs } from "./grpc-js.ts";
+import type { TransportOptions } from "./options.ts";
+import { toEtcdError } from "./to-etcd-error.ts";
+
+const KEEPALIVE_MS_MIN = 10_000;
+const KEEPALIVE_MS = 30_000;
+const KEEPALIVE_TIMEOUT_MS = 10_000;
+const SEND_BYTES_MAX = 2 * 1024 * 1024;
+const RECONNECT_INITIAL_MS = 50;
+const RECONNECT_MS_MAX = 1000;
+/** How long a diagnosis is cached. */
+const FAILURE_CACHE_MS = 1000;
+
+export interface UnaryScope {
+  readonly scope: CallScope;
+  /** Called with the metadata that precedes the response. */
+  readonly onHeaders?: ((metadata: Metadata) => void) | undefined;
+}
+
+export class Connection {
+  readonly endpoint: Endpoint;
+  readonly #grpc: GrpcJs;
+  readonly #client: Client;
+  readonly #options: TransportOptions;
+  readonly #listeners = new Set<() => void>();
+  #failure: Promise<EndpointFailure | undefined> | undefined;
+  #failureAt = 0;
+  #loggedFailure = "";
+  #isClosed = false;
+
+  constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions) {
+    this.endpoint = endpoint;
+    this.#grpc = grpc;
+    this.#options = options;
+    const credentials = endpoint.isSecure
+      ? tlsCredentials(grpc, options.tls ?? {})
+      : grpc.credentials.createInsecure();
+    const route = routeTo(endpoint);
+    const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
+    this.#client = new grpc.Client(route.target, credentials, settings);
+    this.#watchState();
+  }
+
+  get isReady(): boolean {
+    return this.#state() === this.#grpc.connectivityState.READY;
+  }
+
+  get hasFailed(): boolean {
+    return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
+  }
+
+  /** Starts to connect if it is not connected. */
+  connect(): void {
+    if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
+  }
+
+  /**
+   * Calls `listener` whenever `isReady` or `hasFailed` may have changed. Returns a function that removes
+   * it.
+   */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    metadata: Metadata,
+    { scope, onHeaders }: UnaryScope,
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      const call = this.#client.makeUnaryRequest(
+        method.path,
+        method.requestType.encode,
+        method.responseType.decode,
+        request,
+        metadata,
+        { deadline: scope.deadline },
+        (error, response) => {
+          unsubscribe();
+          if (error === null) {
+            resolve(response as Response);
+          } else {
+            reject(toEtcdError(error));
+          }
+        },
+      );
+      if (onHeaders !== undefined) call.on("metadata", onHeaders);
+      const unsubscribe = scope.onAbort(() => call.cancel());
+    });
+  }
+
+  serverStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    metadata: Metadata,
+    scope: CallScope,
+  ): ClientReadableStream<Response> {
+    const { encode } = method.requestType;
+    const { decode } = method.responseType;
+    const options = { deadline: scope.deadline };
+    return this.#client.makeServerStreamRequest(
+      method.path,
+      encode,
+      decode,
+      request,
+      metadata,
+      options,
+    );
+  }
+
+  bidiStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    metadata: Metadata,
+    scope: CallScope,
+  ): ClientDuplexStream<Request, Response> {
+    const { encode } = method.requestType;
+    const { decode } = method.responseType;
+    return this.#client.makeBidiStreamRequest(method.path, encode, decode, metadata, {
+      deadline: scope.deadline,
+    });
+  }
+
+  /**
+   * Diagnoses why there is no connection. Resolves to undefined if the endpoint is reachable. If the channel
+   * has not failed yet and the probe takes longer than `timeoutMs`, reports "no response". Never rejects.
+   */
+  async failure(timeoutMs: number): Promise<EndpointFailure | undefined> {
+    const now = performance.now();
+    if (this.#failure === undefined || now - this.#failureAt > FAILURE_CACHE_MS) {
+      this.#failureAt = now;
+      this.#failure = this.#probe();
+    }
+    if (this.hasFailed) return this.#failure;
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise<EndpointFailure>((resolve) => {
+      timer = setTimeout(resolve, timeoutMs, toFailure(this.endpoint, NO_RESPONSE));
+    });
+    try {
+      return await Promise.race([this.#failure, timeout]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#client.close();
+  }
+
+  async #probe(): Promise<EndpointFailure | undefined> {
+    const { probeEndpoint } = await import("../diagnostics/probe-endpoint.ts");
+    const failure = await probeEndpoint(this.endpoint, this.#options.tls);
+    if (failure !== undefined && failure.text !== this.#loggedFailure) {
+      this.#loggedFailure = failure.text;
+      const fields = { target: this.endpoint.text, error: failure.text };
+      this.#options.log?.("warn", "endpoint is unreachable", fields);
+    }
+    return failure;
+  }
+
+  #state(): number {
+    return this.#isClosed
+      ? this.#grpc.connectivityState.SHUTDOWN
+      : this.#client.getChannel().getConnectivityState(false);
+  }
+
+  #watchState(): void {
+    this.#client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
+      for (const listener of this.#listeners) {
+        listener();
+      }
+      if (!this.#isClosed) this.#watchState();
+    });
+  }
+}
+
+function channelOptions(
+  endpoint: Endpoint,
+  options: TransportOptions,
+): Record<string, string | number> {
+  const settings: Record<string, string | number> = {
+    "grpc.max_receive_message_length": options.maxRecvBytes ?? -1,
+    "grpc.max_send_message_length": options.maxSendBytes ?? SEND_BYTES_MAX,
+    "grpc.initial_reconnect_backoff_ms": RECONNECT_INITIAL_MS,
+    "grpc.max_reconnect_backoff_ms": RECONNECT_MS_MAX,
+    "grpc.service_config_disable_resolution": 1,
+    "grpc.use_local_subchannel_pool": 1,
+    "grpc.enable_http_proxy": 0,
+    "grpc.enable_channelz": 0,
+    // The default of 64 KiB per round trip limits the throughput of snapshots and large ranges on a busy member
+    // or a high-latency link.
+    "grpc-node.flow_control_window": 4 * 1024 * 1024,
+  };
+  const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
+  if (keepaliveTimeMs > 0) {
+    settings["grpc.keepalive_time_ms"] = Math.max(keepaliveTimeMs, KEEPALIVE_MS_MIN);
+    settings["grpc.keepalive_timeout_ms"] = keepaliveTimeoutMs;
+  }
+  const serverName = options.tls?.serverName ?? endpoint.serverName;
+  if (endpoint.isSecure && serverName !== undefined) {
+    settings["grpc.ssl_target_name_override"] = serverName;
+    settings["grpc.default_authority"] = serverName;
+  }
+  return settings;
+}
+
+interface Route {
+  readonly target: string;
+  readonly channelOptions: Readonly<Record<string, string>>;
+}
+
+/** Routes grpc-js to the endpoint directly or through a proxy. */
+function routeTo(endpoint: Endpoint): Route {
+  const { target } = endpoint;
+  const address = addressOf(endpoint);
+  const proxy =
+    address === undefined || "path" in address ? undefined : proxyFor(address.host, address.port);
+  if (proxy === undefined) return { target, channelOptions: {} };
+  const { host, port, credentials } = proxy;
+  return {
+    target: `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`,
+    channelOptions: {
+      "grpc.http_connect_target": target,
+      "grpc.default_authority": target.slice("dns:".length),
+      ...(credentials !== "" && { "grpc.http_connect_creds": credentials }),
+    },
+  };
+}
+
+function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
+  const { ca = null, key = null, cert = null } = tls;
+  const verify =
+    tls.insecureSkipVerify === true
+      ? { rejectUnauthorized: false }
+      : { checkServerIdentity: verifyHost };
+  const credentials = grpc.credentials.createSsl(ca, key, cert, verify);
+  omitAddressFromSni(credentials);
+  return credentials;
+}
+
+/**
+ * grpc-js sends every host as the server name (SNI) and has no option against it. RFC 6066 forbids IP addresses
+ * there, and Node.js 26 throws. Without a server name, the certificate is still verified against the address.
+ */
+function omitAddressFromSni(credentials: ChannelCredentials): void {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const { connectionOptions: options } = connector as { connectionOptions?: ConnectionOptions };
+    if (options?.servername !== undefined && isIP(options.servername) !== 0) {
+      options.servername = "";
+    }
+    return connector;
+  };
+}

@@ -1,0 +1,114 @@
+import {
+  Cluster,
+  EtcdError,
+  Maintenance,
+  type Member,
+  type MethodDefinition,
+  type StatusResponse,
+} from "@kvorum/proto";
+import { NoLeaderError } from "../diagnostics/errors.ts";
+import type { CallOptions, TransportOptions } from "./options.ts";
+import { suggestsNoLeader } from "./retry.ts";
+
+/** A response slower than this triggers a check for a missing leader. */
+const SLOW_RESPONSE_MS = 1500;
+const STATUS_TIMEOUT_MS = 500;
+
+export type Invoke = <Request, Response>(
+  method: MethodDefinition<Request, Response>,
+  request: Partial<Request>,
+  options: CallOptions,
+) => Promise<Response>;
+
+/** Checks whether the cluster has a leader when a call is slow or fails. */
+export class LeaderCheck {
+  readonly #onWait: TransportOptions["onWait"];
+  readonly #endpoints: () => readonly string[];
+  readonly #invoke: Invoke;
+  #pending: Promise<NoLeaderError | undefined> | undefined;
+
+  constructor({ onWait }: TransportOptions, endpoints: () => readonly string[], invoke: Invoke) {
+    this.#onWait = onWait;
+    this.#endpoints = endpoints;
+    this.#invoke = invoke;
+  }
+
+  /** Runs `call`. If it fails because there is no leader, the error's cause is a `NoLeaderError`. */
+  async run<T>(call: () => Promise<T>): Promise<T> {
+    const stopReporting = this.#reportSlowResponse();
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof EtcdError) || !suggestsNoLeader(error)) throw error;
+      const cause = await this.#findNoLeader();
+      throw cause === undefined ? error : new EtcdError(error.code, error.message, { cause });
+    } finally {
+      stopReporting();
+    }
+  }
+
+  /** Concurrent failures share one check. */
+  #findNoLeader(): Promise<NoLeaderError | undefined> {
+    this.#pending ??= findNoLeader(this.#endpoints(), this.#invoke).finally(() => {
+      this.#pending = undefined;
+    });
+    return this.#pending;
+  }
+
+  /**
+   * Calls `onWait` if the response is slow because there is no leader. Returns a function to call when the RPC
+   * has completed.
+   */
+  #reportSlowResponse(): () => void {
+    const onWait = this.#onWait;
+    if (onWait === undefined) return () => undefined;
+    let isDone = false;
+    const check = async (): Promise<void> => {
+      const cause = await this.#findNoLeader();
+      if (cause !== undefined && !isDone) onWait(cause);
+    };
+    const timer = setTimeout(() => void check(), SLOW_RESPONSE_MS).unref();
+    return () => {
+      isDone = true;
+      clearTimeout(timer);
+      onWait(undefined);
+    };
+  }
+}
+
+/** Returns the status of the member at `endpoint`, or undefined if it does not respond. */
+function statusAt(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
+  const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
+  return status.catch(() => undefined);
+}
+
+async function statusesAt(endpoints: readonly string[], invoke: Invoke): Promise<StatusResponse[]> {
+  const statuses = await Promise.all(endpoints.map((endpoint) => statusAt(endpoint, invoke)));
+  return statuses.filter((status) => status !== undefined);
+}
+
+/** Lists the voters with a serializable read, because a linearizable read needs a leader. */
+async function votersAt(endpoints: readonly string[], invoke: Invoke): Promise<readonly Member[]> {
+  const lists = endpoints.map((endpoint) =>
+    invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
+  );
+  const { members } = await Promise.any(lists);
+  return members.filter(({ isLearner }) => !isLearner);
+}
+
+/** Resolves to undefined if there is a leader or if no member responds. Never rejects. */
+async function findNoLeader(
+  endpoints: readonly string[],
+  invoke: Invoke,
+): Promise<NoLeaderError | undefined> {
+  const statuses = await statusesAt(endpoints, invoke);
+  if (statuses.length === 0 || statuses.some(({ leader }) => leader !== 0n)) return undefined;
+  const voters = await votersAt(endpoints, invoke).catch(() => []);
+  if (voters.length === 0) return undefined;
+  const responding = new Set(statuses.map(({ header }) => header?.memberId));
+  const others = voters.filter(({ ID }) => !responding.has(ID));
+  const found = await Promise.all(others.map(({ clientURLs }) => statusesAt(clientURLs, invoke)));
+  const missing = others.filter((_, index) => found[index]?.length === 0);
+  const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
+  return new NoLeaderError(voters.length, names.toSorted());
+}

@@ -1,0 +1,90 @@
+import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
+import type { TlsOptions } from "../net/tls.ts";
+import type { RetryPolicy } from "./retry.ts";
+
+/** Options for connecting to a cluster. Durations are in milliseconds and sizes in bytes. */
+export interface TransportOptions {
+  /**
+   * host:port, http://…, https://…, unix://… or unixs://…; at least one. http means no TLS, https and unixs
+   * mean TLS. The others use TLS when `tls` is given.
+   */
+  readonly endpoints: readonly string[];
+  /**
+   * "roundRobin" (default) spreads calls and streams over the connected endpoints. "pinned" starts with a
+   * random endpoint and stays with it until it fails. Both temporarily avoid an endpoint after a failure.
+   */
+  readonly balancing?: "roundRobin" | "pinned" | undefined;
+  /**
+   * Maximum wait for a connection, within the call's own timeout. Default: the call's own timeout. Without
+   * either, a call waits forever, because a cluster that is down may come back.
+   */
+  readonly dialTimeoutMs?: number | undefined;
+  /**
+   * For interactive applications. A call fails immediately with "context deadline exceeded" if every endpoint
+   * is unreachable for a permanent reason, such as an expired certificate. After a call gets no response, the
+   * client checks whether the cluster has a leader. Default: false.
+   */
+  readonly failFast?: boolean | undefined;
+  /**
+   * With `failFast`, reports why a call is waiting: no endpoint is reachable, or there is no leader. May be
+   * called several times, and is called with undefined when the wait is over.
+   */
+  readonly onWait?: ((cause: UnreachableError | NoLeaderError | undefined) => void) | undefined;
+  /** Timeout of unary calls that do not set their own. Default: no limit. */
+  readonly commandTimeoutMs?: number | undefined;
+  readonly tls?: TlsOptions | undefined;
+  /**
+   * Idle time after which a connection with open calls is pinged, to detect an unresponsive member and fail its
+   * streams. At least 10 s, as in Go; 0 disables pings. Default: 30 s.
+   */
+  readonly keepaliveTimeMs?: number | undefined;
+  /** How long to wait for a ping response before the connection is considered dead. Default: 10 s. */
+  readonly keepaliveTimeoutMs?: number | undefined;
+  /** Maximum response size. Default: 2^31 - 1. */
+  readonly maxRecvBytes?: number | undefined;
+  /** Maximum request size. Default: 2 MiB. */
+  readonly maxSendBytes?: number | undefined;
+  readonly log?: ClientLog | undefined;
+  /**
+   * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the
+   * call fails with that error. It is not called for watches and keep-alives, which modify nothing.
+   *
+   * If the decision depends on where the request goes, the guard returns a check of the endpoint.
+   */
+  readonly guard?: ((method: string, request: object) => EndpointCheck | void) | undefined;
+}
+
+/**
+ * Called with the target endpoint before each attempt. If it rejects, the call fails. Its duration does not
+ * count toward the call's timeout, so it needs its own timeout.
+ */
+export type EndpointCheck = (endpoint: string) => Promise<void>;
+
+export type ClientLog = (
+  level: "debug" | "warn",
+  message: string,
+  fields: Readonly<Record<string, string | number>>,
+) => void;
+
+/** Options of every call. */
+export interface CallOptions {
+  /** The timeout for the whole call, including connecting and retries. 0 means no limit. */
+  readonly timeoutMs?: number | undefined;
+  /** Aborting fails the call with Canceled; the server may have processed it nevertheless. */
+  readonly signal?: AbortSignal | undefined;
+  /** Fails the call or stream if the member has no leader or loses it, like clientv3's `WithRequireLeader`. */
+  readonly hasLeader?: boolean | undefined;
+  /** Sends the call to this endpoint only. It need not be one of the client's endpoints. */
+  readonly endpoint?: string | undefined;
+  /** Send no auth token. */
+  readonly withoutToken?: boolean | undefined;
+}
+
+/** Options of writes. */
+export interface WriteOptions extends CallOptions {
+  /**
+   * "repeatable" declares the call idempotent, so that it is retried even if a server may already have
+   * processed it. Default: "nonRepeatable".
+   */
+  readonly retry?: RetryPolicy | undefined;
+}

@@ -1,0 +1,35 @@
+import type { ClientDuplexStream, ClientReadableStream } from "@grpc/grpc-js";
+import type { CallScope } from "./call-scope.ts";
+import { toEtcdError } from "./to-etcd-error.ts";
+
+/**
+ * Yields the responses of a stream, with backpressure. Throws EtcdError if the stream fails or the scope is
+ * aborted. Exiting the loop cancels the call. A caller that never iterates must cancel the stream itself.
+ */
+export function readStream<Request, Response>(
+  stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
+  scope: CallScope,
+): AsyncGenerator<Response, void, void> {
+  // A call also emits an error when it fails while nothing reads it, or when it is canceled at the end.
+  stream.on("error", () => undefined);
+  return responsesOf(stream, scope);
+}
+
+async function* responsesOf<Request, Response>(
+  stream: ClientReadableStream<Response> | ClientDuplexStream<Request, Response>,
+  scope: CallScope,
+): AsyncGenerator<Response, void, void> {
+  const cancel = (): void => stream.cancel();
+  const unsubscribe = scope.onAbort(cancel);
+  if (scope.isAborted) cancel();
+  try {
+    for await (const response of stream) {
+      yield response as Response;
+    }
+  } catch (error) {
+    throw toEtcdError(error);
+  } finally {
+    unsubscribe();
+    cancel();
+  }
+}
