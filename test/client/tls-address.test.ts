@@ -7,9 +7,9 @@ import { networkInterfaces } from "node:os";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { readPage } from "../../packages/ctl/src/diagnosis/member-page.ts";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 
-const authority = new Authority();
+const authority = new TestCa();
 const EMPTY_GRPC_MESSAGE = Buffer.alloc(5);
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()

@@ -1,6 +1,6 @@
 /** A certificate for 127.0.0.1 and localhost. */
 import { readFileSync } from "node:fs";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 
 export interface Certificate {
@@ -14,7 +14,7 @@ export interface Certificate {
 
 export function makeCertificate(): Certificate {
   const folder = temporaryFolder("certificate");
-  const authority = new Authority();
+  const authority = new TestCa();
   const { certFile, keyFile } = authority.issueFiles(folder, "server");
   const caFile = authority.writeFile(folder);
   return { key: readFileSync(keyFile), cert: readFileSync(certFile), certFile, keyFile, caFile };

@@ -67,7 +67,7 @@ export async function startHttpService(tls?: TlsOptions): Promise<HttpService> {
   const close = async (): Promise<void> => {
     await listener.close();
     const drained = connections.drain();
-    connections.cut();
+    connections.closeAll();
     await drained;
   };
   return { port: listener.port, close };

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { startCluster } from "../client/connect.ts";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
@@ -92,7 +92,7 @@ test("a database that is nearly full", async (t) => {
 test("a certificate that ends soon", async (t) => {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
-  const authority = new Authority();
+  const authority = new TestCa();
   const { certFile, keyFile } = authority.issueFiles(cluster.folder, "short", { days: 5 });
   const member = cluster.member(0);
   const url = member.clientUrl.replace("http:", "https:");

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { after, before, test } from "node:test";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type CtlName, openCtl } from "../harness/ctl.ts";
@@ -15,7 +15,7 @@ import type { RunResult } from "../harness/run-command.ts";
 /** Only the proxy knows this host. */
 const HOST = "member.invalid";
 const folder = temporaryFolder("proxy");
-const authority = new Authority();
+const authority = new TestCa();
 const ca = authority.writeFile(folder);
 let cluster: Cluster;
 const proxy = createServer();

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
-import { Authority, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -15,8 +15,8 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
 const folder = temporaryFolder("unreachable");
-const authority = new Authority("ours");
-const stranger = new Authority("a stranger");
+const authority = new TestCa("ours");
+const stranger = new TestCa("a stranger");
 const CA = `--cacert=${authority.writeFile(folder)}`;
 const LAST_LINE = "Error: context deadline exceeded";
 

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Auth, EtcdError, EtcdErrors, KV, Lease } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/client";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
@@ -212,7 +212,7 @@ test("signed tokens are valid at every member that has the key", async () => {
 });
 
 test("a certificate's common name is a user's, where certificates are asked for", async () => {
-  const authority = new Authority();
+  const authority = new TestCa();
   const ca = authority.writeFile(folder);
   const { certFile, keyFile } = authority.issueFiles(folder, "server");
   const flags = { "cert-file": certFile, "key-file": keyFile, "trusted-ca-file": ca };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { Profile } from "@kvorum/proto";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
@@ -13,7 +13,7 @@ import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 
 const folder = temporaryFolder("http-ports");
-const authority = new Authority();
+const authority = new TestCa();
 const ca = authority.writeFile(folder);
 const { certFile, keyFile } = authority.issueFiles(folder, "member");
 const curl = await runCommand("curl", ["--version"]).then(

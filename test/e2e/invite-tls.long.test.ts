@@ -7,7 +7,7 @@ import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createClient, passwordToken } from "@kvorum/client";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { Ctl, kvorumctl } from "../harness/ctl.ts";
@@ -18,7 +18,7 @@ import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
 const folder = temporaryFolder("authority");
-const authority = new Authority();
+const authority = new TestCa();
 const ca = authority.writeFile(folder);
 const keyFile = join(folder, "authority-key.pem");
 writeFileSync(keyFile, authority.key, { mode: 0o600 });
@@ -171,7 +171,7 @@ test("an authority's key that others can read, or that fits no authority, is ref
   writeFileSync(open, authority.key);
   chmodSync(open, 0o644);
   const another = join(folder, "another-key.pem");
-  writeFileSync(another, new Authority("another").key, { mode: 0o600 });
+  writeFileSync(another, new TestCa("another").key, { mode: 0o600 });
   const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
   assert.match(await refusal(line + open), /other users can read the authority's key .*chmod 600/);
   assert.match(await refusal(line + another), /another-key.pem is not the key of an authority in/);

@@ -10,7 +10,7 @@ import { connect } from "node:tls";
 import type { AboutMember } from "@kvorum/proto";
 import { Etcd3 } from "etcd3";
 import {
-  Authority,
+  TestCa,
   type IssuedFiles,
   toDer,
   writePair,
@@ -24,7 +24,7 @@ import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const folder = temporaryFolder("tls");
-const authority = new Authority();
+const authority = new TestCa();
 const ca = authority.writeFile(folder);
 const ofMember = authority.issueFiles(folder, "member");
 /** grpc-js would send the IP address as the server name, which Node.js 26 refuses. */
@@ -100,7 +100,7 @@ describe("a member that asks clients for certificates", () => {
   const pairs: [name: string, pair: IssuedFiles | undefined, isServed: boolean][] = [
     ["a good certificate", authority.issueFiles(folder, "good", named), true],
     ["none", undefined, false],
-    ["another authority's", new Authority("another").issueFiles(folder, "other", named), false],
+    ["another authority's", new TestCa("another").issueFiles(folder, "other", named), false],
     ["a revoked one", writePair(folder, "revoked", revoked), false],
     ["one of another name", authority.issueFiles(folder, "unnamed"), false],
   ];

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Authority, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
 import { promoted } from "../e2e/invited.ts";
 import { temporaryFolder } from "./cleanup.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
@@ -22,7 +22,7 @@ export interface SecureCluster {
 /** Creates members with mutual TLS on both ports and with the key of their CA. Does not start them. */
 export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
   const secrets = temporaryFolder("secrets");
-  const authority = new Authority();
+  const authority = new TestCa();
   const ca = authority.writeFile(secrets);
   const caKey = join(secrets, "ca-key.pem");
   writeFileSync(caKey, authority.key, { mode: 0o600 });

@@ -11,7 +11,7 @@ import { createConnection } from "node:net";
 import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
-import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
 import { Hopeless, waitFor } from "../harness/wait-for.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -155,7 +155,7 @@ for (const cause of ["loses the election key", "is killed"]) {
 }
 
 test("three members with mTLS and auth serve a saved context after one is killed", async (t) => {
-  const authority = new Authority();
+  const authority = new TestCa();
   const ca = authority.writeFile(home);
   const { certFile, keyFile } = authority.issueFiles(home, "member");
   const tls = [

@@ -29,7 +29,7 @@ function describe(result: SeedResult): string {
 }
 
 async function runOne(seed: number): Promise<boolean> {
-  const result = await runSeed({ seed, forgetsWal: values.plant, print: console.log });
+  const result = await runSeed({ seed, skipsWalSync: values.plant, print: console.log });
   console.log(describe(result));
   if (result.violation !== undefined) console.log(result.violation.stack);
   return result.violation === undefined;
@@ -58,7 +58,7 @@ async function runMany(first: number, count: number): Promise<number> {
 /** Runs seeds with a planted fault. Some of them must fail, or else the checks are worthless. */
 async function findPlanted(first: number, count: number): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
-    const { violation } = await runSeed({ seed, forgetsWal: true });
+    const { violation } = await runSeed({ seed, skipsWalSync: true });
     if (violation === undefined) continue;
     console.log(`seed ${seed} finds the planted fault: ${violation.message}`);
     return 0;

@@ -11,7 +11,7 @@ import { openLogOutput } from "./daemon/log/log-output.ts";
 import type { ServiceReports } from "./daemon/service-reports.ts";
 import { configInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
-import { tellLauncher } from "./env/launcher.ts";
+import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
@@ -32,7 +32,7 @@ function failureMessage(error: unknown): string {
 }
 
 /** Re-raises the signal, as the parent process expects. PID 1 cannot be killed that way, so it exits instead. */
-function dieOf(signal: NodeJS.Signals): void {
+function exitWithSignal(signal: NodeJS.Signals): void {
   if (process.pid === 1) process.exit(0);
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
@@ -47,7 +47,7 @@ function watchSignals(program: { stop(): Promise<void> }, env: Env): void {
       signal: signal === "SIGINT" ? "interrupt" : "terminated",
     });
     program.stop().then(
-      () => dieOf(signal),
+      () => exitWithSignal(signal),
       (error: unknown) => {
         env.log.error("failed to stop cleanly", { error });
         process.exit(1);
@@ -85,7 +85,7 @@ async function openServiceReports(daemon: Daemon, env: Env): Promise<ServiceRepo
 }
 
 /** Joins the cluster given by `--join`, unless already joined. Returns the configuration to start with. */
-async function settled(config: Config, input: ConfigInput, env: Env): Promise<Config> {
+async function joinIfNeeded(config: Config, input: ConfigInput, env: Env): Promise<Config> {
   const { join } = config;
   if (join === undefined) return config;
   const { joinCluster } = await import("./discovery/joining/join-cluster.ts");
@@ -114,14 +114,14 @@ async function run(): Promise<void> {
   logNotices(env, result.notices);
   let config: Config;
   try {
-    config = await settled(result.config, input, env);
+    config = await joinIfNeeded(result.config, input, env);
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
     process.exit(1);
   }
   // Imported lazily, because `--version` and flag errors do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
-  const daemon = new Daemon({ config, env, onStopped: (failure) => end(env, failure) });
+  const daemon = new Daemon({ config, env, onStopped: (failure) => exitOnStop(env, failure) });
   const reports = await openServiceReports(daemon, env);
   const stop = async (): Promise<void> => {
     await reports?.stopping();
@@ -130,7 +130,7 @@ async function run(): Promise<void> {
   watchSignals({ stop }, env);
   try {
     await daemon.start();
-    tellLauncher(true);
+    notifyLauncher(true);
     reports?.ready();
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
@@ -138,7 +138,7 @@ async function run(): Promise<void> {
   }
 }
 
-function end(env: Env, failure: Error | undefined): void {
+function exitOnStop(env: Env, failure: Error | undefined): void {
   if (failure instanceof StartError) env.log.fatal("failed to start etcd", { error: failure });
   else if (failure instanceof CannotApplyError) {
     env.log.fatal("member failed and must stop", { error: failure });
@@ -149,15 +149,15 @@ function end(env: Env, failure: Error | undefined): void {
 }
 
 /** A subcommand, which runs until a signal stops it. */
-type Program = (argv: readonly string[], env: Env) => Promise<{ stop(): Promise<void> }>;
+type Subcommand = (argv: readonly string[], env: Env) => Promise<{ stop(): Promise<void> }>;
 
-interface ProgramEntry {
+interface SubcommandEntry {
   readonly logLevel: LogLevel;
-  readonly load: () => Promise<Program>;
+  readonly load: () => Promise<Subcommand>;
 }
 
 /** Subcommands, keyed by the first command-line argument. */
-const PROGRAMS: Readonly<Record<string, ProgramEntry>> = {
+const SUBCOMMANDS: Readonly<Record<string, SubcommandEntry>> = {
   dev: {
     logLevel: "warn",
     load: async () => (await import("./embed/dev-command.ts")).startDev,
@@ -168,15 +168,15 @@ const PROGRAMS: Readonly<Record<string, ProgramEntry>> = {
   },
 };
 
-async function runProgram(
-  { load, logLevel }: ProgramEntry,
-  words: readonly string[],
+async function runSubcommand(
+  { load, logLevel }: SubcommandEntry,
+  args: readonly string[],
 ): Promise<void> {
   const env = createNodeEnv({ logLevel });
   try {
     const program = await load();
-    watchSignals(await program(words, env), env);
-    tellLauncher(false);
+    watchSignals(await program(args, env), env);
+    notifyLauncher(false);
   } catch (error) {
     const isUsage = error instanceof UsageRequested;
     const isHelp = isUsage && error.code === 0;
@@ -187,7 +187,7 @@ async function runProgram(
 }
 
 const argv = process.argv.slice(2);
-const program = PROGRAMS[argv[0] ?? ""];
+const program = SUBCOMMANDS[argv[0] ?? ""];
 // No top-level await: this module is bundled as CommonJS, which lacks it, so that compiled code can be
 // cached.
-void stayAlive(program === undefined ? run() : runProgram(program, argv));
+void stayAlive(program === undefined ? run() : runSubcommand(program, argv));

@@ -5,8 +5,8 @@
 import { X509Certificate } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { addressProblem } from "../../../packages/server/src/tls/certificate-names.ts";
-import { Authority } from "../../../packages/server/src/tls/testing/authority.ts";
+import { checkAddress } from "../../../packages/server/src/tls/certificate-names.ts";
+import { TestCa } from "../../../packages/server/src/tls/testing/authority.ts";
 
 const NAMES = ["pod.clients.test", "m1.Peers.test", "m1.metrics.test"];
 const HEADER_BYTES = 12;
@@ -27,9 +27,9 @@ const server = createSocket("udp4", (query, { port, address }) => {
 });
 await once(server.bind(53, "127.0.0.1"), "listening");
 
-const authority = new Authority();
+const authority = new TestCa();
 for (const name of process.argv.slice(2)) {
   const certificate = new X509Certificate(authority.issue({ hosts: [name] }).cert);
-  if ((await addressProblem(certificate, "127.0.0.9")) === undefined) console.log(name);
+  if ((await checkAddress(certificate, "127.0.0.9")) === undefined) console.log(name);
 }
 server.close();

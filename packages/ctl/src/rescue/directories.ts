@@ -1,5 +1,5 @@
 /** Rescues a cluster from the data directories of stopped members. */
-import type { Remains, Rescue, Survivor } from "@kvorum/server/offline";
+import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { plain } from "../diagnosis/findings-text.ts";
@@ -28,7 +28,7 @@ function leftMember({ own, last, dataDir, ...rest }: Survivor): LeftMember {
 }
 
 /** True if an earlier rescue has done everything. */
-function isDone({ survivors: [newest, ...others] }: Remains): boolean {
+function isDone({ survivors: [newest, ...others] }: RecoverableData): boolean {
   const isAlone = newest.members.length === 1 && newest.leftBehind === undefined;
   return isAlone && others.every(({ leftBehind }) => leftBehind !== undefined);
 }
@@ -38,7 +38,7 @@ function verdict({
   lost,
   mayLackWrites,
   isQuorum,
-}: Remains): readonly string[] {
+}: RecoverableData): readonly string[] {
   const name = nameOf(newest.own);
   if (newest.members.length === 1) return [`${plain(name)} is a cluster of its own already.`];
   const { revision } = newest;
@@ -52,7 +52,7 @@ function verdict({
   return isQuorum ? [...lines, advice] : lines;
 }
 
-function remarks(remains: Remains): readonly string[] {
+function remarks(remains: RecoverableData): readonly string[] {
   const { own, leftBehind } = remains.survivors[0];
   const lines = [...verdict(remains)];
   if (leftBehind !== undefined) {
@@ -67,12 +67,12 @@ function remarks(remains: Remains): readonly string[] {
   return lines;
 }
 
-function nextSteps(remains: Remains): readonly string[] {
+function nextSteps(remains: RecoverableData): readonly string[] {
   const { own, dataDir } = remains.survivors[0];
   return nextLines({ name: nameOf(own), dataDir, clientUrls: own.clientURLs });
 }
 
-async function agree({ flags, host }: CommandContext, remains: Remains): Promise<void> {
+async function agree({ flags, host }: CommandContext, remains: RecoverableData): Promise<void> {
   if (flags.bool("yes")) return;
   if (!hasPerson(host)) {
     throw new CtlError(
@@ -102,7 +102,7 @@ export async function rescueDirectories(
     walDir: walDir || `${dataDir}/member/wal`,
   }));
   const tls = await tlsOptions(flags);
-  const { remains, carryOut }: Rescue = await withOffline((offline) =>
+  const { remains, execute }: Rescue = await withOffline((offline) =>
     offline.openRescue(places, tls),
   );
   const isDryRun = flags.bool("dry-run");
@@ -122,7 +122,7 @@ export async function rescueDirectories(
   if (isDryRun) return undefined;
   if (!isDone(remains)) {
     await agree(context, remains);
-    await withOffline(() => carryOut());
+    await withOffline(() => execute());
   }
   if (!isForPeople) await show(true);
   else

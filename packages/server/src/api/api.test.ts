@@ -182,11 +182,11 @@ test("a learner serves status and serializable ranges only", () =>
   withApi(
     { isLearner: true, range: () => RangeResponse.create(), status: () => StatusResponse.create() },
     async (api) => {
-      const refused = { code: 9, text: "etcdserver: rpc not supported for learner" };
-      assert.deepEqual(await api.failure(KV.range, { key }), refused);
-      assert.deepEqual(await api.failure(KV.put, { key }), refused);
-      assert.deepEqual(await api.failure(Cluster.memberList, {}), refused);
-      assert.deepEqual(await api.stream(Watch.watch).ended, refused);
+      const rejected = { code: 9, text: "etcdserver: rpc not supported for learner" };
+      assert.deepEqual(await api.failure(KV.range, { key }), rejected);
+      assert.deepEqual(await api.failure(KV.put, { key }), rejected);
+      assert.deepEqual(await api.failure(Cluster.memberList, {}), rejected);
+      assert.deepEqual(await api.stream(Watch.watch).ended, rejected);
       await api.call(KV.range, { key, serializable: true });
       await api.call(Maintenance.status, {});
     },
@@ -264,12 +264,12 @@ test("a streamed range carries its header, with the read revision, in the last m
 
 test("keep-alives on a stream run concurrently and get responses in order, with TTL 0 for an unknown lease", () => {
   const first = new Reply<number>();
-  const asked: bigint[] = [];
+  const requested: bigint[] = [];
   const last = createDeferred<void>();
   return withApi(
     {
       leaseRenew: (id) => {
-        asked.push(id);
+        requested.push(id);
         if (id === 1n) return first;
         if (id === 3n) last.resolve();
         return id === 404n
@@ -281,18 +281,18 @@ test("keep-alives on a stream run concurrently and get responses in order, with 
       const stream = api.stream(Lease.leaseKeepAlive);
       for (const ID of [1n, 404n, 3n]) stream.send(LeaseKeepAliveRequest.create({ ID }));
       await last.promise;
-      assert.deepEqual(asked, [1n, 404n, 3n]);
+      assert.deepEqual(requested, [1n, 404n, 3n]);
       first.resolve(1);
-      const answers = [await stream.next(), await stream.next(), await stream.next()];
+      const responses = [await stream.next(), await stream.next(), await stream.next()];
       assert.deepEqual(
-        answers.map(({ ID, TTL }) => [ID, TTL]),
+        responses.map(({ ID, TTL }) => [ID, TTL]),
         [
           [1n, 1],
           [404n, 0],
           [3n, 3],
         ],
       );
-      assert.deepEqual(answers[0]?.header, header(42));
+      assert.deepEqual(responses[0]?.header, header(42));
       stream.duplex.end();
       assert.equal((await stream.ended).code, 0);
     },
@@ -330,7 +330,7 @@ for (const bodyBytes of [0, 1, 128 * 1024, 128 * 1024 + 1, 400_000]) {
           Promise.resolve({
             totalBytes: file.length,
             version: "3.7.0",
-            leftOut: "",
+            omitted: "",
             chunks: (async function* () {
               try {
                 for (let at = 0; at < file.length; at += 7001) {
@@ -378,7 +378,7 @@ test("an unread snapshot stream blocks, and is released when the client disconne
         Promise.resolve({
           totalBytes: 64 * 1024 * 1024 + 32,
           version: "3.7.0",
-          leftOut: "",
+          omitted: "",
           chunks: (async function* () {
             try {
               for (; sent < 1024; sent++) yield await Promise.resolve(Buffer.alloc(64 * 1024));
@@ -433,11 +433,11 @@ test("a downgrade is validated and rejected, and canceling one always succeeds",
   }));
 
 test("a call runs with the credentials in its metadata, after the member has verified them", async () => {
-  const asked: (Credentials | string)[] = [];
+  const requested: (Credentials | string)[] = [];
   const as = (credentials: Credentials): ScriptedMember => {
-    asked.push(credentials);
+    requested.push(credentials);
     return scriptMember({
-      recognized: async () => void asked.push("recognized"),
+      verifyCredentials: async () => void requested.push("recognized"),
       memberList: async () => [],
     });
   };
@@ -453,7 +453,7 @@ test("a call runs with the credentials in its metadata, after the member has ver
   });
   const names = ["a", "b", "c", undefined];
   const expected = names.flatMap((token) => [{ token, certificateName: undefined }, "recognized"]);
-  assert.deepEqual(asked, expected);
+  assert.deepEqual(requested, expected);
 });
 
 test("the health service reports overall server health", () =>

@@ -13,7 +13,7 @@ import { lockMethods } from "./concurrency/lock.ts";
 import { healthMethods } from "./health.ts";
 import { historyMethods } from "./history.ts";
 import { clientVersionGuard, leaderGuard, learnerGuard } from "./interceptors.ts";
-import { invitationMethods, type Newcomers } from "./invitations.ts";
+import { invitationMethods, type JoinConfig } from "./invitations.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
@@ -30,9 +30,9 @@ export interface ApiOptions {
   readonly slowRequestMs: number;
   /** Returns extra member details for clients that request them in a `Status` call. */
   readonly about: () => AboutMember;
-  readonly newcomers: Newcomers;
+  readonly joinConfig: JoinConfig;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
-  readonly onBroken: (error: InvariantError) => void;
+  readonly onInvariantViolation: (error: InvariantError) => void;
 }
 
 export interface Api {
@@ -47,7 +47,7 @@ export interface Api {
 export const REQUEST_OVERHEAD_BYTES: number = 512 * 1024;
 
 export function createApi(options: ApiOptions): Api {
-  const { member, log, newcomers } = options;
+  const { member, log, joinConfig } = options;
   return {
     methods: [
       ...kvMethods(member),
@@ -60,7 +60,7 @@ export function createApi(options: ApiOptions): Api {
       ...electionMethods(member),
       ...healthMethods(),
       ...historyMethods(member),
-      ...invitationMethods(member, { newcomers, clock: options.clock }),
+      ...invitationMethods(member, { joinConfig, clock: options.clock }),
       ...settingsMethods(member),
     ],
     interceptors: [
@@ -69,7 +69,7 @@ export function createApi(options: ApiOptions): Api {
       clientVersionGuard,
       leaderGuard(member),
     ],
-    errorToStatus: createToStatus({ log, onBroken: options.onBroken }),
+    errorToStatus: createToStatus({ log, onInvariantViolation: options.onInvariantViolation }),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),
   };
 }

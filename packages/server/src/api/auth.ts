@@ -13,21 +13,21 @@ type Change<K extends AuthChangeKind> = UnaryMethod<
 export function authMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = new Headers(member);
   const change = <K extends AuthChangeKind>(method: Change<K>, kind: K): MethodRegistration =>
-    unaryFor(member, method, (own, request) => own.changeAuth(kind, request), complete);
+    unaryFor(member, method, (scoped, request) => scoped.changeAuth(kind, request), complete);
   return [
-    unaryFor(member, Auth.authenticate, (own, request) => own.authenticate(request), complete),
-    unaryFor(member, Auth.authStatus, (own) => own.authStatus(), complete),
+    unaryFor(member, Auth.authenticate, (scoped, request) => scoped.authenticate(request), complete),
+    unaryFor(member, Auth.authStatus, (scoped) => scoped.authStatus(), complete),
     change(Auth.authEnable, "authEnable"),
     change(Auth.authDisable, "authDisable"),
-    unaryFor(member, Auth.userGet, (own, { name }) => own.userGet(name), complete),
-    unaryFor(member, Auth.userList, (own) => own.userList(), complete),
+    unaryFor(member, Auth.userGet, (scoped, { name }) => scoped.userGet(name), complete),
+    unaryFor(member, Auth.userList, (scoped) => scoped.userList(), complete),
     change(Auth.userAdd, "authUserAdd"),
     change(Auth.userDelete, "authUserDelete"),
     change(Auth.userChangePassword, "authUserChangePassword"),
     change(Auth.userGrantRole, "authUserGrantRole"),
     change(Auth.userRevokeRole, "authUserRevokeRole"),
-    unaryFor(member, Auth.roleGet, (own, { role }) => own.roleGet(role), complete),
-    unaryFor(member, Auth.roleList, (own) => own.roleList(), complete),
+    unaryFor(member, Auth.roleGet, (scoped, { role }) => scoped.roleGet(role), complete),
+    unaryFor(member, Auth.roleList, (scoped) => scoped.roleList(), complete),
     change(Auth.roleAdd, "authRoleAdd"),
     change(Auth.roleDelete, "authRoleDelete"),
     change(Auth.roleGrantPermission, "authRoleGrantPermission"),

@@ -16,24 +16,24 @@ import { checkedPeerUrls } from "./validate.ts";
 export function clusterMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   return [
-    unaryFor(member, Cluster.memberAdd, async (own, { peerURLs, isLearner }) => {
-      const added = await own.memberAdd(checkedPeerUrls(peerURLs), isLearner);
+    unaryFor(member, Cluster.memberAdd, async (scoped, { peerURLs, isLearner }) => {
+      const added = await scoped.memberAdd(checkedPeerUrls(peerURLs), isLearner);
       return MemberAddResponse.create({ header: headers.create(0), ...added });
     }),
-    unaryFor(member, Cluster.memberRemove, async (own, { ID }) => {
-      const members = await own.memberRemove(ID);
+    unaryFor(member, Cluster.memberRemove, async (scoped, { ID }) => {
+      const members = await scoped.memberRemove(ID);
       return MemberRemoveResponse.create({ header: headers.create(0), members });
     }),
-    unaryFor(member, Cluster.memberUpdate, async (own, { ID, peerURLs }) => {
-      const members = await own.memberUpdate(ID, peerURLs);
+    unaryFor(member, Cluster.memberUpdate, async (scoped, { ID, peerURLs }) => {
+      const members = await scoped.memberUpdate(ID, peerURLs);
       return MemberUpdateResponse.create({ header: headers.create(0), members });
     }),
-    unaryFor(member, Cluster.memberList, async (own, { linearizable }) => {
-      const members = await own.memberList(linearizable);
+    unaryFor(member, Cluster.memberList, async (scoped, { linearizable }) => {
+      const members = await scoped.memberList(linearizable);
       return MemberListResponse.create({ header: headers.create(0), members });
     }),
-    unaryFor(member, Cluster.memberPromote, async (own, { ID }) => {
-      const members = await own.memberPromote(ID);
+    unaryFor(member, Cluster.memberPromote, async (scoped, { ID }) => {
+      const members = await scoped.memberPromote(ID);
       return MemberPromoteResponse.create({ header: headers.create(0), members });
     }),
   ];

@@ -4,7 +4,7 @@ import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { admitScan } from "./long-calls.ts";
 import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
-import { refuseBefore } from "./release-gate.ts";
+import { requireClusterSupport } from "./release-gate.ts";
 import { untilWritable } from "./until-writable.ts";
 
 /** The `kvorumpb.History` service, a Kvorum extension. */
@@ -12,31 +12,31 @@ export function historyMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
   return [
-    serverStreamFor(member, History.changes, (own, request, stream) =>
-      sendAll(own.history.changes(request), headers, stream),
+    serverStreamFor(member, History.changes, (scoped, request, stream) =>
+      sendAll(scoped.history.changes(request), headers, stream),
     ),
-    serverStreamFor(member, History.rangeAt, (own, request, stream) =>
-      sendAll(own.history.rangeAt(request), headers, stream),
+    serverStreamFor(member, History.rangeAt, (scoped, request, stream) =>
+      sendAll(scoped.history.rangeAt(request), headers, stream),
     ),
     unaryFor(
       member,
       History.revisionAt,
-      (own, request) => own.history.revisionAt(request),
+      (scoped, request) => scoped.history.revisionAt(request),
       complete,
     ),
     unaryFor(
       member,
       History.purge,
-      async (own, request) => {
+      async (scoped, request) => {
         // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
-        await refuseBefore("historyPurge", "history", own);
-        return own.history.purge(request);
+        await requireClusterSupport("historyPurge", "history", scoped);
+        return scoped.history.purge(request);
       },
       complete,
     ),
-    serverStreamFor(member, History.erase, async (own, request, { call, sink }) => {
+    serverStreamFor(member, History.erase, async (scoped, request, { call, sink }) => {
       // There is only one short response per member, so flow control is unnecessary.
-      for await (const response of own.history.erase(request)) {
+      for await (const response of scoped.history.erase(request)) {
         if (call.isCanceled) return;
         sink.write(complete(response));
       }

@@ -6,19 +6,19 @@ import {
   type SettingFile,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import type { IssuePass, MemberPort } from "../member/ports.ts";
+import type { IssueCredentials, MemberPort } from "../member/ports.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { unaryFor } from "./on-behalf.ts";
-import { refuseBefore } from "./release-gate.ts";
+import { requireClusterSupport } from "./release-gate.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
-export interface Newcomers {
+export interface JoinConfig {
   /** True if neither clients nor members need a certificate. */
   readonly isOpen: boolean;
   /** The PEM certificate of the CA that signs joining members' certificates, or empty if there is none. */
-  readonly authority: string;
-  readonly issue: IssuePass;
+  readonly caCert: string;
+  readonly issue: IssueCredentials;
   /** Flags that the operator must set on a joining member. */
   readonly neededFlags: readonly string[];
   /** Flags that should be identical on all members. */
@@ -28,33 +28,33 @@ export interface Newcomers {
 }
 
 export interface InvitationMethodsOptions {
-  readonly newcomers: Newcomers;
+  readonly joinConfig: JoinConfig;
   readonly clock: Clock;
 }
 
 /** The `kvorumpb.Invitations` service, a Kvorum extension. */
 export function invitationMethods(
   member: MemberPort,
-  { newcomers, clock }: InvitationMethodsOptions,
+  { joinConfig, clock }: InvitationMethodsOptions,
 ): MethodRegistration[] {
   const { complete } = new Headers(member);
-  const refuseTooEarly = (): Promise<void> => refuseBefore("invitation", "invitations", member);
+  const requireSupport = (): Promise<void> => requireClusterSupport("invitation", "invitations", member);
   return [
     unaryFor(
       member,
       Invitations.create,
-      async (own, request) => {
-        await refuseTooEarly();
-        const created = await own.invitations.create(request, newcomers.issue);
-        return { ...created, neededFlags: [...newcomers.neededFlags] };
+      async (scoped, request) => {
+        await requireSupport();
+        const created = await scoped.invitations.create(request, joinConfig.issue);
+        return { ...created, neededFlags: [...joinConfig.neededFlags] };
       },
       complete,
     ),
     unary(
       Invitations.greet,
       () => {
-        const { authority } = newcomers;
-        return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
+        const { caCert } = joinConfig;
+        return GreetResponse.create({ authority: caCert, time: Math.floor(clock.wallMs()) });
       },
       complete,
     ),
@@ -62,11 +62,11 @@ export function invitationMethods(
     unary(
       Invitations.join,
       async (request) => {
-        await refuseTooEarly();
+        await requireSupport();
         // This can fail, so do it before changing the membership.
-        const files = await newcomers.files(request);
-        const response = await member.invitations.join(request, newcomers.isOpen);
-        return { ...response, settings: [...newcomers.settings], files };
+        const files = await joinConfig.files(request);
+        const response = await member.invitations.join(request, joinConfig.isOpen);
+        return { ...response, settings: [...joinConfig.settings], files };
       },
       complete,
     ),

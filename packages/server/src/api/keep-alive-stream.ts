@@ -6,7 +6,7 @@ import {
   LeaseKeepAliveResponse,
   type ResponseHeader,
 } from "@kvorum/proto";
-import { type Later, listenTo, Reply, type ReplyListener } from "../lib/reply.ts";
+import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../lib/reply.ts";
 import type { MemberPort } from "../member/ports.ts";
 import type { RequestReceiver, ResponseSink } from "../rpc/service.ts";
 import type { Headers } from "./header.ts";
@@ -14,18 +14,18 @@ import type { Headers } from "./header.ts";
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = 0;
 /** Maximum concurrent renewals per stream. A client may keep thousands of leases alive on one stream. */
-const BEATS_MAX = 64;
+const RENEWALS_MAX = 64;
 
 type Sink = ResponseSink<LeaseKeepAliveResponse>;
 
 /** Processes renewals concurrently and responds in request order. */
 export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
-  readonly concurrency: number = BEATS_MAX;
+  readonly concurrency: number = RENEWALS_MAX;
   readonly #member: MemberPort;
   readonly #headers: Headers;
   readonly #sink: Sink;
   /** Renewals that have not been responded to, oldest first. */
-  readonly #beats: Beat[] = [];
+  readonly #renewals: Renewal[] = [];
 
   constructor(member: MemberPort, headers: Headers, sink: Sink) {
     this.#member = member;
@@ -39,19 +39,19 @@ export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
    */
   onMessage({ ID }: LeaseKeepAliveRequest): Reply<void> {
     const header = this.#headers.create(this.#member.currentRevision);
-    const beat = new Beat(header, ID, this);
-    this.#beats.push(beat);
-    listenTo(this.#renew(ID), beat);
-    return beat;
+    const renewal = new Renewal(header, ID, this);
+    this.#renewals.push(renewal);
+    listenTo(this.#renew(ID), renewal);
+    return renewal;
   }
 
   onEnd(): void {
     this.#sink.end();
   }
 
-  #renew(id: bigint): Later<number> {
-    const recognized = this.#member.recognized();
-    if (recognized !== undefined) return recognized.then(() => this.#member.leaseRenew(id));
+  #renew(id: bigint): AsyncResult<number> {
+    const verified = this.#member.verifyCredentials();
+    if (verified !== undefined) return verified.then(() => this.#member.leaseRenew(id));
     try {
       return this.#member.leaseRenew(id);
     } catch (error) {
@@ -60,13 +60,13 @@ export class KeepAliveStream implements RequestReceiver<LeaseKeepAliveRequest> {
   }
 
   /** Sends responses for completed renewals at the head of the queue. */
-  answer(): void {
-    while (this.#beats[0]?.isReady === true) this.#beats.shift()!.answer(this.#sink);
+  respond(): void {
+    while (this.#renewals[0]?.isReady === true) this.#renewals.shift()!.respond(this.#sink);
   }
 }
 
 /** One keep-alive request. Resolves once its response has been written. */
-class Beat extends Reply<void> implements ReplyListener<number> {
+class Renewal extends Reply<void> implements ReplyListener<number> {
   readonly #header: ResponseHeader;
   readonly #id: bigint;
   readonly #stream: KeepAliveStream;
@@ -86,16 +86,16 @@ class Beat extends Reply<void> implements ReplyListener<number> {
 
   onReply(ttl: number): void {
     this.#ttl = ttl;
-    this.#stream.answer();
+    this.#stream.respond();
   }
 
   onFailure(error: unknown): void {
     if (error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound)) this.#ttl = UNKNOWN_TTL;
     else this.#failure = error;
-    this.#stream.answer();
+    this.#stream.respond();
   }
 
-  answer(sink: Sink): void {
+  respond(sink: Sink): void {
     if (this.#ttl === undefined) {
       this.reject(this.#failure);
       return;

@@ -6,10 +6,10 @@ import {
   RangeResponse,
   RangeStreamResponse,
 } from "@kvorum/proto";
-import { EnclosedMessage, type LongMessage } from "../lib/long-message.ts";
+import { WrappedMessage, type LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import type { LongRange, MemberPort } from "../member/ports.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
@@ -39,7 +39,7 @@ function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
   const message = rangeResponse.encode();
   const head = Buffer.allocUnsafe(1 + VARINT_BYTES_MAX);
   head[0] = RANGE_RESPONSE_TAG;
-  return new EnclosedMessage(head.subarray(0, writeVarint(head, 1, message.length)), message);
+  return new WrappedMessage(head.subarray(0, writeVarint(head, 1, message.length)), message);
 }
 
 /** The KV service. Requests are validated by the member. */
@@ -48,18 +48,18 @@ export function kvMethods(member: MemberPort): MethodRegistration[] {
   const { complete } = headers;
   return [
     unaryFor(member, RANGE, range, complete),
-    serverStreamFor(member, KV.rangeStream, (own, request, stream) =>
-      streamRange(own.rangeStream(request, stream.call), headers, stream),
+    serverStreamFor(member, KV.rangeStream, (scoped, request, stream) =>
+      streamRange(scoped.rangeStream(request, stream.call), headers, stream),
     ),
-    unaryFor(member, KV.put, (own, request) => own.put(request), complete),
+    unaryFor(member, KV.put, (scoped, request) => scoped.put(request), complete),
     unaryFor(
       member,
       KV.deleteRange,
-      (own, request, call) => own.deleteRange(request, call),
+      (scoped, request, call) => scoped.deleteRange(request, call),
       complete,
     ),
-    unaryFor(member, KV.txn, (own, request, call) => own.txn(request, call), complete),
-    unaryFor(member, KV.compact, (own, request) => own.compact(request), complete),
+    unaryFor(member, KV.txn, (scoped, request, call) => scoped.txn(request, call), complete),
+    unaryFor(member, KV.compact, (scoped, request) => scoped.compact(request), complete),
   ];
 }
 
@@ -68,7 +68,7 @@ function range(
   member: MemberPort,
   request: RangeRequest,
   memory: ReadMemory,
-): RangeResponse | Later<RangeResponse> {
+): RangeResponse | AsyncResult<RangeResponse> {
   if (member.isLearner && !request.serializable) {
     throw EtcdError.from(EtcdErrors.notSupportedForLearner);
   }

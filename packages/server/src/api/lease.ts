@@ -18,10 +18,10 @@ export function leaseMethods(member: MemberPort): MethodRegistration[] {
   const headers = new Headers(member);
   const { complete } = headers;
   return [
-    unaryFor(member, Lease.leaseGrant, (own, request) => own.leaseGrant(request), complete),
-    unaryFor(member, Lease.leaseRevoke, (own, request) => own.leaseRevoke(request), complete),
+    unaryFor(member, Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request), complete),
+    unaryFor(member, Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request), complete),
     unaryFor(member, Lease.leaseTimeToLive, timeToLive, complete),
-    unaryFor(member, Lease.leaseLeases, (own) => own.leaseLeases(), complete),
+    unaryFor(member, Lease.leaseLeases, (scoped) => scoped.leaseLeases(), complete),
     bidi(
       Lease.leaseKeepAlive,
       (call, sink) => new KeepAliveStream(member.as(credentialsOf(call)), headers, sink),

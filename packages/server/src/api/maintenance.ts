@@ -34,37 +34,37 @@ export function maintenanceMethods(
   const headers = new Headers(member);
   const { complete } = headers;
   return [
-    unaryFor(member, Maintenance.alarm, (own, request) => own.alarm(request), complete),
+    unaryFor(member, Maintenance.alarm, (scoped, request) => scoped.alarm(request), complete),
     unaryFor(
       member,
       Maintenance.status,
-      (own, _request, call) => {
+      (scoped, _request, call) => {
         if (call.get(ABOUT_REQUEST) === "true") {
           call.setHeader(ABOUT_RESPONSE, Buffer.from(JSON.stringify(about())));
         }
-        return own.status();
+        return scoped.status();
       },
       complete,
     ),
-    unaryFor(member, Maintenance.defragment, (own) => defragment(own, log)),
+    unaryFor(member, Maintenance.defragment, (scoped) => defragment(scoped, log)),
     unaryFor(
       member,
       Maintenance.hash,
-      (own, _request, call) => admitScan(call).then(() => own.hash()),
+      (scoped, _request, call) => admitScan(call).then(() => scoped.hash()),
       complete,
     ),
     unaryFor(
       member,
       Maintenance.hashKV,
-      (own, request, call) => admitScan(call).then(() => own.hashKV(request)),
+      (scoped, request, call) => admitScan(call).then(() => scoped.hashKV(request)),
       complete,
     ),
-    serverStreamFor(member, Maintenance.snapshot, (own, _request, stream) =>
-      sendSnapshot(own, log, stream),
+    serverStreamFor(member, Maintenance.snapshot, (scoped, _request, stream) =>
+      sendSnapshot(scoped, log, stream),
     ),
-    unaryFor(member, Maintenance.moveLeader, async (own, { targetID }) => {
-      if (own.leaderId !== own.id) throw EtcdError.from(EtcdErrors.notLeader);
-      await own.moveLeader(targetID);
+    unaryFor(member, Maintenance.moveLeader, async (scoped, { targetID }) => {
+      if (scoped.leaderId !== scoped.id) throw EtcdError.from(EtcdErrors.notLeader);
+      await scoped.moveLeader(targetID);
       return MoveLeaderResponse.create();
     }),
     unaryFor(member, Maintenance.downgrade, downgrade, complete),

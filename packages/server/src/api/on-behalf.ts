@@ -2,7 +2,7 @@
  * Method wrappers whose handlers receive a member scoped to the caller's credentials. While authentication is
  * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import type { Credentials, MemberPort } from "../member/ports.ts";
 import {
   type Call,
@@ -19,10 +19,10 @@ const BEARER = "Bearer ";
 const GATEWAY = "grpcgateway-accept";
 
 export type ClientHandler<Request, Response> = (
-  own: MemberPort,
+  scoped: MemberPort,
   request: Request,
   call: Call,
-) => Response | Later<Response>;
+) => Response | AsyncResult<Response>;
 
 export interface ResponseStream<Response> {
   readonly call: Call;
@@ -36,12 +36,12 @@ export function unaryFor<Request, Response>(
   handler: ClientHandler<Request, Response>,
   complete?: (response: Response) => Response,
 ): MethodRegistration {
-  const handle = (request: Request, call: Call): Response | Later<Response> => {
+  const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
     if (!member.isAuthEnabled) return handler(member.from(call.client), request, call);
-    const own = member.as(credentialsOf(call), call.client);
-    const recognized = own.recognized();
-    if (recognized === undefined) return handler(own, request, call);
-    return Promise.resolve(recognized).then(() => handler(own, request, call));
+    const scoped = member.as(credentialsOf(call), call.client);
+    const verified = scoped.verifyCredentials();
+    if (verified === undefined) return handler(scoped, request, call);
+    return Promise.resolve(verified).then(() => handler(scoped, request, call));
   };
   return unary(method, handle, complete);
 }
@@ -50,12 +50,12 @@ export function unaryFor<Request, Response>(
 export function serverStreamFor<Request, Response>(
   member: MemberPort,
   method: RpcMethod<Request, Response>,
-  handler: (own: MemberPort, request: Request, stream: ResponseStream<Response>) => Promise<void>,
+  handler: (scoped: MemberPort, request: Request, stream: ResponseStream<Response>) => Promise<void>,
 ): MethodRegistration {
   return serverStream(method, async (request, call, sink) => {
-    const own = member.as(credentialsOf(call), call.client);
-    await own.recognized();
-    return handler(own, request, { call, sink });
+    const scoped = member.as(credentialsOf(call), call.client);
+    await scoped.verifyCredentials();
+    return handler(scoped, request, { call, sink });
   });
 }
 
@@ -63,8 +63,8 @@ export function serverStreamFor<Request, Response>(
 export function credentialsOf(call: Call): Credentials {
   const token = call.get("token") ?? call.get("authorization");
   if (token === undefined) {
-    const isOwn = call.get(GATEWAY) === undefined;
-    return { token, certificateName: isOwn ? call.certificateName : undefined };
+    const isDirect = call.get(GATEWAY) === undefined;
+    return { token, certificateName: isDirect ? call.certificateName : undefined };
   }
   const bare = token.startsWith(BEARER) ? token.slice(BEARER.length) : token;
   return { token: bare, certificateName: undefined };

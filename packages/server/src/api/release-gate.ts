@@ -2,7 +2,7 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { quote } from "../lib/value-error.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import {
-  KNOWN_SINCE,
+  SUPPORTED_SINCE,
   type MemberPort,
   type MemberRelease,
   type NewRequestKind,
@@ -12,24 +12,24 @@ import {
  * Rejects a request if any member, connected or not, runs a release that would ignore its log entry.
  * `feature` names the missing feature in the error.
  */
-export async function refuseBefore(
+export async function requireClusterSupport(
   kind: NewRequestKind,
-  what: string,
+  feature: string,
   member: Pick<MemberPort, "releases">,
 ): Promise<void> {
-  const first = KNOWN_SINCE[kind];
-  const old = (await member.releases()).find(({ release }) => isReleaseBefore(release, first));
+  const minRelease = SUPPORTED_SINCE[kind];
+  const old = (await member.releases()).find(({ release }) => isReleaseBefore(release, minRelease));
   if (old === undefined) return;
-  throw new EtcdError(GrpcCode.FailedPrecondition, reasonOf(old, first, what));
+  throw new EtcdError(GrpcCode.FailedPrecondition, reasonOf(old, minRelease, feature));
 }
 
-function reasonOf(member: MemberRelease, first: string, what: string): string {
+function reasonOf(member: MemberRelease, minRelease: string, feature: string): string {
   const { id, name, release, isConnected } = member;
-  const who = `member ${quote(name)} (${id.toString(16)})`;
-  const old = `Kvorum ${release}, which does not support ${what}`;
-  if (isConnected) return `${who} runs ${old}: upgrade it first`;
+  const label = `member ${quote(name)} (${id.toString(16)})`;
+  const old = `Kvorum ${release}, which does not support ${feature}`;
+  if (isConnected) return `${label} runs ${old}: upgrade it first`;
   return (
-    `${who} is down and was last seen running ${old}: ` +
-    `start it with ${first} or newer, or remove it`
+    `${label} is down and was last seen running ${old}: ` +
+    `start it with ${minRelease} or newer, or remove it`
   );
 }

@@ -12,17 +12,17 @@ export function requestText<T>(type: MessageType<T>, message: T): string {
     .flatMap((field) => {
       const value = values[field.localName];
       const all = field.repeated ? (value as readonly unknown[]) : [value];
-      return all.filter((one) => field.repeated || isGiven(one)).map((one) => show(field, one));
+      return all.filter((item) => field.repeated || isSet(item)).map((item) => formatField(field, item));
     })
     .join(" ");
 }
 
-function isGiven(value: unknown): boolean {
+function isSet(value: unknown): boolean {
   if (value instanceof Uint8Array) return value.length > 0;
   return Boolean(value);
 }
 
-function show(field: FieldInfo, value: unknown): string {
+function formatField(field: FieldInfo, value: unknown): string {
   const { enumType, messageType, name } = field;
   if (messageType !== undefined) return `${name}:{${requestText(messageType, value)}}`;
   if (value instanceof Uint8Array) {

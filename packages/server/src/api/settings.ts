@@ -3,7 +3,7 @@ import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { unaryFor } from "./on-behalf.ts";
-import { refuseBefore } from "./release-gate.ts";
+import { requireClusterSupport } from "./release-gate.ts";
 
 /** The `kvorumpb.Settings` service, a Kvorum extension. */
 export function settingsMethods(member: MemberPort): MethodRegistration[] {
@@ -12,12 +12,12 @@ export function settingsMethods(member: MemberPort): MethodRegistration[] {
     unaryFor(
       member,
       Settings.change,
-      async (own, request) => {
-        await refuseBefore("settingsChange", "cluster settings", own);
-        return own.settings.change(request);
+      async (scoped, request) => {
+        await requireClusterSupport("settingsChange", "cluster settings", scoped);
+        return scoped.settings.change(request);
       },
       complete,
     ),
-    unaryFor(member, Settings.list, (own) => own.settings.list(), complete),
+    unaryFor(member, Settings.list, (scoped) => scoped.settings.list(), complete),
   ];
 }

@@ -21,7 +21,7 @@ const BLOB_TAG = 0x1a;
 /** Request metadata by which a client accepts a backup that omits corrupt records. */
 const PARTIAL_HEADER = "kvorum-partial";
 /** Response metadata that lists the omitted records, in UTF-8. */
-const LEFT_OUT_HEADER = "kvorum-left-out-bin";
+const OMITTED_HEADER = "kvorum-left-out-bin";
 
 type Stream = ResponseStream<SnapshotResponse>;
 
@@ -30,33 +30,33 @@ interface Blob {
   readonly parts: readonly Buffer[];
   readonly bytes: number;
   /** Chunks that can be released once this blob has been sent. */
-  readonly ended: readonly Buffer[];
+  readonly releasable: readonly Buffer[];
 }
 
 /** Splits chunks of any size into fixed-size blobs. `flush` emits the remainder. */
-class BlobCutter {
+class BlobSplitter {
   #parts: Buffer[] = [];
   #bytes = 0;
-  #ended: Buffer[] = [];
+  #releasable: Buffer[] = [];
 
   /** Consumes the first `length` bytes of a chunk and passes each complete blob to `emit`. */
   push(chunk: Buffer, length: number, emit: (blob: Blob) => void): void {
-    for (let at = 0; at < length; ) {
-      const end = Math.min(at + BLOB_BYTES - this.#bytes, length);
-      this.#parts.push(chunk.subarray(at, end));
-      this.#bytes += end - at;
-      at = end;
-      if (at === length) this.#ended.push(chunk);
+    for (let offset = 0; offset < length; ) {
+      const end = Math.min(offset + BLOB_BYTES - this.#bytes, length);
+      this.#parts.push(chunk.subarray(offset, end));
+      this.#bytes += end - offset;
+      offset = end;
+      if (offset === length) this.#releasable.push(chunk);
       if (this.#bytes === BLOB_BYTES) this.flush(emit);
     }
   }
 
   flush(emit: (blob: Blob) => void): void {
     if (this.#bytes === 0) return;
-    const blob = { parts: this.#parts, bytes: this.#bytes, ended: this.#ended };
+    const blob = { parts: this.#parts, bytes: this.#bytes, releasable: this.#releasable };
     this.#parts = [];
     this.#bytes = 0;
-    this.#ended = [];
+    this.#releasable = [];
     emit(blob);
   }
 }
@@ -77,9 +77,9 @@ function blobMessage(
 export async function sendSnapshot(member: MemberPort, log: Log, stream: Stream): Promise<void> {
   await admitBackup(stream.call);
   const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
-  if (backup.leftOut !== "") {
-    log.warn("database snapshot omits corrupt records", { "left-out": backup.leftOut });
-    stream.call.setHeader(LEFT_OUT_HEADER, Buffer.from(backup.leftOut));
+  if (backup.omitted !== "") {
+    log.warn("database snapshot omits corrupt records", { "left-out": backup.omitted });
+    stream.call.setHeader(OMITTED_HEADER, Buffer.from(backup.omitted));
   }
   const fields = { "total-bytes": backup.totalBytes, "storage-version": backup.version };
   log.info("sending database snapshot to client", fields);
@@ -92,7 +92,7 @@ export async function sendSnapshot(member: MemberPort, log: Log, stream: Stream)
 async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<void> {
   const bodyBytes = backup.totalBytes - DIGEST_BYTES;
   const { version } = backup;
-  const body = new BlobCutter();
+  const body = new BlobSplitter();
   const digest: Buffer[] = [];
   let received = 0;
   let sent = 0;
@@ -100,15 +100,15 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
   const emit = (blob: Blob): void => {
     sent += blob.bytes;
     const remainingBytes = bodyBytes - sent;
-    const release = (): void => blob.ended.forEach((chunk) => backup.release(chunk));
+    const release = (): void => blob.releasable.forEach((chunk) => backup.release(chunk));
     sink.writeEncoded(blobMessage(blob, { remainingBytes, version }, release));
   };
   for await (const chunk of backup.chunks) {
-    const cut = Math.max(0, Math.min(chunk.length, bodyBytes - received));
+    const bodyLength = Math.max(0, Math.min(chunk.length, bodyBytes - received));
     received += chunk.length;
     // The digest is copied, because a chunk may be reused as soon as its part of the body is sent.
-    if (cut < chunk.length) digest.push(Buffer.from(chunk.subarray(cut)));
-    body.push(chunk, cut, emit);
+    if (bodyLength < chunk.length) digest.push(Buffer.from(chunk.subarray(bodyLength)));
+    body.push(chunk, bodyLength, emit);
     if (received >= bodyBytes) body.flush(emit);
     if (!sink.isWritable && sent - sentWhenWritable >= AHEAD_BYTES) await untilWritable(call, sink);
     if (sink.isWritable) sentWhenWritable = sent;

@@ -7,7 +7,7 @@ import { RpcError } from "../rpc/status.ts";
 export interface ToStatusOptions {
   readonly log: Log;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
-  readonly onBroken: (error: InvariantError) => void;
+  readonly onInvariantViolation: (error: InvariantError) => void;
 }
 
 /**
@@ -18,7 +18,7 @@ export function createToStatus(options: ToStatusOptions): (error: unknown) => Rp
   return (error) => {
     if (error instanceof EtcdError) return new RpcError(error.code, error.message);
     if (error instanceof RpcError) return error;
-    if (error instanceof InvariantError) options.onBroken(error);
+    if (error instanceof InvariantError) options.onInvariantViolation(error);
     const stack = error instanceof Error ? error.stack : undefined;
     options.log.warn("unexpected error while serving a request", { error, stacktrace: stack });
     return RpcError.from(error);

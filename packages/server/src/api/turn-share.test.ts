@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
-import { TurnShare } from "./turn-share.ts";
+import { TimeBudget } from "./turn-share.ts";
 
 /** A budget whose clock advances by half a millisecond on each read. */
-function slowShare(): { share: TurnShare; turn: () => void } {
+function slowBudget(): { budget: TimeBudget; nextIteration: () => void } {
   let nowMs = 0;
   let deferred: (() => void)[] = [];
   const clock = {
@@ -12,29 +12,29 @@ function slowShare(): { share: TurnShare; turn: () => void } {
     monotonicMs: () => (nowMs += 0.5),
     defer: (callback: () => void) => void deferred.push(callback),
   };
-  const turn = (): void => {
+  const nextIteration = (): void => {
     const due = deferred;
     deferred = [];
     for (const callback of due) callback();
   };
-  return { share: new TurnShare(clock), turn };
+  return { budget: new TimeBudget(clock), nextIteration };
 }
 
 test("requests run until the budget is spent, then all wait for the next event-loop iteration", async () => {
-  const { share, turn } = slowShare();
-  assert.equal(share.spend(), undefined);
-  assert.equal(share.spend(), undefined);
-  const waits = [share.spend(), share.spend()];
+  const { budget, nextIteration } = slowBudget();
+  assert.equal(budget.spend(), undefined);
+  assert.equal(budget.spend(), undefined);
+  const waits = [budget.spend(), budget.spend()];
   assert.ok(waits.every((wait) => wait instanceof Promise));
-  turn();
+  nextIteration();
   await Promise.all(waits);
-  assert.equal(share.spend(), undefined);
+  assert.equal(budget.spend(), undefined);
 });
 
 test("the budget starts at the first request of an iteration, regardless of idle time before it", () => {
-  const { share, turn } = slowShare();
+  const { budget, nextIteration } = slowBudget();
   for (let i = 0; i < 5; i++) {
-    assert.equal(share.spend(), undefined);
-    turn();
+    assert.equal(budget.spend(), undefined);
+    nextIteration();
   }
 });

@@ -1,13 +1,13 @@
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 
-const SHARE_MS = 1;
+const BUDGET_MS = 1;
 
 /**
  * Limits how long one kind of request may run per event-loop iteration, across all streams. Each request is
  * cheap, but a client may send a hundred thousand at once.
  */
-export class TurnShare {
+export class TimeBudget {
   readonly #clock: Clock;
   #isOpen = false;
   #endMs = 0;
@@ -22,7 +22,7 @@ export class TurnShare {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isOpen) {
       this.#isOpen = true;
-      this.#endMs = nowMs + SHARE_MS;
+      this.#endMs = nowMs + BUDGET_MS;
       this.#clock.defer(() => this.#close());
     }
     if (nowMs < this.#endMs) return undefined;

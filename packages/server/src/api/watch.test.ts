@@ -4,7 +4,7 @@ import { Watch, WatchCreateRequest, type WatchRequest, WatchResponse } from "@kv
 import { nodeClock } from "../env/node-env.ts";
 import {
   type ApiClient,
-  type Conversation,
+  type BidiStream,
   type ServeOptions,
   serveApi,
 } from "./testing/api-client.ts";
@@ -16,24 +16,24 @@ import {
   type ScriptedWatchStream,
 } from "./testing/scripted-member.ts";
 
-type WatchConversation = Conversation<WatchRequest, WatchResponse>;
+type WatchClientStream = BidiStream<WatchRequest, WatchResponse>;
 
-interface Setting {
+interface Fixture {
   readonly member: ScriptedMember;
   readonly api: ApiClient;
-  readonly watch: WatchConversation;
+  readonly watch: WatchClientStream;
   /** The member's side of the stream. */
   readonly port: ScriptedWatchStream;
 }
 
 const key = Buffer.from("k");
 
-function create(watch: WatchConversation, more: Partial<WatchCreateRequest> = {}): void {
+function create(watch: WatchClientStream, more: Partial<WatchCreateRequest> = {}): void {
   watch.send({ createRequest: WatchCreateRequest.create({ key, ...more }) });
 }
 
 async function open(
-  body: (setting: Setting) => Promise<void>,
+  body: (fixture: Fixture) => Promise<void>,
   options: ServeOptions & { metadata?: Record<string, string> } = {},
 ): Promise<void> {
   const member = scriptMember();
@@ -96,7 +96,7 @@ for (const reason of [
 ]) {
   test(`a rejected watcher gets a response that is both created and canceled: ${reason}`, () =>
     open(async ({ watch, port }) => {
-      port.refusal = Object.assign(new Error(reason), { name: "WatchCreateError" });
+      port.createError = Object.assign(new Error(reason), { name: "WatchCreateError" });
       create(watch);
       const response = await watch.next();
       assert.equal(response.watchId, -1);
@@ -104,7 +104,7 @@ for (const reason of [
       assert.equal(response.canceled, true);
       assert.equal(response.cancelReason, reason);
       assert.equal(response.header?.revision, 42);
-      port.refusal = undefined;
+      port.createError = undefined;
       create(watch);
       assert.equal((await watch.next()).watchId, 0);
     }));
@@ -177,7 +177,7 @@ test("a client disconnect closes the member's stream", () =>
 
 test("an unexpected error is logged and closes the stream with code Unknown", () =>
   open(async ({ watch, port, api }) => {
-    port.refusal = new TypeError("x is not a function");
+    port.createError = new TypeError("x is not a function");
     create(watch);
     assert.deepEqual(await watch.ended, { code: 2, text: "x is not a function" });
     assert.equal(api.lines[0]?.level, "warn");

@@ -22,13 +22,13 @@ import {
 } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { credentialsOf } from "./on-behalf.ts";
-import { TurnShare } from "./turn-share.ts";
+import { TimeBudget } from "./turn-share.ts";
 
 /** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;
 
 export function watchMethods(member: MemberPort, clock: Clock): MethodRegistration[] {
-  const shared = { member, headers: new Headers(member), share: new TurnShare(clock) };
+  const shared = { member, headers: new Headers(member), budget: new TimeBudget(clock) };
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
 
@@ -36,7 +36,7 @@ export function watchMethods(member: MemberPort, clock: Clock): MethodRegistrati
 interface Shared {
   readonly member: MemberPort;
   readonly headers: Headers;
-  readonly share: TurnShare;
+  readonly budget: TimeBudget;
 }
 
 interface Stream {
@@ -55,16 +55,16 @@ function reasonOf(error: unknown): string {
 class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #member: MemberPort;
   readonly #headers: Headers;
-  readonly #share: TurnShare;
+  readonly #budget: TimeBudget;
   readonly #call: Call;
   readonly #sink: ResponseSink<WatchResponse>;
   readonly #watchers: WatchStreamPort;
   #drained: Deferred<void> | undefined;
 
-  constructor({ member, headers, share }: Shared, { call, sink }: Stream) {
+  constructor({ member, headers, budget }: Shared, { call, sink }: Stream) {
     this.#member = member.as(credentialsOf(call));
     this.#headers = headers;
-    this.#share = share;
+    this.#budget = budget;
     this.#call = call;
     this.#sink = sink;
     this.#watchers = this.#member.openWatchStream({
@@ -82,14 +82,14 @@ class WatchSession implements RequestReceiver<WatchRequest> {
    * client reads them.
    */
   onMessage(request: WatchRequest): void | Promise<void> {
-    const recognized = this.#member.recognized();
-    if (recognized === undefined) return this.#take(request);
-    return recognized.then(() => this.#take(request));
+    const verified = this.#member.verifyCredentials();
+    if (verified === undefined) return this.#process(request);
+    return verified.then(() => this.#process(request));
   }
 
-  #take(request: WatchRequest): void | Promise<void> {
+  #process(request: WatchRequest): void | Promise<void> {
     this.#handle(request);
-    if (this.#sink.isWritable || this.#call.isCanceled) return this.#share.spend();
+    if (this.#sink.isWritable || this.#call.isCanceled) return this.#budget.spend();
     this.#drained ??= createDeferred<void>();
     return this.#drained.promise;
   }
@@ -108,19 +108,19 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #create(request: WatchCreateRequest): void {
     try {
-      this.#watchers.create(request, (watchId) => this.#answer({ watchId, created: true }));
+      this.#watchers.create(request, (watchId) => this.#respond({ watchId, created: true }));
     } catch (error) {
       const cancelReason = reasonOf(error);
-      this.#answer({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+      this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
     }
   }
 
   /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
   #cancel({ watchId }: WatchCancelRequest): void {
-    if (this.#watchers.cancel(watchId)) this.#answer({ watchId, canceled: true });
+    if (this.#watchers.cancel(watchId)) this.#respond({ watchId, canceled: true });
   }
 
-  #answer(response: Partial<WatchResponse>): void {
+  #respond(response: Partial<WatchResponse>): void {
     const header = this.#headers.create(this.#member.currentRevision);
     this.#sink.write(WatchResponse.create({ header, ...response }));
   }

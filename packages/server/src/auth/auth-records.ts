@@ -16,7 +16,7 @@ export interface AuthState {
 }
 
 /** The state of a store in which authentication was never used. */
-export const UNTOUCHED_AUTH: AuthState = { enabled: false, revision: 1 };
+export const INITIAL_AUTH: AuthState = { enabled: false, revision: 1 };
 
 const ENABLED_KEY = Buffer.from("authEnabled");
 const REVISION_KEY = Buffer.from("authRevision");
@@ -35,6 +35,6 @@ export function decodeAuth(get: (key: Uint8Array) => Uint8Array | undefined): Au
   const revision = get(REVISION_KEY);
   return {
     enabled: get(ENABLED_KEY)?.[0] === 1,
-    revision: revision === undefined ? UNTOUCHED_AUTH.revision : getUint64(revision, 0),
+    revision: revision === undefined ? INITIAL_AUTH.revision : getUint64(revision, 0),
   };
 }

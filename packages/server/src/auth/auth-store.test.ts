@@ -13,7 +13,7 @@ test("a name that is too long for a backup is rejected", async () => {
   const [longest, tooLong] = ["é".repeat(16_384), `${"é".repeat(16_384)}n`];
   auth.addUser(longest, Buffer.from("hash"), false);
   auth.addRole(longest);
-  const refused = { message: "etcdserver: invalid auth management" };
-  assert.throws(() => auth.addUser(tooLong, Buffer.from("hash"), false), refused);
-  assert.throws(() => auth.addRole(tooLong), refused);
+  const rejected = { message: "etcdserver: invalid auth management" };
+  assert.throws(() => auth.addUser(tooLong, Buffer.from("hash"), false), rejected);
+  assert.throws(() => auth.addRole(tooLong), rejected);
 });

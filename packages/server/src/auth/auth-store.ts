@@ -33,10 +33,10 @@ const ALL_KEYS: Permission = {
   rangeEnd: Buffer.from([0]),
 };
 
-export type KeyRight = "read" | "write";
+export type KeyAccess = "read" | "write";
 
 /** A user's permissions, merged across its roles. */
-interface Rights {
+interface UserPermissions {
   readonly isRoot: boolean;
   readonly read: GrantedKeys;
   readonly write: GrantedKeys;
@@ -47,7 +47,7 @@ export class AuthStore {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
   /** Cache of merged permissions by user. Cleared on every change. */
-  readonly #rights = new Map<string, Rights>();
+  readonly #permissionCache = new Map<string, UserPermissions>();
   #state: AuthState;
 
   private constructor(backend: Backend) {
@@ -85,15 +85,15 @@ export class AuthStore {
 
   /** Sorted in byte order, like all name lists. */
   get userNames(): string[] {
-    return inOrder(this.#users.keys());
+    return sortedNames(this.#users.keys());
   }
 
   get roleNames(): string[] {
-    return inOrder(this.#roles.keys());
+    return sortedNames(this.#roles.keys());
   }
 
   user(name: string): User {
-    return found(this.#users.get(name), EtcdErrors.userNotFound);
+    return orThrow(this.#users.get(name), EtcdErrors.userNotFound);
   }
 
   hasUser(name: string): boolean {
@@ -101,7 +101,7 @@ export class AuthStore {
   }
 
   permissionsOf(role: string): Permission[] {
-    const { keyPermission } = found(this.#roles.get(role), EtcdErrors.roleNotFound);
+    const { keyPermission } = orThrow(this.#roles.get(role), EtcdErrors.roleNotFound);
     return role === ROOT ? [ALL_KEYS] : keyPermission;
   }
 
@@ -116,15 +116,15 @@ export class AuthStore {
   }
 
   /** Throws unless the caller has the given access to every key in the range. */
-  checkKeys(caller: Caller, right: KeyRight, range: KeyInterval): void {
-    if (this.isRoot(caller) || this.#rightsOf(caller)[right].covers(range)) return;
+  checkKeys(caller: Caller, access: KeyAccess, range: KeyInterval): void {
+    if (this.isRoot(caller) || this.#userPermissions(caller)[access].covers(range)) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
   }
 
   /** Like `checkKeys`, for individual keys, which are latin1 strings. */
-  checkEachKey(caller: Caller, right: KeyRight, keys: Iterable<string>): void {
+  checkEachKey(caller: Caller, access: KeyAccess, keys: Iterable<string>): void {
     if (this.isRoot(caller)) return;
-    const granted = this.#rightsOf(caller)[right];
+    const granted = this.#userPermissions(caller)[access];
     for (const key of keys) {
       if (!granted.has(key)) throw EtcdError.from(EtcdErrors.permissionDenied);
     }
@@ -135,7 +135,7 @@ export class AuthStore {
    * disabled. Throws if the caller is unknown.
    */
   isRoot(caller: Caller): boolean {
-    return !this.isEnabled || isMember(caller) || this.#rightsOf(caller).isRoot;
+    return !this.isEnabled || isMember(caller) || this.#userPermissions(caller).isRoot;
   }
 
   /** True if the user has the role; false for an unknown user. */
@@ -146,7 +146,7 @@ export class AuthStore {
   /** Idempotent. Does not bump the revision, because users and roles do not change. */
   enable(): void {
     if (this.isEnabled) return;
-    const root = found(this.#users.get(ROOT), EtcdErrors.rootUserNotExist);
+    const root = orThrow(this.#users.get(ROOT), EtcdErrors.rootUserNotExist);
     if (!root.roles.includes(ROOT)) throw EtcdError.from(EtcdErrors.rootRoleNotExist);
     this.#save({ enabled: true, revision: this.revision });
   }
@@ -183,7 +183,7 @@ export class AuthStore {
     const user = this.user(name);
     if (role !== ROOT) this.permissionsOf(role);
     if (!user.roles.includes(role)) {
-      this.#putUser({ ...user, roles: inOrder([...user.roles, role]) });
+      this.#putUser({ ...user, roles: sortedNames([...user.roles, role]) });
     }
   }
 
@@ -220,14 +220,14 @@ export class AuthStore {
   grantPermission(name: string, permission: Permission | undefined): void {
     if (permission === undefined) throw EtcdError.from(EtcdErrors.permissionNotGiven);
     if (!isValidRange(permission)) throw EtcdError.from(EtcdErrors.invalidAuthManagement);
-    const role = found(this.#roles.get(name), EtcdErrors.roleNotFound);
+    const role = orThrow(this.#roles.get(name), EtcdErrors.roleNotFound);
     const others = role.keyPermission.filter((other) => !isSameRange(other, permission));
     const keyPermission = [...others, permission].sort((a, b) => compareBytes(a.key, b.key));
     this.#putRole({ ...role, keyPermission });
   }
 
   revokePermission(name: string, range: Pick<Permission, "key" | "rangeEnd">): void {
-    const role = found(this.#roles.get(name), EtcdErrors.roleNotFound);
+    const role = orThrow(this.#roles.get(name), EtcdErrors.roleNotFound);
     const keyPermission = role.keyPermission.filter((other) => !isSameRange(other, range));
     if (keyPermission.length === role.keyPermission.length) {
       throw EtcdError.from(EtcdErrors.permissionNotGranted);
@@ -235,18 +235,18 @@ export class AuthStore {
     this.#putRole({ ...role, keyPermission });
   }
 
-  #rightsOf({ user, authRevision }: Caller): Rights {
+  #userPermissions({ user, authRevision }: Caller): UserPermissions {
     if (authRevision === 0) throw EtcdError.from(EtcdErrors.userEmpty);
     if (authRevision < this.revision) throw EtcdError.from(EtcdErrors.authOldRevision);
-    let rights = this.#rights.get(user);
-    if (rights === undefined) {
-      rights = this.#workOut(found(this.#users.get(user), EtcdErrors.permissionDenied));
-      this.#rights.set(user, rights);
+    let merged = this.#permissionCache.get(user);
+    if (merged === undefined) {
+      merged = this.#mergePermissions(orThrow(this.#users.get(user), EtcdErrors.permissionDenied));
+      this.#permissionCache.set(user, merged);
     }
-    return rights;
+    return merged;
   }
 
-  #workOut({ roles }: User): Rights {
+  #mergePermissions({ roles }: User): UserPermissions {
     const permissions = roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []);
     const keys = (type: Permission_Type): GrantedKeys =>
       new GrantedKeys(
@@ -288,7 +288,7 @@ export class AuthStore {
 
   #save(state: AuthState): void {
     this.#state = state;
-    this.#rights.clear();
+    this.#permissionCache.clear();
     for (const { key, value } of encodeAuth(state)) this.#backend.put(buckets.auth, key, value);
   }
 }
@@ -298,8 +298,8 @@ export function hasNoPassword({ options }: User): boolean {
   return options?.noPassword === true;
 }
 
-function found<T>(value: T | undefined, refusal: EtcdStatus): T {
-  if (value === undefined) throw EtcdError.from(refusal);
+function orThrow<T>(value: T | undefined, status: EtcdStatus): T {
+  if (value === undefined) throw EtcdError.from(status);
   return value;
 }
 
@@ -314,7 +314,7 @@ function nameOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-function inOrder(names: Iterable<string>): string[] {
+function sortedNames(names: Iterable<string>): string[] {
   return [...names].sort((a, b) => compareBytes(Buffer.from(a), Buffer.from(b)));
 }
 

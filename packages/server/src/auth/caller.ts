@@ -25,7 +25,7 @@ export const MEMBER: Caller = { user: "root", authRevision: 0 };
  * Returns the current caller. Call it for every check, because permissions can change while a request waits.
  * Throws an `EtcdError` if the client's credentials have become invalid.
  */
-export type Who = () => Caller;
+export type GetCaller = () => Caller;
 
 export function isMember({ user, authRevision }: Caller): boolean {
   return authRevision === 0 && user === MEMBER.user;

@@ -14,17 +14,17 @@ const range: fc.Arbitrary<KeyInterval> = fc
   .map(([start, end]) => toKeyRange(Buffer.from(start), Buffer.from(end)));
 
 /** Keys between those also matter, so `points` includes the immediate successor of each key. */
-const holds = ({ start, end }: KeyInterval, at: string): boolean =>
+const contains = ({ start, end }: KeyInterval, at: string): boolean =>
   start <= at && (end === undefined || at < end);
 const points = KEYS.flatMap((one) => [one, `${one}\0`]);
 
 test("a range is covered if each of its keys is in some granted range", () => {
   fc.assert(
-    fc.property(fc.array(range, { maxLength: 6 }), range, (granted, asked) => {
-      const wanted = points.filter((at) => holds(asked, at));
-      if (wanted.length === 0) wanted.push(asked.start);
-      const expected = wanted.every((at) => granted.some((one) => holds(one, at)));
-      assert.equal(new GrantedKeys(granted).covers(asked), expected);
+    fc.property(fc.array(range, { maxLength: 6 }), range, (granted, requested) => {
+      const wanted = points.filter((at) => contains(requested, at));
+      if (wanted.length === 0) wanted.push(requested.start);
+      const expected = wanted.every((at) => granted.some((one) => contains(one, at)));
+      assert.equal(new GrantedKeys(granted).covers(requested), expected);
     }),
     { numRuns: 5000 },
   );

@@ -35,9 +35,9 @@ test("many guesses for one user do not delay other users", async () => {
   };
   const lines = new Passwords(slow);
   const guesses = Array.from({ length: 129 }, () => lines.matches("", "guess", ""));
-  const refused = assert.rejects(lines.matches("", "guess", ""), { code: 2 });
+  const rejected = assert.rejects(lines.matches("", "guess", ""), { code: 2 });
   await lines.matches("ann", "hers", "");
   assert.ok(order.indexOf("hers") <= 2);
-  await Promise.all([...guesses, refused]);
+  await Promise.all([...guesses, rejected]);
   assert.equal(order.length, guesses.length + 1);
 });

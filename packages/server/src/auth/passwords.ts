@@ -27,7 +27,7 @@ const NEW = Symbol("new passwords");
 export class Passwords {
   readonly #hashing: PasswordHashing;
   /** Pending operations by user, in round-robin order. No queue is empty. */
-  readonly #lines = new Map<string | symbol, Deferred<void>[]>();
+  readonly #queues = new Map<string | symbol, Deferred<void>[]>();
   #isBusy = false;
 
   constructor(hashing: PasswordHashing) {
@@ -39,7 +39,7 @@ export class Passwords {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new EtcdError(GRPC_UNKNOWN, TOO_LONG);
     }
-    return this.#inTurn(NEW, () => this.#hashing.hash(password));
+    return this.#enqueue(NEW, () => this.#hashing.hash(password));
   }
 
   /**
@@ -47,33 +47,33 @@ export class Passwords {
    * a longer password is truncated at or just past the limit instead of being rejected.
    */
   async matches(user: string, password: string, hash: string): Promise<boolean> {
-    const counting = password.slice(0, PASSWORD_BYTES_MAX + 1);
-    return this.#inTurn(user, () => this.#hashing.matches(counting, hash));
+    const truncated = password.slice(0, PASSWORD_BYTES_MAX + 1);
+    return this.#enqueue(user, () => this.#hashing.matches(truncated, hash));
   }
 
-  async #inTurn<T>(user: string | symbol, work: () => Promise<T>): Promise<T> {
-    const line = this.#lines.get(user) ?? [];
-    if (line.length >= WAITING_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
-    const turn = createDeferred<void>();
-    line.push(turn);
-    this.#lines.set(user, line);
-    if (!this.#isBusy) this.#callNext();
-    await turn.promise;
+  async #enqueue<T>(user: string | symbol, work: () => Promise<T>): Promise<T> {
+    const queue = this.#queues.get(user) ?? [];
+    if (queue.length >= WAITING_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
+    const slot = createDeferred<void>();
+    queue.push(slot);
+    this.#queues.set(user, queue);
+    if (!this.#isBusy) this.#runNext();
+    await slot.promise;
     try {
       return await work();
     } finally {
-      this.#callNext();
+      this.#runNext();
     }
   }
 
-  #callNext(): void {
-    const [next] = this.#lines;
+  #runNext(): void {
+    const [next] = this.#queues;
     this.#isBusy = next !== undefined;
     if (next === undefined) return;
-    const [user, line] = next;
-    const turn = line.shift();
-    this.#lines.delete(user);
-    if (line.length > 0) this.#lines.set(user, line);
-    turn?.resolve();
+    const [user, queue] = next;
+    const slot = queue.shift();
+    this.#queues.delete(user);
+    if (queue.length > 0) this.#queues.set(user, queue);
+    slot?.resolve();
   }
 }

@@ -7,7 +7,7 @@ import { MemoryEngines } from "../storage/memory.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { AuthStore, ROOT } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
-import { RequestRights } from "./request-rights.ts";
+import { RequestPermissions } from "./request-rights.ts";
 
 /** A store in which Ann can write keys with the prefix "a". */
 async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
@@ -34,18 +34,18 @@ function nested(depth: number, lease: bigint): TxnRequest {
 
 test("a transaction checks a lease's keys only once, however many puts reference it", async () => {
   const { auth, ann } = await setUp();
-  let looks = 0;
+  let lookups = 0;
   const keysOf = (lease: bigint): string[] => {
-    looks += 1;
+    lookups += 1;
     return lease === 1n ? ["a/1", "a/2"] : ["a/1", "b"];
   };
-  const rights = new RequestRights({ auth, keysOf });
-  rights.txn(ann, nested(5, 1n));
-  assert.equal(looks, 1);
+  const permissions = new RequestPermissions({ auth, keysOf });
+  permissions.txn(ann, nested(5, 1n));
+  assert.equal(lookups, 1);
   const denied = { message: "etcdserver: permission denied" };
-  assert.throws(() => rights.txn(ann, nested(5, 2n)), denied);
+  assert.throws(() => permissions.txn(ann, nested(5, 2n)), denied);
   assert.throws(
-    () => rights.put(ann, PutRequest.create({ key: Buffer.from("a"), lease: 2n })),
+    () => permissions.put(ann, PutRequest.create({ key: Buffer.from("a"), lease: 2n })),
     denied,
   );
 });

@@ -11,25 +11,25 @@ import type {
   TxnRequest,
 } from "@kvorum/proto";
 import { toKeyRange } from "../mvcc/key-range.ts";
-import type { AuthStore, KeyRight } from "./auth-store.ts";
+import type { AuthStore, KeyAccess } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
 
 const ONE_KEY = new Uint8Array(0);
 
 export type KeyRangeRequest = Pick<RangeRequest, "key" | "rangeEnd">;
 
-export interface RequestRightsOptions {
+export interface RequestPermissionsOptions {
   readonly auth: AuthStore;
   /** Returns the keys attached to a lease, as latin1 strings. Empty if the lease does not exist. */
   readonly keysOf: (lease: bigint) => Iterable<string>;
 }
 
 /** Every method throws an `EtcdError` if the caller lacks a permission. */
-export class RequestRights {
+export class RequestPermissions {
   readonly #auth: AuthStore;
   readonly #keysOf: (lease: bigint) => Iterable<string>;
 
-  constructor({ auth, keysOf }: RequestRightsOptions) {
+  constructor({ auth, keysOf }: RequestPermissionsOptions) {
     this.#auth = auth;
     this.#keysOf = keysOf;
   }
@@ -56,18 +56,18 @@ export class RequestRights {
   /** Checks each lease only once, because thousands of puts may reference one lease that has many keys. */
   txn(caller: Caller, request: TxnRequest): void {
     const leases = new Set<bigint>();
-    this.#parts(caller, request, leases);
+    this.#checkTxn(caller, request, leases);
     for (const lease of leases) this.lease(caller, "write", lease);
   }
 
   /** Requires the permission on every key attached to the lease. */
-  lease(caller: Caller, right: KeyRight, lease: bigint): void {
-    this.keys(caller, right, this.#keysOf(lease));
+  lease(caller: Caller, access: KeyAccess, lease: bigint): void {
+    this.keys(caller, access, this.#keysOf(lease));
   }
 
   /** `keys` are latin1 strings. */
-  keys(caller: Caller, right: KeyRight, keys: Iterable<string>): void {
-    this.#auth.checkEachKey(caller, right, keys);
+  keys(caller: Caller, access: KeyAccess, keys: Iterable<string>): void {
+    this.#auth.checkEachKey(caller, access, keys);
   }
 
   #putKey(caller: Caller, { key, prevKv }: PutRequest): void {
@@ -77,14 +77,14 @@ export class RequestRights {
   }
 
   /** Checks everything except the leases of puts, which it collects in `leases`. */
-  #parts(caller: Caller, { compare, success, failure }: TxnRequest, leases: Set<bigint>): void {
+  #checkTxn(caller: Caller, { compare, success, failure }: TxnRequest, leases: Set<bigint>): void {
     this.#auth.checkUser(caller);
     for (const compared of compare) this.range(caller, compared);
-    for (const operation of success) this.#operation(caller, operation, leases);
-    for (const operation of failure) this.#operation(caller, operation, leases);
+    for (const operation of success) this.#checkOp(caller, operation, leases);
+    for (const operation of failure) this.#checkOp(caller, operation, leases);
   }
 
-  #operation(caller: Caller, operation: RequestOp, leases: Set<bigint>): void {
+  #checkOp(caller: Caller, operation: RequestOp, leases: Set<bigint>): void {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
     if (requestRange !== undefined) this.range(caller, requestRange);
     if (requestPut !== undefined) {
@@ -92,6 +92,6 @@ export class RequestRights {
       if (requestPut.lease !== 0n) leases.add(requestPut.lease);
     }
     if (requestDeleteRange !== undefined) this.deleteRange(caller, requestDeleteRange);
-    if (requestTxn !== undefined) this.#parts(caller, requestTxn, leases);
+    if (requestTxn !== undefined) this.#checkTxn(caller, requestTxn, leases);
   }
 }

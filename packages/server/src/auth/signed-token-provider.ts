@@ -3,7 +3,7 @@ import type { Caller } from "./caller.ts";
 import type { TokenProvider } from "./token-provider.ts";
 
 /** Size of the verified-token cache. An evicted token is verified again on its next use. */
-const KNOWN_MAX = 4096;
+const CACHE_SIZE_MAX = 4096;
 
 /** Signs and verifies tokens. */
 export interface TokenSigner {
@@ -23,7 +23,7 @@ export class SignedTokenProvider implements TokenProvider {
   readonly #signer: TokenSigner;
   readonly #clock: Clock;
   /** Cache of verified tokens, oldest first. */
-  readonly #known = new Map<string, VerifiedToken>();
+  readonly #cache = new Map<string, VerifiedToken>();
 
   constructor(signer: TokenSigner, clock: Clock) {
     this.#signer = signer;
@@ -35,21 +35,21 @@ export class SignedTokenProvider implements TokenProvider {
   }
 
   callerOf(token: string): Caller | undefined {
-    const known = this.#known.get(token);
-    return known !== undefined && known.expiryMs > this.#clock.wallMs() ? known.caller : undefined;
+    const cached = this.#cache.get(token);
+    return cached !== undefined && cached.expiryMs > this.#clock.wallMs() ? cached.caller : undefined;
   }
 
-  recognize(token: string): Promise<void> | undefined {
-    return this.#known.has(token) ? undefined : this.#learn(token);
+  verify(token: string): Promise<void> | undefined {
+    return this.#cache.has(token) ? undefined : this.#verifyAndCache(token);
   }
 
-  async #learn(token: string): Promise<void> {
+  async #verifyAndCache(token: string): Promise<void> {
     const verified = await this.#signer.verify(token);
     if (verified === undefined) return;
-    this.#known.set(token, verified);
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= KNOWN_MAX) return;
-      this.#known.delete(oldest);
+    this.#cache.set(token, verified);
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= CACHE_SIZE_MAX) return;
+      this.#cache.delete(oldest);
     }
   }
 }

@@ -48,13 +48,13 @@ export class SimpleTokens {
     return bearer.user;
   }
 
-  forgetUser(user: string): void {
+  invalidateUser(user: string): void {
     for (const [token, bearer] of this.#bearers) {
       if (bearer.user === user) this.#bearers.delete(token);
     }
   }
 
-  forgetAll(): void {
+  invalidateAll(): void {
     this.#bearers.clear();
   }
 

@@ -1,4 +1,4 @@
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import type { Caller } from "./caller.ts";
 
 /** Issues and checks tokens. A client obtains one by authenticating and sends it with each request. */
@@ -11,5 +11,5 @@ export interface TokenProvider {
   /** Returns undefined for an unknown, invalid or expired token. */
   callerOf(token: string): Caller | undefined;
   /** Must be awaited before the first `callerOf` for a token. Returns undefined if no wait is needed. */
-  recognize(token: string): Later<void> | undefined;
+  verify(token: string): AsyncResult<void> | undefined;
 }

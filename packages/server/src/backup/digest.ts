@@ -62,10 +62,10 @@ export class DigestSource implements RandomAccessSource {
   async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
     // Hash across a short gap, because later reads often cover the rest of the file sequentially.
     if (offset > this.#hashed && offset - this.#hashed <= GAP_BYTES_MAX) {
-      await this.#advance(offset);
+      await this.#hashUpTo(offset);
     }
     const bytes = await this.#inner.read(offset, length, into);
-    this.#take(bytes, offset);
+    this.#hashBytes(bytes, offset);
     return bytes;
   }
 
@@ -74,7 +74,7 @@ export class DigestSource implements RandomAccessSource {
     if (!hasDigest(this.size)) {
       throw new SnapshotDigestError("snapshot missing hash but --skip-hash-check=false");
     }
-    await this.#advance(this.#imageBytes);
+    await this.#hashUpTo(this.#imageBytes);
     const expected = await this.#inner.read(this.#imageBytes, DIGEST_BYTES);
     const actual = this.#hash.digest();
     if (!actual.equals(expected)) {
@@ -84,15 +84,15 @@ export class DigestSource implements RandomAccessSource {
     }
   }
 
-  async #advance(end: number): Promise<void> {
+  async #hashUpTo(end: number): Promise<void> {
     while (this.#hashed < end) {
       const at = this.#hashed;
       const length = Math.min(READ_BYTES, end - at);
-      this.#take(await this.#inner.read(at, length), at);
+      this.#hashBytes(await this.#inner.read(at, length), at);
     }
   }
 
-  #take(bytes: Uint8Array, offset: number): void {
+  #hashBytes(bytes: Uint8Array, offset: number): void {
     const end = Math.min(offset + bytes.length, this.#imageBytes);
     if (offset <= this.#hashed && this.#hashed < end) {
       this.#hash.update(bytes.subarray(this.#hashed - offset, end - offset));

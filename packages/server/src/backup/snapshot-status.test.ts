@@ -38,7 +38,7 @@ test("a store without a storage version reports an empty version", async () => {
   });
 });
 
-const wrongEntries: { what: string; entry: BucketEntry; message: RegExp }[] = [
+const invalidEntries: { what: string; entry: BucketEntry; message: RegExp }[] = [
   {
     what: "a key that is no revision",
     entry: { key: Buffer.from("abc"), value: Buffer.alloc(0) },
@@ -54,7 +54,7 @@ const wrongEntries: { what: string; entry: BucketEntry; message: RegExp }[] = [
   },
 ];
 
-for (const { what, entry, message } of wrongEntries) {
+for (const { what, entry, message } of invalidEntries) {
   test(`reports ${what}`, async () => {
     const image = await imageOf([memoryBucket("key", [entry])]);
     await assert.rejects(statusOf(image), (error: unknown) => {

@@ -9,7 +9,7 @@ import { crc32c } from "../lib/crc32c.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { BucketEntry } from "./bolt/bucket-source.ts";
 import { ImageReader, type BucketReference } from "./bolt/image-reader.ts";
-import { PageUse } from "./bolt/page-use.ts";
+import { PageUsage } from "./bolt/page-use.ts";
 import { parseRevisionKey } from "./buckets/key-bucket.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
@@ -35,23 +35,23 @@ export async function readSnapshotStatus(
   validate?: (bucket: string, entries: readonly EntrySlice[]) => Promise<void>,
 ): Promise<SnapshotStatus> {
   const image = await ImageReader.open(source);
-  const use = new PageUse(image.meta.highWater);
-  const tally = new StatusTally(source.name);
-  for await (const bucket of image.buckets(use)) {
-    tally.startBucket(bucket);
-    for await (const entries of image.entries(bucket, use)) {
-      tally.addEntries(bucket, entries);
+  const usage = new PageUsage(image.meta.highWater);
+  const accumulator = new StatusAccumulator(source.name);
+  for await (const bucket of image.buckets(usage)) {
+    accumulator.startBucket(bucket);
+    for await (const entries of image.entries(bucket, usage)) {
+      accumulator.addEntries(bucket, entries);
       await validate?.(bucket.name, entries);
     }
   }
-  await use.finish(image.pages);
-  return tally.result(image.bytes);
+  await usage.finish(image.pages);
+  return accumulator.result(image.bytes);
 }
 
 /** Live keys are sharded over this many sets, because a V8 `Set` holds at most 2^24 elements. */
 const KEY_SETS = 256;
 
-class StatusTally {
+class StatusAccumulator {
   readonly #file: string;
   readonly #liveKeys: Set<string>[] = Array.from({ length: KEY_SETS }, () => new Set<string>());
   #hash = 0;
@@ -72,7 +72,7 @@ class StatusTally {
       if (bucket.name === BUCKET_NAME.key) {
         this.#addVersion(entry);
       } else if (bucket.name === BUCKET_NAME.meta) {
-        this.#noteVersion(entry);
+        this.#readStorageVersion(entry);
       }
     }
   }
@@ -115,7 +115,7 @@ class StatusTally {
     return new CorruptionError(this.#file, `key ${Buffer.from(key).toString("hex")}`, reason);
   }
 
-  #noteVersion({ key, value }: BucketEntry): void {
+  #readStorageVersion({ key, value }: BucketEntry): void {
     if (Buffer.from(key).toString() === META_KEY.storageVersion) {
       const text = Buffer.from(value).toString();
       this.#version = /^\d+\.\d+\.\d+/.test(text) ? text : "";

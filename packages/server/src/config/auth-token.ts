@@ -29,12 +29,12 @@ export function authTokenSettings(flags: FlagSet): AuthTokenSettings {
   const [kind = "", ...parts] = text.split(",");
   if (kind === "simple") return { kind, ttlMs: flags.get("auth-token-ttl", "uint") * 1000 };
   if (kind !== "jwt")
-    throw refusal(text, `unknown token type ${quote(kind)}, expected simple or jwt`);
+    throw invalidAuthToken(text, `unknown token type ${quote(kind)}, expected simple or jwt`);
   const options = new Map<string, string>();
   for (const part of parts) {
     const [name = "", ...value] = part.split("=");
-    if (!OPTIONS.has(name)) throw refusal(text, `unknown option ${quote(name)}`);
-    if (options.has(name)) throw refusal(text, `${name} is specified twice`);
+    if (!OPTIONS.has(name)) throw invalidAuthToken(text, `unknown option ${quote(name)}`);
+    if (options.has(name)) throw invalidAuthToken(text, `${name} is specified twice`);
     options.set(name, value.join("="));
   }
   return jwtSettings(text, options);
@@ -44,20 +44,20 @@ function jwtSettings(text: string, options: ReadonlyMap<string, string>): JwtSet
   const signMethod = options.get("sign-method") ?? "";
   const publicKeyFile = options.get("pub-key") ?? "";
   const privateKeyFile = options.get("priv-key") ?? "";
-  if (signMethod === "") throw refusal(text, "sign-method is missing");
+  if (signMethod === "") throw invalidAuthToken(text, "sign-method is missing");
   if (!SIGN_METHODS.test(signMethod)) {
-    throw refusal(text, `unknown sign-method ${quote(signMethod)}`);
+    throw invalidAuthToken(text, `unknown sign-method ${quote(signMethod)}`);
   }
   if (publicKeyFile + privateKeyFile === "") {
-    throw refusal(text, "pub-key or priv-key is required");
+    throw invalidAuthToken(text, "pub-key or priv-key is required");
   }
   const ttl = options.get("ttl");
   const ttlMs = ttl === undefined ? JWT_TTL_MS : parseDurationMs(ttl);
   if (ttlMs === undefined || ttlMs <= 0)
-    throw refusal(text, `ttl ${quote(ttl ?? "")} is not a positive duration`);
+    throw invalidAuthToken(text, `ttl ${quote(ttl ?? "")} is not a positive duration`);
   return { kind: "jwt", signMethod, publicKeyFile, privateKeyFile, ttlMs };
 }
 
-function refusal(text: string, reason: string): ValueError {
+function invalidAuthToken(text: string, reason: string): ValueError {
   return new ValueError(`invalid --auth-token ${quote(text)}: ${reason}`);
 }

@@ -31,11 +31,11 @@ const TLS13_SUITES: readonly string[] = [
 ];
 
 /** Insecure suites that Go still supports but that OpenSSL is built without. */
-const GONE = /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
+const UNSUPPORTED = /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
 
 function opensslName(suite: string): string {
   if (TLS13_SUITES.includes(suite)) return suite;
-  if (GONE.test(suite)) throw new ValueError(`TLS cipher suite ${suite} is not supported`);
+  if (UNSUPPORTED.test(suite)) throw new ValueError(`TLS cipher suite ${suite} is not supported`);
   const name = OPENSSL_NAMES[suite];
   if (name === undefined) throw new ValueError(`unexpected TLS cipher suite ${quote(suite)}`);
   return name;

@@ -106,15 +106,15 @@ export function applyConfigFile(
   yaml: Yaml,
 ): ConfigNotice[] {
   const root = readYaml(path, text, yaml);
-  const application = new Application(flags, definitions, path);
-  if (root.kind === "map") application.topLevel(root.entries);
+  const loader = new FileLoader(flags, definitions, path);
+  if (root.kind === "map") loader.topLevel(root.entries);
   else if (root.kind !== "null") {
     throw new ValueError(`${path}:1: expected settings of the form "name: value"`);
   }
-  return application.notices;
+  return loader.notices;
 }
 
-class Application {
+class FileLoader {
   readonly notices: ConfigNotice[] = [];
   readonly #flags: FlagSet;
   readonly #definitions: Definitions;
@@ -141,11 +141,11 @@ class Application {
     names: Readonly<Record<string, string>>,
   ): void {
     const seen = new Map<string, number>();
-    for (const { key: written, line, value } of entries) {
+    for (const { key: rawKey, line, value } of entries) {
       // Go's JSON library ignores the case of keys.
-      const key = written.toLowerCase();
+      const key = rawKey.toLowerCase();
       const path = within + key;
-      const where = { path: `${this.#path}:${line}`, key: within + written };
+      const where = { path: `${this.#path}:${line}`, key: within + rawKey };
       if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", where);
       seen.set(key, line);
       const nested = NESTED[path];
@@ -164,7 +164,7 @@ class Application {
   ): void {
     if (value.kind === "map") this.#apply(value.entries, `${path}.`, names);
     else if (value.kind !== "null") {
-      throw this.#refusal(path, line, "expected a map of settings");
+      throw this.#invalid(path, line, "expected a map of settings");
     }
   }
 
@@ -187,7 +187,7 @@ class Application {
     this.notices.push({ level: "warn", msg, fields, site: captureCallSite(1) });
   }
 
-  #refusal(key: string, line: number, reason: string): ValueError {
+  #invalid(key: string, line: number, reason: string): ValueError {
     return new ValueError(`${this.#path}:${line}: ${key}: ${reason}`);
   }
 
@@ -199,7 +199,7 @@ class Application {
       else this.#flags.setList(flag.name, read);
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
-      if (flag.kind !== "urls") throw this.#refusal(key, line, error.message);
+      if (flag.kind !== "urls") throw this.#invalid(key, line, error.message);
       const name = URL_ERROR_NAMES[flag.name] ?? flag.name;
       throw new FileUrlError(
         `${this.#path}:${line}: unexpected error setting up ${name}: ${error.message}`,

@@ -35,9 +35,9 @@ export type DiscoverySettings = DnsDiscovery | ServiceDiscovery;
 const FILES = ["discovery-cert", "discovery-key", "discovery-cacert"];
 
 function usesTls(flags: FlagSet): boolean {
-  const asks = flags.get("discovery-insecure-skip-tls-verify", "bool");
-  const namesFiles = FILES.some((name) => flags.get(name, "string") !== "");
-  return asks || namesFiles || !flags.get("discovery-insecure-transport", "bool");
+  const skipsVerify = flags.get("discovery-insecure-skip-tls-verify", "bool");
+  const hasTlsFiles = FILES.some((name) => flags.get(name, "string") !== "");
+  return skipsVerify || hasTlsFiles || !flags.get("discovery-insecure-transport", "bool");
 }
 
 /**

@@ -31,7 +31,7 @@ export class ShadowedVariableError extends Error {
   }
 }
 
-function shown(variable: string, value: string): string {
+function redacted(variable: string, value: string): string {
   return variable.includes("PASSWORD") ? "***" : value;
 }
 
@@ -64,7 +64,7 @@ export function applyEnvironment(
       level: "info",
       site: captureCallSite(),
       msg: "recognized and used environment variable",
-      fields: { "variable-name": variable, "variable-value": shown(variable, value) },
+      fields: { "variable-name": variable, "variable-value": redacted(variable, value) },
     });
   }
   return [...notices, ...unrecognized(environment, known)];
@@ -75,7 +75,7 @@ function unrecognized(environment: Environment, known: ReadonlySet<string>): Con
     .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !SPECIAL.has(name))
     .sort()
     .map((name) => {
-      const variable = `${name}=${shown(name, environment[name] ?? "")}`;
+      const variable = `${name}=${redacted(name, environment[name] ?? "")}`;
       const nearest = nearestName(name, [...known]);
       const fields = { "environment-variable": variable, ...(nearest && { nearest }) };
       return {

@@ -7,7 +7,7 @@ import { unitHint } from "./flags/flag-units.ts";
 import type { YamlValue } from "./yaml-file.ts";
 
 /** The YAML 1.1 boolean literals, which etcd's parser accepts. */
-const TRUTHS: Readonly<Record<string, string>> = {
+const BOOLEANS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(["y", "yes", "true", "on"].map((word) => [word, "true"])),
   ...Object.fromEntries(["n", "no", "false", "off"].map((word) => [word, "false"])),
 };
@@ -33,7 +33,7 @@ const INTEGERS: ReadonlySet<FlagKind> = new Set(["int", "uint", "uint32", "durat
 export function readFileValue(flag: FlagDefinition, value: YamlValue): string | readonly string[] {
   if (LISTS.has(flag.name)) return listOf(value);
   if (value.kind !== "text") throw expected("a single value", value);
-  if (flag.kind === "bool") return truthOf(value);
+  if (flag.kind === "bool") return booleanOf(value);
   if (INTEGERS.has(flag.kind)) return integerOf(flag, value);
   return value.text;
 }
@@ -67,10 +67,10 @@ function listOf(value: YamlValue): readonly string[] {
   return [...new Set(texts)].sort();
 }
 
-function truthOf(value: YamlText): string {
-  const truth = WORD.test(value.text) ? TRUTHS[value.text.toLowerCase()] : undefined;
-  if (truth !== undefined && !value.isQuoted) return truth;
-  throw expected("true or false", value, truth === undefined ? "" : " in quotes");
+function booleanOf(value: YamlText): string {
+  const parsed = WORD.test(value.text) ? BOOLEANS[value.text.toLowerCase()] : undefined;
+  if (parsed !== undefined && !value.isQuoted) return parsed;
+  throw expected("true or false", value, parsed === undefined ? "" : " in quotes");
 }
 
 /** As in etcd, a bare number for a duration is in nanoseconds. */

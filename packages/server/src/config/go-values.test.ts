@@ -4,8 +4,8 @@ import { formatGoDuration } from "../lib/go-duration.ts";
 import { parseGoInteger } from "./go-values.ts";
 
 test("durations: are formatted as in Go", () => {
-  const shown = [0, 0.5, 100, 1500, 60_000, 3_600_000, -1000].map(formatGoDuration);
-  assert.deepEqual(shown, ["0s", "500µs", "100ms", "1.5s", "1m0s", "1h0m0s", "-1s"]);
+  const formatted = [0, 0.5, 100, 1500, 60_000, 3_600_000, -1000].map(formatGoDuration);
+  assert.deepEqual(formatted, ["0s", "500µs", "100ms", "1.5s", "1m0s", "1h0m0s", "-1s"]);
 });
 
 const range = { min: -128n, max: 127n };

@@ -49,7 +49,7 @@ export function explain(flag: FlagDefinition): string {
 }
 
 function describe(flag: FlagDefinition): string {
-  const value = flag.shownDefault ?? flag.default;
+  const value = flag.displayedDefault ?? flag.default;
   return `  --${flag.name} '${value}'\n    ${explain(flag).replaceAll("\n", "\n    ")}\n`;
 }
 

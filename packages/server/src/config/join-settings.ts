@@ -7,7 +7,7 @@ import { ValueError } from "../lib/value-error.ts";
 import { dataDirOf } from "./data-dir.ts";
 import type { Environment } from "./environment.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
-import { addKeptFlags, type JoinedSettings, type ReadKept, readJoined } from "./joined-settings.ts";
+import { applySavedFlags, type JoinedSettings, type ReadSaved, readJoined } from "./joined-settings.ts";
 
 export interface JoinSettings {
   /** A join token, or client URLs of the cluster. */
@@ -17,7 +17,7 @@ export interface JoinSettings {
 }
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */
-const OTHER_WAYS = ["initial-cluster", "discovery-srv", "discovery-endpoints", "force-new-cluster"];
+const CONFLICTING_FLAGS = ["initial-cluster", "discovery-srv", "discovery-endpoints", "force-new-cluster"];
 
 /** `--join` is honored even with a configuration file, which otherwise replaces all other flags. */
 export function joinText(commandLine: FlagSet, env: Environment): string {
@@ -25,19 +25,19 @@ export function joinText(commandLine: FlagSet, env: Environment): string {
 }
 
 /** Resolves `--join` and merges any saved flags into `flags`. Throws `ValueError`. */
-export function settleJoining(
+export function resolveJoin(
   flags: FlagSet,
   commandLine: string,
-  readKept: ReadKept,
+  readSaved: ReadSaved,
 ): { readonly join: JoinSettings | undefined; readonly joined: JoinedSettings | undefined } {
   const from = commandLine || flags.get("join", "string");
   const token = isJoinToken(from) ? parseJoinToken(from) : undefined;
   if (token !== undefined && !flags.isSet("name")) flags.set("name", token.name);
   const dataDir = dataDirOf(flags);
-  const joined = readJoined(dataDir, readKept);
+  const joined = readJoined(dataDir, readSaved);
   if (joined === undefined) {
     if (from === "") return { join: undefined, joined };
-    refuseOtherWays(flags);
+    checkNoConflictingFlags(flags);
     return { join: { from, given: flags.texts }, joined };
   }
   if (from !== "" && joined.invitation !== (token?.invitation ?? "")) {
@@ -46,11 +46,11 @@ export function settleJoining(
         "or choose another directory with --data-dir",
     );
   }
-  addKeptFlags(flags, joined, dataDir);
+  applySavedFlags(flags, joined, dataDir);
   return { join: undefined, joined };
 }
 
-function refuseOtherWays(flags: FlagSet): void {
-  const other = OTHER_WAYS.find((name) => flags.isSet(name) && !flags.isDefault(name));
+function checkNoConflictingFlags(flags: FlagSet): void {
+  const other = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
   if (other !== undefined) throw new ValueError(`--join and --${other} are mutually exclusive`);
 }

@@ -15,50 +15,50 @@ export interface JoinedSettings {
 }
 
 /** Relative to the data directory. */
-export const JOINED_FOLDER = "joined";
+export const JOINED_DIR = "joined";
 export const JOINED_FILE = "settings.json";
 
 /** Returns the file name for a flag in `JoinedSettings.files`. */
-export function keptFile(flag: string): string {
+export function savedFileName(flag: string): string {
   return `${flag}.pem`;
 }
 
 /** Reads a file in the data directory. Returns undefined if it does not exist. */
-export type ReadKept = (path: string) => Uint8Array | undefined;
+export type ReadSaved = (path: string) => Uint8Array | undefined;
 
 /** Returns undefined if the member did not join with `--join`. Throws `ValueError` if the file is corrupt. */
-export function readJoined(dataDir: string, readKept: ReadKept): JoinedSettings | undefined {
+export function readJoined(dataDir: string, readSaved: ReadSaved): JoinedSettings | undefined {
   const path = pathIn(dataDir);
-  const bytes = readKept(path);
+  const bytes = readSaved(path);
   if (bytes === undefined) return undefined;
   const stored = parseJson(Buffer.from(bytes).toString());
-  if (!isJoined(stored)) throw damaged(path);
+  if (!isJoined(stored)) throw corruptFile(path);
   return stored;
 }
 
 /** Applies the saved flags that are not already set. Throws `ValueError` if the file is corrupt. */
-export function addKeptFlags(flags: FlagSet, joined: JoinedSettings, dataDir: string): void {
-  const folder = `${dataDir}/${JOINED_FOLDER}`;
-  const files = joined.files.map((name) => [name, `${folder}/${keptFile(name)}`] as const);
+export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir: string): void {
+  const directory = `${dataDir}/${JOINED_DIR}`;
+  const files = joined.files.map((name) => [name, `${directory}/${savedFileName(name)}`] as const);
   for (const [name, value] of [...Object.entries(joined.flags), ...files]) {
-    if (!FLAGS.has(name)) throw damaged(pathIn(dataDir), ` (unknown flag ${quote(name)})`);
+    if (!FLAGS.has(name)) throw corruptFile(pathIn(dataDir), ` (unknown flag ${quote(name)})`);
     if (flags.isSet(name)) continue;
     try {
       flags.set(name, value);
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
-      throw damaged(pathIn(dataDir), ` (${name}: ${error.message})`);
+      throw corruptFile(pathIn(dataDir), ` (${name}: ${error.message})`);
     }
   }
 }
 
 function pathIn(dataDir: string): string {
-  return `${dataDir}/${JOINED_FOLDER}/${JOINED_FILE}`;
+  return `${dataDir}/${JOINED_DIR}/${JOINED_FILE}`;
 }
 
-function damaged(path: string, what = ""): ValueError {
+function corruptFile(path: string, detail = ""): ValueError {
   return new ValueError(
-    `${path} is corrupt${what}: remove it and pass the member's flags explicitly`,
+    `${path} is corrupt${detail}: remove it and pass the member's flags explicitly`,
   );
 }
 
@@ -71,15 +71,15 @@ function parseJson(text: string): unknown {
 }
 
 const ID = /^[0-9a-f]{1,16}$/;
-const isText = (value: unknown): value is string => typeof value === "string";
-const isId = (value: unknown): boolean => isText(value) && ID.test(value);
+const isString = (value: unknown): value is string => typeof value === "string";
+const isId = (value: unknown): boolean => isString(value) && ID.test(value);
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null;
 
 function isJoined(value: unknown): value is JoinedSettings {
   if (!isObject(value)) return false;
   const { invitation, memberId, clusterId, flags, files } = value;
-  const hasFlags = isObject(flags) && Object.values(flags).every(isText);
-  const hasFiles = Array.isArray(files) && files.every(isText);
-  return isText(invitation) && isId(memberId) && isId(clusterId) && hasFlags && hasFiles;
+  const hasFlags = isObject(flags) && Object.values(flags).every(isString);
+  const hasFiles = Array.isArray(files) && files.every(isString);
+  return isString(invitation) && isId(memberId) && isId(clusterId) && hasFlags && hasFiles;
 }

@@ -67,10 +67,10 @@ function readRotation(text: string): RotationJson {
 }
 
 function checked(name: keyof RotationJson, value: unknown): unknown {
-  const isSwitch = name === "localtime" || name === "compress";
-  if (isSwitch ? typeof value !== "boolean" : !Number.isSafeInteger(value)) {
+  const isBoolean = name === "localtime" || name === "compress";
+  if (isBoolean ? typeof value !== "boolean" : !Number.isSafeInteger(value)) {
     const field = `struct field logRotationConfig.Logger.${name} of type`;
-    if (isSwitch) throw mismatch(value, `${field} bool`);
+    if (isBoolean) throw mismatch(value, `${field} bool`);
     throw mismatch(value, `${field} int`, typeof value === "number" ? ` ${value}` : "");
   }
   // Lumberjack accepts a negative size and then writes nothing at all.
@@ -78,11 +78,11 @@ function checked(name: keyof RotationJson, value: unknown): unknown {
   return value;
 }
 
-function mismatch(value: unknown, target: string, shown = ""): ValueError {
+function mismatch(value: unknown, target: string, detail = ""): ValueError {
   const kind = Array.isArray(value) ? "array" : typeof value;
   const type = kind === "boolean" ? "bool" : kind;
   return new ValueError(
-    `invalid log rotation config: json: cannot unmarshal ${type}${shown} into Go ${target}`,
+    `invalid log rotation config: json: cannot unmarshal ${type}${detail} into Go ${target}`,
   );
 }
 
@@ -93,8 +93,8 @@ function parseJson(text: string): unknown {
     const { message } = error as Error;
     // Newer Node.js releases append the line and column.
     const reason = message.replace(/ \(line \d+ column \d+\)$/, "");
-    const isCutOff = reason.startsWith("Unexpected end") || reason.endsWith(` ${text.length}`);
-    const shown = isCutOff ? "unexpected end of JSON input" : reason;
-    throw new ValueError(`improperly formatted log rotation config: ${shown}`);
+    const isTruncated = reason.startsWith("Unexpected end") || reason.endsWith(` ${text.length}`);
+    const detail = isTruncated ? "unexpected end of JSON input" : reason;
+    throw new ValueError(`improperly formatted log rotation config: ${detail}`);
   }
 }

@@ -28,7 +28,7 @@ function exit(argv: string[], more: Partial<ConfigInput> = {}) {
 }
 
 /** Returns the `error` field of the log line that reports rejected flags. */
-function refused(argv: string[], more: Partial<ConfigInput> = {}): unknown {
+function rejected(argv: string[], more: Partial<ConfigInput> = {}): unknown {
   const result = exit(argv, more);
   assert.equal(result.code, 1);
   assert.equal(result.stdout + result.stderr, "");
@@ -46,8 +46,8 @@ test("a corrupt saved join file is rejected with a one-line error", () => {
     flags: { name: "m4" },
     files: ["cert-file"],
   };
-  const kept = (text: string): Partial<ConfigInput> => ({ readKept: () => Buffer.from(text) });
-  assert.equal(run([], kept(JSON.stringify(record))).name, "m4");
+  const saved = (text: string): Partial<ConfigInput> => ({ readSaved: () => Buffer.from(text) });
+  assert.equal(run([], saved(JSON.stringify(record))).name, "m4");
   const { flags: _, ...withoutFlags } = record;
   const cases = [
     ["", ""],
@@ -63,7 +63,7 @@ test("a corrupt saved join file is rejected with a one-line error", () => {
   for (const [content, what] of cases) {
     const text = typeof content === "string" ? content : JSON.stringify(content);
     assert.equal(
-      refused(["--data-dir=d"], kept(text)),
+      rejected(["--data-dir=d"], saved(text)),
       `d/joined/settings.json is damaged${what}: remove it, and give the member's flags`,
     );
   }
@@ -165,12 +165,12 @@ test("command line: accepts one or two dashes, and values after = or as the next
 test("command line: accepts booleans bare or after =, never as the next argument", () => {
   assert.equal(run(["--pre-vote=false"]).preVote, false);
   assert.equal(run(["--unsafe-no-fsync"]).unsafeNoFsync, true);
-  assert.equal(refused(["--pre-vote", "false"]), '"false" is not a valid flag');
+  assert.equal(rejected(["--pre-vote", "false"]), '"false" is not a valid flag');
 });
 
 test("command line: rejects arguments that are not flags", () => {
-  assert.equal(refused(["extra"]), '"extra" is not a valid flag');
-  assert.equal(refused(["--", "--name=a"]), '"--name=a" is not a valid flag');
+  assert.equal(rejected(["extra"]), '"extra" is not a valid flag');
+  assert.equal(rejected(["--", "--name=a"]), '"--name=a" is not a valid flag');
 });
 
 test("command line: prints the version with the line that scripts look for", () => {
@@ -275,7 +275,7 @@ const ONE_FILE =
   "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 const MISMATCH = "invalid log rotation config: json: cannot unmarshal";
 const FIELD = "into Go struct field logRotationConfig.Logger";
-const rotationRefusals: [string[], string][] = [
+const rotationErrors: [string[], string][] = [
   [["--enable-log-rotation"], ONE_FILE],
   [rotating("{}", "stderr"), ONE_FILE],
   [rotating("{}", "a", "b"), ONE_FILE],
@@ -349,7 +349,7 @@ const table: [string[], string][] = [
   [["--log-level=foo"], 'unrecognized level: "foo"'],
   [["--log-format=foo"], "unknown log format: foo, supported values json, console"],
   [["--log-outputs=default,stdout"], 'multi logoutput for "default" is not supported yet'],
-  ...rotationRefusals,
+  ...rotationErrors,
   [
     ["--enable-distributed-tracing", "--distributed-tracing-sampling-rate=-1"],
     "distributed tracing configurition is not valid: (tracing sampling rate must be positive)",
@@ -446,13 +446,13 @@ table.push(
   jwt(",color=red", 'there is no option "color"'),
 );
 for (const [argv, text] of table) {
-  test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(refused(argv), text));
+  test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(rejected(argv), text));
 }
 
 for (const argument of ["--log-outputs=systemd/journal"]) {
   test(`unsupported settings: rejects ${argument} by name`, () => {
     const name = argument.split("=")[0] ?? "";
-    const text = String(refused([argument]));
+    const text = String(rejected([argument]));
     assert.ok(text.startsWith(name), text);
     assert.ok(text.endsWith("is not supported by this version of kvorum"), text);
   });
@@ -561,7 +561,7 @@ test("TLS: client flags apply to URLs with TLS, and cause warnings for others", 
   assert.deepEqual([clientTls.certFile, clientTls.trustedCaFile], ["c", "ca"]);
   assert.match(clientTls.ciphers, /^ECDHE-RSA-CHACHA20-POLY1305:AES128-SHA:TLS_AES_128_GCM/);
   assert.deepEqual([clientTls.minVersion, peerTls.maxVersion], ["TLSv1.2", "TLSv1.2"]);
-  assert.deepEqual([clientTls.isSelfMade, peerTls.isSelfMade], [false, true]);
+  assert.deepEqual([clientTls.isSelfSigned, peerTls.isSelfSigned], [false, true]);
   assert.equal(peerTls.checksAddress, false);
   const ignored = /^scheme is http or unix while .* ignoring/;
   assert.ok(warnings([...PAIR, "--client-cert-auth"]).some((msg) => ignored.test(msg)));
@@ -597,7 +597,7 @@ test("environment: setting both a variable and its flag is fatal", () => {
 
 test("environment: an invalid value is reported with its variable", () => {
   const env = { ETCD_SNAPSHOT_COUNT: "x" };
-  assert.equal(refused([], { env }), 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error');
+  assert.equal(rejected([], { env }), 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error');
 });
 
 test("environment: reports used and unknown variables, with secrets redacted", () => {
@@ -668,7 +668,7 @@ test("configuration file: TLS settings are in nested maps", () => {
   );
   assert.deepEqual(clientTls.allowedNames, ["x", "y"]);
   assert.match(clientTls.ciphers, /^AES128-SHA:/);
-  assert.ok(peerTls.isSelfMade);
+  assert.ok(peerTls.isSelfSigned);
 });
 
 test("configuration file: discovery settings are in nested maps", () => {
@@ -733,7 +733,7 @@ const bad: [string, string][] = [
 ];
 for (const [text, error] of bad) {
   test(`configuration file: rejects ${text.replace("\n", " / ")}`, () =>
-    assert.equal(refused(FILE_ARGS, file(text)), `kvorum.yml:${error}`));
+    assert.equal(rejected(FILE_ARGS, file(text)), `kvorum.yml:${error}`));
 }
 
 const inconsistent: [string, string][] = [
@@ -748,12 +748,12 @@ const inconsistent: [string, string][] = [
 ];
 for (const [text, error] of inconsistent) {
   test(`configuration file: rejects ${text}`, () =>
-    assert.equal(refused(FILE_ARGS, file(text)), error));
+    assert.equal(rejected(FILE_ARGS, file(text)), error));
 }
 
 test("configuration file: rejects invalid YAML and a missing file", () => {
-  assert.match(String(refused(FILE_ARGS, file("x: y\na: b: c"))), /^kvorum.yml:2: Nested mappings/);
-  assert.equal(refused(["--config-file=nope"]), "open nope: no such file or directory");
+  assert.match(String(rejected(FILE_ARGS, file("x: y\na: b: c"))), /^kvorum.yml:2: Nested mappings/);
+  assert.equal(rejected(["--config-file=nope"]), "open nope: no such file or directory");
 });
 
 test("configuration file: prints an invalid URL without a log line", () => {

@@ -12,11 +12,11 @@ import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { helpText, USAGE, type VersionFacts, versionText } from "./help.ts";
-import { joinText, settleJoining } from "./join-settings.ts";
-import type { ReadKept } from "./joined-settings.ts";
+import { joinText, resolveJoin } from "./join-settings.ts";
+import type { ReadSaved } from "./joined-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { validateConfig } from "./validate.ts";
-import { tlsAdvice } from "./validate-tls.ts";
+import { tlsWarnings } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
 
 export interface ConfigInput {
@@ -27,7 +27,7 @@ export interface ConfigInput {
   /** Reads the configuration file. May throw file system errors. */
   readonly readFile: (path: string) => Uint8Array;
   /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
-  readonly readKept?: ReadKept;
+  readonly readSaved?: ReadSaved;
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
 }
@@ -104,13 +104,13 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const flags = path === "" ? commandLine : new FlagSet(FLAGS);
     if (path === "") notices.push(...applyEnvironment(flags, FLAGS, input.env));
     else notices.push(...loadFile(flags, path, input));
-    const { env, readKept = () => undefined } = input;
-    const joining = settleJoining(flags, joinText(commandLine, env), readKept);
+    const { env, readSaved = () => undefined } = input;
+    const joining = resolveJoin(flags, joinText(commandLine, env), readSaved);
     const config = buildConfig(flags, path !== "", joining);
     validateConfig(config, flags);
-    return { kind: "run", config, notices: [running(input), ...notices, ...advice(config, flags)] };
+    return { kind: "run", config, notices: [running(input), ...notices, ...configWarnings(config, flags)] };
   } catch (error) {
-    return refusal(error, input, notices);
+    return exitForError(error, input, notices);
   }
 }
 
@@ -136,7 +136,7 @@ function readConfigFile(path: string, input: ConfigInput): Uint8Array {
   }
 }
 
-function refusal(error: unknown, input: ConfigInput, before: readonly ConfigNotice[]): Exit {
+function exitForError(error: unknown, input: ConfigInput, before: readonly ConfigNotice[]): Exit {
   if (error instanceof ValueError) return failed(input, error.message, before);
   if (error instanceof FileUrlError) return exit(1, { stderr: `${error.message}\n` });
   if (error instanceof ShadowedVariableError) {
@@ -152,7 +152,7 @@ function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
   return { level: "warn", msg, fields, site: captureCallSite(1) };
 }
 
-function flagAdvice(flags: FlagSet): ConfigNotice[] {
+function flagWarnings(flags: FlagSet): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   for (const name of [...flags.setNames].sort()) {
     const flag = FLAGS.get(name);
@@ -182,11 +182,11 @@ function raisedTimeouts(config: Config, flags: FlagSet): ConfigNotice[] {
     }));
 }
 
-function advice(config: Config, flags: FlagSet): ConfigNotice[] {
+function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
   const notices = [
-    ...flagAdvice(flags),
+    ...flagWarnings(flags),
     ...raisedTimeouts(config, flags),
-    ...tlsAdvice(config, flags),
+    ...tlsWarnings(config, flags),
   ];
   if (config.name === "default") {
     notices.push(

@@ -16,14 +16,14 @@ const HEAD = `# Settings of a Kvorum member. As they stand, it is a cluster of o
 # \`pnpm test:deploy configuration\` shows it working; \`pnpm generate\` writes it.
 `;
 
-interface Choice {
+interface CommonSetting {
   readonly name: string;
   readonly value: string;
   readonly remark?: string;
 }
 
 /** Settings that nearly every member needs, with values that work with deploy/kvorum.service. */
-const CHOICES: readonly Choice[] = [
+const COMMON_SETTINGS: readonly CommonSetting[] = [
   { name: "name", value: "m1", remark: "Must be unique per member." },
   { name: "data-dir", value: "/var/lib/kvorum/data" },
   {
@@ -56,13 +56,13 @@ const CHOICES: readonly Choice[] = [
 ];
 
 export function sampleFile(): string {
-  const chosen = new Set(CHOICES.map(({ name }) => name));
-  const first = CHOICES.map(({ name, value, remark }) => {
+  const common = new Set(COMMON_SETTINGS.map(({ name }) => name));
+  const first = COMMON_SETTINGS.map(({ name, value, remark }) => {
     const flag = FLAGS.get(name)!;
     return `${comment([explain(flag), remark].join(" ").trim())}${setting(flag, value)}`;
   });
   const sections = FLAG_SECTIONS.map(({ title, flags }) => {
-    const others = flags.filter((flag) => isFileSetting(flag) && !chosen.has(flag.name));
+    const others = flags.filter((flag) => isFileSetting(flag) && !common.has(flag.name));
     const texts = others.map((flag) => `${comment(explain(flag))}#${setting(flag, flag.default)}`);
     return texts.length === 0 ? "" : `\n# --- ${title} ---\n\n${texts.join("\n")}`;
   });

@@ -24,7 +24,7 @@ export interface TlsSettings {
   /** A client must connect from an address in its certificate's SANs, if it has any. */
   readonly checksAddress: boolean;
   /** The member generates a self-signed certificate. */
-  readonly isSelfMade: boolean;
+  readonly isSelfSigned: boolean;
   /** The validity period of the self-signed certificate. */
   readonly selfSignedYears: number;
   /** OpenSSL's cipher list; empty for the default. */
@@ -61,7 +61,7 @@ function commonSettings(flags: FlagSet) {
   return { minVersion, maxVersion, ciphers: toOpensslCiphers(suites), selfSignedYears };
 }
 
-function isSelfMade(flags: FlagSet, prefix: "" | "peer-"): boolean {
+function isSelfSigned(flags: FlagSet, prefix: "" | "peer-"): boolean {
   const files = ["cert-file", "key-file"].map((name) => flags.get(prefix + name, "string"));
   return flags.get(`${prefix}auto-tls`, "bool") && files.join("") === "";
 }
@@ -80,7 +80,7 @@ export function clientTlsSettings(flags: FlagSet): TlsSettings {
     allowedNames: flags.get("client-cert-allowed-cn", "strings"),
     allowedHostnames: flags.get("client-cert-allowed-hostname", "strings"),
     checksAddress: false,
-    isSelfMade: isSelfMade(flags, ""),
+    isSelfSigned: isSelfSigned(flags, ""),
     ...commonSettings(flags),
   };
 }
@@ -99,7 +99,7 @@ export function peerTlsSettings(flags: FlagSet): TlsSettings {
     allowedNames: flags.get("peer-cert-allowed-cn", "strings"),
     allowedHostnames: flags.get("peer-cert-allowed-hostname", "strings"),
     checksAddress: !flags.get("peer-skip-client-san-verification", "bool"),
-    isSelfMade: isSelfMade(flags, "peer-"),
+    isSelfSigned: isSelfSigned(flags, "peer-"),
     ...commonSettings(flags),
   };
 }

@@ -38,7 +38,7 @@ function restrictsClients({ crlFile, allowedNames, allowedHostnames }: TlsSettin
 }
 
 /** With a self-signed certificate etcd silently ignores these settings. */
-function checkSelfMade(tls: TlsSettings): void {
+function checkSelfSigned(tls: TlsSettings): void {
   if (tls.selfSignedYears === 0) {
     throw new ValueError("selfSignedCertValidity is invalid,it should be greater than 0");
   }
@@ -62,7 +62,7 @@ function checkAllowed(tls: TlsSettings): void {
 }
 
 function checkSide(tls: TlsSettings): void {
-  if (tls.isSelfMade) return checkSelfMade(tls);
+  if (tls.isSelfSigned) return checkSelfSigned(tls);
   checkPairs(tls);
   checkAllowed(tls);
   if (tls.allowedNames.length > 0 && tls.allowedHostnames.length > 0) {
@@ -74,10 +74,10 @@ function checkSide(tls: TlsSettings): void {
 }
 
 /** `missingCertError` is the message for a missing certificate. A joining member may get one from the cluster. */
-function checkListened(tls: TlsSettings, join: Config["join"], without: string): void {
-  if (!hasCertificate(tls) && !tls.isSelfMade && join === undefined) throw new ValueError(without);
+function checkListener(tls: TlsSettings, join: Config["join"], missingCertError: string): void {
+  if (!hasCertificate(tls) && !tls.isSelfSigned && join === undefined) throw new ValueError(missingCertError);
   // etcd would accept a certificate from any CA that the host trusts.
-  if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfMade) {
+  if (tls.clientCertAuth && tls.trustedCaFile === "" && !tls.isSelfSigned) {
     throw new ValueError(
       `${flag(tls, "client-cert-auth")} requires ${flag(tls, "trusted-ca-file")}`,
     );
@@ -90,17 +90,17 @@ export function checkTls(config: Config): void {
   const clientUrl = clientSideUrls(config).find(isSecureUrl);
   if (clientUrl !== undefined) {
     const pair = "TLS key/cert (--cert-file, --key-file) must be provided for";
-    const without = listenMetricsUrls.includes(clientUrl)
+    const missingCertError = listenMetricsUrls.includes(clientUrl)
       ? `client ${pair} metrics secure url`
       : `${pair} client url ${clientUrl.text} with HTTPS scheme`;
-    checkListened(clientTls, join, without);
+    checkListener(clientTls, join, missingCertError);
     checkSide(clientTls);
   }
   const peerUrl = listenPeerUrls.find(isSecureUrl);
   if (peerUrl !== undefined) {
     const address = peerUrl.text.replace(/^\w+:\/\//, "");
-    const without = `cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`;
-    checkListened(peerTls, join, without);
+    const missingCertError = `cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`;
+    checkListener(peerTls, join, missingCertError);
   }
   checkSide(peerTls);
 }
@@ -109,7 +109,7 @@ function warn(msg: string, fields: ConfigNotice["fields"] = {}): ConfigNotice {
   return { level: "warn", msg, fields, site: captureCallSite(1) };
 }
 
-function sideAdvice(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[] {
+function sideWarnings(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[] {
   const notices: ConfigNotice[] = [];
   for (const { text } of urls.filter((url) => !isSecureUrl(url))) {
     const fields = { [`${tls.side}-url`]: text };
@@ -133,14 +133,14 @@ function sideAdvice(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotice[
 }
 
 /** Returns warnings for settings that are valid but may not do what was intended. */
-export function tlsAdvice(config: Config, flags: FlagSet): ConfigNotice[] {
-  const isIgnored = ({ side, isSelfMade }: TlsSettings): boolean =>
-    !isSelfMade && flags.get(side === "peer" ? "peer-auto-tls" : "auto-tls", "bool");
+export function tlsWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
+  const isIgnored = ({ side, isSelfSigned }: TlsSettings): boolean =>
+    !isSelfSigned && flags.get(side === "peer" ? "peer-auto-tls" : "auto-tls", "bool");
   return [
     ...[config.clientTls, config.peerTls]
       .filter(isIgnored)
       .map(({ side }) => warn(`ignoring ${side} auto TLS since certs given`)),
-    ...sideAdvice(config.clientTls, [...config.listenClientUrls, ...config.listenClientHttpUrls]),
-    ...sideAdvice(config.peerTls, config.listenPeerUrls),
+    ...sideWarnings(config.clientTls, [...config.listenClientUrls, ...config.listenClientHttpUrls]),
+    ...sideWarnings(config.peerTls, config.listenPeerUrls),
   ];
 }

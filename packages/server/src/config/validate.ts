@@ -6,7 +6,7 @@ import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
-import { isSocketUrl, joinUrls, type MemberUrl, placeOf } from "../lib/member-url.ts";
+import { isSocketUrl, joinUrls, type MemberUrl, addressKey } from "../lib/member-url.ts";
 import { checkTracing } from "./tracing-settings.ts";
 import { checkTls } from "./validate-tls.ts";
 
@@ -60,9 +60,9 @@ function checkLogging(config: Config): void {
   }
 }
 
-function checkApart({ listenClientUrls, listenClientHttpUrls }: Config): void {
-  const places = new Set(listenClientUrls.map(placeOf));
-  const both = listenClientHttpUrls.find((url) => places.has(placeOf(url)));
+function checkDistinctListeners({ listenClientUrls, listenClientHttpUrls }: Config): void {
+  const addresses = new Set(listenClientUrls.map(addressKey));
+  const both = listenClientHttpUrls.find((url) => addresses.has(addressKey(url)));
   if (both === undefined) return;
   throw new ValueError(
     `cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${both.text}`,
@@ -74,7 +74,7 @@ function checkUrls(config: Config): void {
   checkBindUrls(config.listenClientUrls);
   checkBindUrls(config.listenClientHttpUrls);
   checkBindUrls(config.listenMetricsUrls);
-  checkApart(config);
+  checkDistinctListeners(config);
   checkAdvertised(
     config.advertisePeerUrls,
     (reason) =>
@@ -92,12 +92,12 @@ function checkUrls(config: Config): void {
 
 function checkBootstrap(config: Config, flags: FlagSet): void {
   const endpoints = flags.get("discovery-endpoints", "strings");
-  const ways = [
+  const methods = [
     config.initialCluster !== "",
     flags.get("discovery-srv", "string") !== "",
     endpoints.length > 0,
   ];
-  if (ways.filter((way) => way).length > 1) {
+  if (methods.filter((isSet) => isSet).length > 1) {
     throw new ValueError(
       "multiple discovery or bootstrap flags are set. " +
         'Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',

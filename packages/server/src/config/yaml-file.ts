@@ -29,7 +29,7 @@ export interface YamlEntry {
 const NULL_WORDS: ReadonlySet<string> = new Set(["", "~", "null", "Null", "NULL"]);
 const MERGE_KEY = "<<";
 /** Matches the markers, comments and whitespace that may follow a file's only document. */
-const NOTHING = /^(?:(?:---|\.\.\.)?[ \t]*(?:#.*)?(?:\n|$))*$/;
+const EMPTY_TRAILER = /^(?:(?:---|\.\.\.)?[ \t]*(?:#.*)?(?:\n|$))*$/;
 
 /** Replacements for library error messages that would not help an operator. */
 const REASONS: Readonly<Record<string, string>> = {
@@ -48,7 +48,7 @@ class YamlReader {
   readonly #yaml: Yaml;
   readonly #document: Document.Parsed;
   /** Each node is converted only once, because aliases may repeat large subtrees or even form cycles. */
-  readonly #known = new Map<Node, YamlValue>();
+  readonly #converted = new Map<Node, YamlValue>();
 
   constructor(path: string, text: string, yaml: Yaml) {
     this.#path = path;
@@ -60,7 +60,7 @@ class YamlReader {
 
   read(): YamlValue {
     for (const { code, message, pos } of this.#document.errors) {
-      const isEmptyRest = code === "MULTIPLE_DOCS" && NOTHING.test(this.#text.slice(pos[0]));
+      const isEmptyRest = code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
       if (!isEmptyRest) throw this.#error(pos[0], REASONS[code] ?? message);
     }
     return this.#valueOf(this.#document.contents);
@@ -76,8 +76,8 @@ class YamlReader {
 
   #valueOf(node: Node | null): YamlValue {
     if (node === null) return { kind: "null" };
-    const known = this.#known.get(node);
-    if (known !== undefined) return known;
+    const cached = this.#converted.get(node);
+    if (cached !== undefined) return cached;
     if (this.#yaml.isAlias(node)) {
       const target = node.resolve(this.#document);
       if (target !== undefined) return this.#valueOf(target);
@@ -85,13 +85,13 @@ class YamlReader {
     }
     if (this.#yaml.isMap<Node, Node | null>(node)) {
       const entries: YamlEntry[] = [];
-      this.#known.set(node, { kind: "map", entries });
+      this.#converted.set(node, { kind: "map", entries });
       entries.push(...this.#entriesOf(node));
       return { kind: "map", entries };
     }
     if (this.#yaml.isSeq<Node>(node)) {
       const items: YamlValue[] = [];
-      this.#known.set(node, { kind: "list", items });
+      this.#converted.set(node, { kind: "list", items });
       for (const item of node.items) items.push(this.#valueOf(item));
       return { kind: "list", items };
     }

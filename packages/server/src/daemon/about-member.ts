@@ -15,7 +15,7 @@ export function aboutMember(
   return {
     version: KVORUM_VERSION,
     clusterVersion: releases.lowest,
-    certificates: [clients, peers].flatMap((side) => side?.certificatesLeft() ?? []),
+    certificates: [clients, peers].flatMap((side) => side?.certificateExpiries() ?? []),
     lastLogTerm: lastEntry.term,
     lastLogIndex: lastEntry.index,
     ...(lastWriteMs !== undefined && { lastWriteMs }),

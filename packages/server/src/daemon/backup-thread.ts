@@ -12,12 +12,12 @@ import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { assert } from "../lib/assert.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
-import { DamagedRecordError, type VersionName } from "../mvcc/damaged-records.ts";
+import { CorruptRecordError, type VersionId } from "../mvcc/damaged-records.ts";
 import { EngineView } from "../storage/engine-view.ts";
 import type { Engine } from "../storage/engine.ts";
-import { checkedLevelOpener, NOT_SHARED_FURTHER } from "../storage/level/classic-level.ts";
-import type { BackupDamage, BackupHead, BackupOrder, EndOrder } from "./backup-threads.ts";
-import { restingSource } from "./resting-source.ts";
+import { checkedLevelOpener, SECONDARY_HANDLE } from "../storage/level/classic-level.ts";
+import type { BackupCorruption, BackupHeader, BackupRequest, StopRequest } from "./backup-threads.ts";
+import { throttledSource } from "./resting-source.ts";
 
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;
@@ -26,7 +26,7 @@ const CHUNK_BYTES = 256 * 1024;
  * bytes from the next chunk. At least one of any two consecutive chunks is large, so this many always suffice
  * for a complete message. The surplus keeps a busy event loop supplied for a whole iteration.
  */
-const CHUNKS_OUT_MAX = 12;
+const CHUNKS_IN_FLIGHT_MAX = 12;
 /**
  * Gives this thread half the CPU share of other threads. With less, a busy member's backup pins garbage for
  * minutes.
@@ -46,37 +46,37 @@ try {
 const openEngine = checkedLevelOpener({
   clock: nodeClock,
   fs: new NodeFileSystem(),
-  sharing: NOT_SHARED_FURTHER,
+  sharing: SECONDARY_HANDLE,
 });
 
 /** The number of chunks of the current file that the main thread has not returned yet. */
-let out = 0;
+let chunksInFlight = 0;
 let release: SnapshotStream["release"] = () => undefined;
 let work = Promise.resolve();
-const ending = new AbortController();
+const shutdown = new AbortController();
 /** See `Thread.mayHaveOpen`. */
 const mayHaveOpen = workerData as Int32Array;
 
-port.on("message", (message: BackupOrder | EndOrder | Uint8Array) => {
+port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
   if (message instanceof Uint8Array) {
-    out--;
+    chunksInFlight--;
     release(Buffer.from(message.buffer));
   } else if (message === "end") {
-    ending.abort();
+    shutdown.abort();
     void work.catch(() => undefined).then(() => port.close());
   } else {
     // If this rejects, the thread exits and the reader of the file gets the error.
-    work = work.then(() => make(message));
+    work = work.then(() => createFile(message));
   }
 });
 
-async function make({ directory, answers, isPartial }: BackupOrder): Promise<void> {
+async function createFile({ directory, requestCounter, isPartial }: BackupRequest): Promise<void> {
   const engine = await openEngine(directory);
   try {
-    await send(engine, answers, isPartial);
+    await send(engine, requestCounter, isPartial);
   } catch (error) {
-    if (!(error instanceof DamagedRecordError)) throw error;
-    port!.postMessage({ damaged: error.versions } satisfies BackupDamage);
+    if (!(error instanceof CorruptRecordError)) throw error;
+    port!.postMessage({ damaged: error.versions } satisfies BackupCorruption);
   } finally {
     await engine.close();
     Atomics.store(mayHaveOpen, 0, 0);
@@ -84,21 +84,21 @@ async function make({ directory, answers, isPartial }: BackupOrder): Promise<voi
   }
 }
 
-async function send(engine: Engine, answers: Int32Array, isPartial: boolean): Promise<void> {
-  const leftOut: VersionName[] = [];
+async function send(engine: Engine, requestCounter: Int32Array, isPartial: boolean): Promise<void> {
+  const leftOut: VersionId[] = [];
   const buckets = await etcdBuckets(new EngineView(engine), isPartial ? leftOut : undefined);
-  const modest = buckets.map((bucket) => restingSource(bucket, answers, ending.signal));
-  const stream = await openSnapshotStream(modest, CHUNK_BYTES);
-  out = 0;
+  const throttled = buckets.map((bucket) => throttledSource(bucket, requestCounter, shutdown.signal));
+  const stream = await openSnapshotStream(throttled, CHUNK_BYTES);
+  chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
-  port!.postMessage({ totalBytes: stream.totalBytes, leftOut } satisfies BackupHead);
+  port!.postMessage({ totalBytes: stream.totalBytes, leftOut } satisfies BackupHeader);
   for await (const chunk of stream.chunks) {
     // Wait before sending, not after, because the last chunks of a fully read file are never returned.
-    while (out >= CHUNKS_OUT_MAX) {
+    while (chunksInFlight >= CHUNKS_IN_FLIGHT_MAX) {
       await once(port!, "message");
-      ending.signal.throwIfAborted();
+      shutdown.signal.throwIfAborted();
     }
-    out++;
+    chunksInFlight++;
     port!.postMessage(chunk, [chunk.buffer as ArrayBuffer]);
   }
   release = () => undefined;

@@ -34,7 +34,7 @@ const SOURCE: ThreadScript = {
   ),
   flags: ["--conditions=source"],
 };
-const answers = new Int32Array(new SharedArrayBuffer(4));
+const requestCounter = new Int32Array(new SharedArrayBuffer(4));
 /** Each value is larger than a chunk, and the file has more chunks than can be in flight at once. */
 const RECORDS = 12;
 const VALUE_BYTES = 900_000;
@@ -79,8 +79,8 @@ async function readAll(file: SnapshotFile): Promise<Buffer> {
   return Buffer.concat(copies);
 }
 
-async function made({ directory, threads, checkpoint }: Store): Promise<Buffer> {
-  const file = await threads.open(directory, checkpoint, answers);
+async function createBackup({ directory, threads, checkpoint }: Store): Promise<Buffer> {
+  const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   const image = await readAll(file);
   await file.close();
@@ -92,7 +92,7 @@ test("a thread creates the same files as the event loop, one after another", asy
   const store = await filledStore(t);
   for (let main = 2 + RECORDS; main < 5 + RECORDS; main++) {
     fill(store.backend, main);
-    const image = await made(store);
+    const image = await createBackup(store);
     const view = await store.backend.frozenView(() => applied);
     const own = await collect((await openSnapshotStream(await etcdBuckets(view))).chunks);
     await view.close();
@@ -102,9 +102,9 @@ test("a thread creates the same files as the event loop, one after another", asy
 
 test("a thread that has finished its file is reused", async (t) => {
   const store = await filledStore(t);
-  const unfinished = await store.threads.open(store.directory, store.checkpoint, answers);
+  const unfinished = await store.threads.open(store.directory, store.checkpoint, requestCounter);
   // One thread is busy, so there can be only one more.
-  const images = [await made(store), await made(store), await made(store)];
+  const images = [await createBackup(store), await createBackup(store), await createBackup(store)];
   assert.ok(images.every((image) => image.equals(images[0]!)));
   await unfinished?.close();
 });
@@ -117,7 +117,7 @@ test("corrupt records are reported to the reader, which can request a partial fi
   const withoutRecord = { ...historyTarget(backend), append: () => undefined };
   importEtcdRecord(withoutRecord, EntrySlice.of(key, KeyValue.encode(kv)));
   fill(backend, main + 1);
-  const file = await threads.open(directory, checkpoint, answers);
+  const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   await assert.rejects(readAll(file), {
     name: "DamagedRecordError",
@@ -125,9 +125,9 @@ test("corrupt records are reported to the reader, which can request a partial fi
   });
   await file.close();
 
-  const partial = await threads.open(directory, checkpoint, answers, true);
+  const partial = await threads.open(directory, checkpoint, requestCounter, true);
   assert.ok(partial !== undefined);
-  assert.deepEqual(partial.leftOut, [{ key: "lost", main, sub: 0 }]);
+  assert.deepEqual(partial.omitted, [{ key: "lost", main, sub: 0 }]);
   const image = await readAll(partial);
   assert.equal(image.length, partial.totalBytes);
   assert.ok(image.includes(`key ${main + 1}`));
@@ -138,24 +138,24 @@ test("closing a store aborts its backups and allows no new ones", async (t) => {
   const exitCodes: number[] = [];
   process.once("worker", (worker) => worker.once("exit", (code) => exitCodes.push(code)));
   const { directory, backend, threads, checkpoint } = await filledStore(t);
-  const file = await threads.open(directory, checkpoint, answers);
+  const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   await file.chunks.next();
   await backend.close();
   // A terminated thread would exit with 1, and could leave an iterator that cannot be closed.
   assert.deepEqual(exitCodes, [0]);
   await assert.rejects(readAll(file), { message: "the store was closed during its backup" });
-  assert.equal(threads.open(directory, checkpoint, answers), undefined);
+  assert.equal(threads.open(directory, checkpoint, requestCounter), undefined);
 });
 
 test("at most two threads run, and a failed checkpoint stops its thread", async (t) => {
   const { directory, threads, checkpoint } = await filledStore(t);
   const failure = new Error("no checkpoint");
-  const first = threads.open(directory, checkpoint, answers);
-  const second = threads.open(directory, () => Promise.reject(failure), answers);
-  assert.equal(threads.open(directory, checkpoint, answers), undefined);
+  const first = threads.open(directory, checkpoint, requestCounter);
+  const second = threads.open(directory, () => Promise.reject(failure), requestCounter);
+  assert.equal(threads.open(directory, checkpoint, requestCounter), undefined);
   await assert.rejects(Promise.resolve(second), failure);
-  const third = threads.open(directory, checkpoint, answers);
+  const third = threads.open(directory, checkpoint, requestCounter);
   assert.ok(third !== undefined);
   for (const file of [await first, await third]) await file?.close();
 });
@@ -172,7 +172,7 @@ test("a backup falls back to the event loop when no thread can be created", (t) 
   const threads = new BackupThreads(SOURCE);
   threads.opened("store");
   assert.equal(
-    threads.open("store", async () => undefined, answers),
+    threads.open("store", async () => undefined, requestCounter),
     undefined,
   );
 });

@@ -1,11 +1,11 @@
 /** Creates snapshot files off the event loop, in worker threads (see `backup-thread.ts`). */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
-import { atProcessEnd } from "../env/process-end.ts";
+import { onProcessExit } from "../env/process-end.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
 import type { SnapshotFile } from "../member/member-options.ts";
-import { DamagedRecordError, type VersionName } from "../mvcc/damaged-records.ts";
+import { CorruptRecordError, type VersionId } from "../mvcc/damaged-records.ts";
 import type { EngineSharing } from "../storage/level/classic-level.ts";
 
 /** Each thread uses a few tens of megabytes and one CPU. */
@@ -19,35 +19,35 @@ export interface ThreadScript {
   readonly flags: readonly string[];
 }
 
-const BUILT: ThreadScript = { url: new URL("backup-thread.js", import.meta.url), flags: [] };
+const BUNDLED_SCRIPT: ThreadScript = { url: new URL("backup-thread.js", import.meta.url), flags: [] };
 
 /** Asks a thread to create a snapshot file. */
-export interface BackupOrder {
+export interface BackupRequest {
   readonly directory: string;
-  readonly answers: Int32Array;
+  readonly requestCounter: Int32Array;
   /** True to skip corrupt records instead of failing the backup. */
   readonly isPartial: boolean;
 }
 
 /** The thread's first response to a request: the file size and the records that were skipped. */
-export interface BackupHead {
+export interface BackupHeader {
   readonly totalBytes: number;
-  readonly leftOut: readonly VersionName[];
+  readonly leftOut: readonly VersionId[];
 }
 
 /** Sent instead of a chunk when records are corrupt. No more chunks follow. */
-export interface BackupDamage {
-  readonly damaged: readonly VersionName[];
+export interface BackupCorruption {
+  readonly damaged: readonly VersionId[];
 }
 
 /** Tells a thread to close the database, if it is open, and exit. */
-export type EndOrder = "end";
+export type StopRequest = "end";
 
 /** A thread that serves one directory. */
 interface Thread {
   readonly worker: Worker;
   /** Resolves when the thread has exited. */
-  readonly ended: Promise<void>;
+  readonly exited: Promise<void>;
   /** 1 from when a request is sent until the thread has closed the database; otherwise 0. */
   readonly mayHaveOpen: Int32Array;
   /**
@@ -62,7 +62,7 @@ export class BackupThreads implements EngineSharing {
   readonly #threads = new Map<string, Set<Thread>>();
   readonly #script: ThreadScript;
 
-  constructor(script: ThreadScript = BUILT) {
+  constructor(script: ThreadScript = BUNDLED_SCRIPT) {
     this.#script = script;
   }
 
@@ -74,7 +74,7 @@ export class BackupThreads implements EngineSharing {
   async closing(directory: string): Promise<void> {
     const threads = this.#threads.get(directory) ?? [];
     this.#threads.delete(directory);
-    await Promise.all([...threads].map(end));
+    await Promise.all([...threads].map(stopThread));
   }
 
   /**
@@ -85,7 +85,7 @@ export class BackupThreads implements EngineSharing {
   open(
     directory: string,
     checkpoint: () => Promise<unknown>,
-    answers: Int32Array,
+    requestCounter: Int32Array,
     isPartial = false,
   ): Promise<SnapshotFile> | undefined {
     const threads = this.#threads.get(directory);
@@ -95,7 +95,7 @@ export class BackupThreads implements EngineSharing {
     const thread = idle ?? this.#start(threads);
     if (thread === undefined) return undefined;
     thread.isIdle = false;
-    return fileOf(thread, checkpoint, { directory, answers, isPartial });
+    return fileOf(thread, checkpoint, { directory, requestCounter, isPartial });
   }
 
   #start(threads: Set<Thread>): Thread | undefined {
@@ -109,14 +109,14 @@ export class BackupThreads implements EngineSharing {
       if (errorCode(error) === "ERR_WORKER_INIT_FAILED") return undefined;
       throw error;
     }
-    const ended = new Promise<void>((resolve) => worker.once("exit", () => resolve()));
-    const thread = { worker, ended, mayHaveOpen, isIdle: false };
-    const forget = atProcessEnd(() => endNow(thread));
+    const exited = new Promise<void>((resolve) => worker.once("exit", () => resolve()));
+    const thread = { worker, exited, mayHaveOpen, isIdle: false };
+    const unregister = onProcessExit(() => stopThreadSync(thread));
     threads.add(thread);
     // The reader of the file gets the error. Without a reader, it must not crash the process.
     worker.on("error", () => undefined);
     worker.on("exit", () => {
-      forget();
+      unregister();
       threads.delete(thread);
     });
     return thread;
@@ -127,50 +127,50 @@ export class BackupThreads implements EngineSharing {
  * Threads are never stopped with `terminate`. It could interrupt the creation of an iterator, which could
  * then never be closed, and LevelDB aborts the process when a database is closed with an open iterator.
  */
-function end({ worker, ended }: Thread): Promise<void> {
-  worker.postMessage("end" satisfies EndOrder);
-  return ended;
+function stopThread({ worker, exited }: Thread): Promise<void> {
+  worker.postMessage("end" satisfies StopRequest);
+  return exited;
 }
 
 /** Called on process exit. Node is about to terminate the thread, which must close the database first. */
-function endNow(thread: Thread): void {
-  void end(thread);
+function stopThreadSync(thread: Thread): void {
+  void stopThread(thread);
   Atomics.wait(thread.mayHaveOpen, 0, 1, EXIT_WAIT_MS);
 }
 
 async function fileOf(
   thread: Thread,
   checkpoint: () => Promise<unknown>,
-  order: BackupOrder,
+  request: BackupRequest,
 ): Promise<SnapshotFile> {
   const messages = on(thread.worker, "message", { close: ["exit"] });
   try {
     // A new thread loads its code in the meantime.
     await checkpoint();
     Atomics.store(thread.mayHaveOpen, 0, 1);
-    thread.worker.postMessage(order);
-    return new ThreadsFile(thread, messages, (await nextOf(messages)) as BackupHead);
+    thread.worker.postMessage(request);
+    return new ThreadSnapshotFile(thread, messages, (await nextOf(messages)) as BackupHeader);
   } catch (error) {
-    await end(thread);
+    await stopThread(thread);
     throw error;
   }
 }
 
-class ThreadsFile implements SnapshotFile {
+class ThreadSnapshotFile implements SnapshotFile {
   readonly totalBytes: number;
-  readonly leftOut: readonly VersionName[];
+  readonly omitted: readonly VersionId[];
   readonly chunks: AsyncGenerator<Buffer>;
   readonly #thread: Thread;
   readonly #messages: AsyncIterator<unknown>;
-  #leftBytes: number;
+  #remainingBytes: number;
   #isClosed = false;
 
-  constructor(thread: Thread, messages: AsyncIterator<unknown>, head: BackupHead) {
+  constructor(thread: Thread, messages: AsyncIterator<unknown>, head: BackupHeader) {
     this.#thread = thread;
     this.#messages = messages;
     this.totalBytes = head.totalBytes;
-    this.leftOut = head.leftOut;
-    this.#leftBytes = head.totalBytes;
+    this.omitted = head.leftOut;
+    this.#remainingBytes = head.totalBytes;
     this.chunks = this.#read();
   }
 
@@ -183,16 +183,16 @@ class ThreadsFile implements SnapshotFile {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#messages.return?.();
-    if (this.#leftBytes > 0) await end(this.#thread);
+    if (this.#remainingBytes > 0) await stopThread(this.#thread);
     else this.#thread.isIdle = true;
   }
 
   async *#read(): AsyncGenerator<Buffer> {
-    while (this.#leftBytes > 0) {
-      const message = (await nextOf(this.#messages)) as Uint8Array | BackupDamage;
-      if ("damaged" in message) throw new DamagedRecordError(message.damaged);
+    while (this.#remainingBytes > 0) {
+      const message = (await nextOf(this.#messages)) as Uint8Array | BackupCorruption;
+      if ("damaged" in message) throw new CorruptRecordError(message.damaged);
       const { buffer, byteOffset, length } = message;
-      this.#leftBytes -= length;
+      this.#remainingBytes -= length;
       yield Buffer.from(buffer, byteOffset, length);
     }
   }

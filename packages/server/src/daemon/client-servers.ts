@@ -4,7 +4,7 @@ import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { withAccess } from "../http/access.ts";
-import { createClientHttp, type PathOwner } from "../http/client-http.ts";
+import { createClientHttp, type PathHandler } from "../http/client-http.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { ClientPorts } from "./client-ports.ts";
@@ -13,15 +13,15 @@ import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { Overload } from "./overload.ts";
 
 /** A group of ports that serve the same protocols. */
-interface Entrance {
+interface PortGroup {
   readonly traffic: "grpc+http" | "grpc" | "http";
   readonly urls: readonly MemberUrl[];
   readonly ports: ClientPorts;
 }
 
-function entrancesOf({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
-  const open = (traffic: Entrance["traffic"], own: readonly MemberUrl[]): Entrance => {
-    return { traffic, urls: own, ports: new ClientPorts() };
+function portGroupsOf({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
+  const open = (traffic: PortGroup["traffic"], groupUrls: readonly MemberUrl[]): PortGroup => {
+    return { traffic, urls: groupUrls, ports: new ClientPorts() };
   };
   return httpUrls.length === 0
     ? [open("grpc+http", urls)]
@@ -32,45 +32,45 @@ export class ClientServers {
   readonly #config: Config;
   readonly #env: Env;
   readonly #overload: Overload;
-  readonly #entrances: readonly Entrance[];
+  readonly #portGroups: readonly PortGroup[];
   #servers: RpcServer[] = [];
-  #owners: readonly PathOwner[] = [];
+  #pathHandlers: readonly PathHandler[] = [];
 
   constructor({ config, env }: { readonly config: Config; readonly env: Env }, overload: Overload) {
     this.#overload = overload;
     this.#config = config;
     this.#env = env;
-    this.#entrances = entrancesOf(config);
+    this.#portGroups = portGroupsOf(config);
   }
 
   /** Rejects with `ListenError`. Connections are held until `serve` is called. */
   async listen(options: Pick<ListenOptions, "fs" | "secure">): Promise<void> {
-    for (const { traffic, urls, ports } of this.#entrances) {
+    for (const { traffic, urls, ports } of this.#portGroups) {
       const protocols = traffic === "grpc" ? ["h2"] : undefined;
       for (const address of listenAddresses(urls, { ...options, protocols })) {
-        await ports.listen(this.#overload.limited("client", address));
+        await ports.listen(this.#overload.withLimit("client", address));
       }
     }
   }
 
-  serve({ api, http, owners }: ClientService): void {
+  serve({ api, http, pathHandlers }: ClientService): void {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
-    const onHttp1 = withAccess(createClientHttp(http, owners), { hosts, origins });
-    this.#owners = owners;
+    const onHttp1 = withAccess(createClientHttp(http, pathHandlers), { hosts, origins });
+    this.#pathHandlers = pathHandlers;
     this.#env.log.info("ready to serve client requests");
-    for (const entrance of this.#entrances) {
-      const methods = entrance.traffic === "http" ? [] : api.methods;
-      const server = this.#createServer({ ...api, methods }, entrance, onHttp1);
+    for (const group of this.#portGroups) {
+      const methods = group.traffic === "http" ? [] : api.methods;
+      const server = this.#createServer({ ...api, methods }, group, onHttp1);
       this.#servers.push(server);
-      entrance.ports.serve((socket) => server.accept(socket));
-      this.#tell(entrance);
+      group.ports.serve((socket) => server.accept(socket));
+      this.#logServing(group);
     }
   }
 
   /** Stops accepting connections and aborts open-ended HTTP calls. */
   async close(): Promise<void> {
-    for (const owner of this.#owners) owner.stop();
-    await Promise.all(this.#entrances.map(({ ports }) => ports.close()));
+    for (const handler of this.#pathHandlers) handler.stop();
+    await Promise.all(this.#portGroups.map(({ ports }) => ports.close()));
   }
 
   /** Waits up to `graceMs` for in-flight calls, then aborts them. */
@@ -80,7 +80,7 @@ export class ClientServers {
 
   #createServer(
     api: ClientService["api"],
-    { traffic }: Entrance,
+    { traffic }: PortGroup,
     onHttp1: RequestListener,
   ): RpcServer {
     const options: RpcServerOptions = {
@@ -98,7 +98,7 @@ export class ClientServers {
     return new RpcServer(traffic === "grpc" ? options : { ...options, onHttp1 });
   }
 
-  #tell({ traffic, urls }: Entrance): void {
+  #logServing({ traffic, urls }: PortGroup): void {
     for (const url of urls) {
       const how = isSecureUrl(url) ? "securely" : "insecurely; this is strongly discouraged!";
       const address = url.text.replace(/^\w+:\/\//, "");

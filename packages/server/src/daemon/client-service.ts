@@ -1,11 +1,11 @@
 /** Everything that a member serves to clients: the gRPC API, and HTTP for health, version and metrics. */
 import type { AboutMember } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
-import type { Newcomers } from "../api/invitations.ts";
+import type { JoinConfig } from "../api/invitations.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
-import type { ClientHttpOptions, PathOwner } from "../http/client-http.ts";
+import type { ClientHttpOptions, PathHandler } from "../http/client-http.ts";
 import { HealthCounts } from "../http/health-counts.ts";
 import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
@@ -29,7 +29,7 @@ export interface ClientServiceOptions {
   readonly peerMetrics: () => Family[];
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly about: () => AboutMember;
-  readonly newcomers: Newcomers;
+  readonly joiners: JoinConfig;
   readonly overload: Overload;
   /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
@@ -39,30 +39,30 @@ export interface ClientService {
   readonly api: Api;
   readonly http: ClientHttpOptions;
   /** Additional HTTP services, each under its own path. */
-  readonly owners: readonly PathOwner[];
+  readonly pathHandlers: readonly PathHandler[];
 }
 
 export async function createClientService(
   member: Member,
   options: ClientServiceOptions,
 ): Promise<ClientService> {
-  const { config, env, onBroken, peerMetrics, about, newcomers } = options;
+  const { config, env, onBroken, peerMetrics, about, joiners } = options;
   const debugging = await createDebugging(member, options);
   const interceptors = [...options.interceptors, ...debugging.interceptors];
-  const own = createApi({
+  const baseApi = createApi({
     member: MemberApi.forClients(member),
     clock: env.clock,
     log: env.log,
     slowRequestMs: config.warningUnaryRequestMs,
-    onBroken,
+    onInvariantViolation: onBroken,
     about,
-    newcomers,
+    joinConfig: joiners,
   });
-  const api = { ...own, interceptors: [...interceptors, ...own.interceptors] };
+  const api = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
   const rpc = new RpcMetrics(api.methods, config.metrics === "extensive");
   const health = new HealthCounts();
   const http: ClientHttpOptions = {
-    member: MemberApi.forItself(member),
+    member: MemberApi.internal(member),
     clusterVersion: () => member.clusterVersion,
     clusterRelease: () => about().clusterVersion,
     health,
@@ -80,14 +80,14 @@ export async function createClientService(
     documents: debugging.documents,
     log: env.log,
   };
-  const owners: PathOwner[] = [];
-  if (config.enableGateway) owners.push(createGateway(member, api, options));
+  const pathHandlers: PathHandler[] = [];
+  if (config.enableGateway) pathHandlers.push(createGateway(member, api, options));
   if (config.enableV2) {
     // Loaded lazily to keep startup fast when it is not needed.
     const { createV2Service } = await import("./v2-service.ts");
-    owners.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
+    pathHandlers.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
   }
-  return { api, http, owners };
+  return { api, http, pathHandlers };
 }
 
 function createGateway(

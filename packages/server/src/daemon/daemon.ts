@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
-import { type Identity, type MemberWorld, requestTimeoutMs } from "../member/member-options.ts";
+import { type Identity, type MemberDeps, requestTimeoutMs } from "../member/member-options.ts";
 import { Member } from "../member/member.ts";
 import type { PeerHost, Transport } from "../member/ports.ts";
 import { formatId } from "../membership/member.ts";
@@ -25,9 +25,9 @@ import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { localAddress } from "./local-address.ts";
 import { memberDisks } from "./member-disks.ts";
-import { foundingOptions, memberSettings } from "./member-settings.ts";
+import { bootstrapOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./metrics-ports.ts";
-import { openNewcomers } from "./newcomers.ts";
+import { createJoinerSupport } from "./newcomers.ts";
 import { Overload } from "./overload.ts";
 import { openTlsSides, type TlsSides } from "./tls-sides.ts";
 import type { Tracing } from "./tracing/tracing.ts";
@@ -52,7 +52,7 @@ export class Daemon {
   /** Opens the connections to other members. */
   readonly #dialer: Dialer;
   readonly #clients: ClientServers;
-  readonly #monitors: MetricsPorts;
+  readonly #metricsPorts: MetricsPorts;
   #member: Member | undefined;
   #tls: TlsSides | undefined;
   #tracing: Tracing | undefined;
@@ -64,7 +64,7 @@ export class Daemon {
     this.#overload = new Overload(options.env);
     this.#peers = new PeerServer({ clock: options.env.clock });
     this.#clients = new ClientServers(options, this.#overload);
-    this.#monitors = new MetricsPorts(options.env.clock);
+    this.#metricsPorts = new MetricsPorts(options.env.clock);
     const { featureGates, advertisePeerUrls } = options.config;
     this.#dialer = new Dialer(
       () => this.#tls?.peers?.dialOptions() ?? {},
@@ -81,17 +81,17 @@ export class Daemon {
     const { config, env } = this.#options;
     const tls = await openTlsSides(config, env);
     this.#tls = tls;
-    const newcomers = await openNewcomers(config, env);
+    const newcomers = await createJoinerSupport(config, env);
     const { clients, peers } = tls;
     const { fs } = env;
     const overload = this.#overload;
     const http1 = { fs, protocols: ["http/1.1"] };
-    const forPeers = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
-    for (const address of forPeers) await this.#peers.listen(overload.limited("peer", address));
+    const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
+    for (const address of peerAddresses) await this.#peers.listen(overload.withLimit("peer", address));
     await this.#clients.listen({ fs, secure: clients });
-    const forMonitors = listenAddresses(config.listenMetricsUrls, { ...http1, secure: clients });
-    for (const address of forMonitors) {
-      await this.#monitors.listen(overload.limited("metrics", address));
+    const metricsAddresses = listenAddresses(config.listenMetricsUrls, { ...http1, secure: clients });
+    for (const address of metricsAddresses) {
+      await this.#metricsPorts.listen(overload.withLimit("metrics", address));
     }
     if (config.tracing !== undefined) {
       const { Tracing } = await import("./tracing/tracing.ts");
@@ -105,11 +105,11 @@ export class Daemon {
       peerMetrics: () => this.#transport?.metrics() ?? [],
       peerTraffic: () => this.#transport?.traffic() ?? [],
       about: () => aboutMember(member, tls, this.#transport?.refused ?? []),
-      newcomers,
+      joiners: newcomers,
       overload,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
-    this.#monitors.serve(createMonitoringHttp(service.http));
+    this.#metricsPorts.serve(createMonitoringHttp(service.http));
     await member.ready;
     if (this.#stopping !== undefined) return;
     const { log } = env;
@@ -125,8 +125,8 @@ export class Daemon {
     const member = this.#member;
     if (member === undefined) return "starting";
     const { leaderId, isLeader, isLearner } = member;
-    const follows = leaderId === 0n ? "without a leader" : `follower of ${formatId(leaderId)}`;
-    const role = isLeader ? "leader" : isLearner ? "learner" : follows;
+    const followerState = leaderId === 0n ? "without a leader" : `follower of ${formatId(leaderId)}`;
+    const role = isLeader ? "leader" : isLearner ? "learner" : followerState;
     return `${role}, revision ${member.maintenance.status().header?.revision ?? 0}`;
   }
 
@@ -140,9 +140,9 @@ export class Daemon {
     const { log } = this.#options.env;
     log.info("closing etcd server");
     const closed = this.#clients.close();
-    await this.#member?.handOver();
+    await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
-    await Promise.all([this.#monitors.close(), this.#tracing?.close()]);
+    await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await this.#member?.stop();
     await this.#peers.close();
     this.#tls?.clients?.close();
@@ -161,13 +161,13 @@ export class Daemon {
     const engines = classicLevels({ clock, fs, log, sharing: backups });
     const disks = memberDisks(env, dataDir, walDirectory);
     const room = disks.data;
-    const world: MemberWorld = {
+    const world: MemberDeps = {
       env,
-      openStore: () => room.outlast(() => openStoreDir({ env, dataDir, engines, room })),
+      openStore: () => room.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace: room })),
       disks,
       passwordHashing: new Bcrypt(config.bcryptCost),
       tokenSigner: await openTokenSigner(config.authToken, env),
-      founding: foundingOptions(config, env, (url, timeoutMs) =>
+      bootstrap: bootstrapOptions(config, env, (url, timeoutMs) =>
         fetchRemoteCluster(this.#dialer, url, timeoutMs),
       ),
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
@@ -189,9 +189,9 @@ export class Daemon {
     return Member.start(settings, world);
   }
 
-  #connect(own: Identity, host: PeerHost, requestMs: number): Transport {
+  #connect(local: Identity, host: PeerHost, requestMs: number): Transport {
     const { config, env } = this.#options;
-    const identity = { ...own, originId: () => host.originId };
+    const identity = { ...local, originId: () => host.originId };
     const { log } = env;
     const transport = new PeerTransport({
       dialer: this.#dialer,
@@ -200,14 +200,14 @@ export class Daemon {
       ownUrls: config.advertisePeerUrls.map((url) => url.text),
       leaderPriority: config.leaderPriority,
       requestTimeoutMs: requestMs,
-      streamSilenceMs: config.raftWriteTimeoutMs,
+      streamIdleTimeoutMs: config.raftWriteTimeoutMs,
       receiver: host,
       onRemoved: (by) => host.removedFromCluster(by),
-      onForeign: (id, clusterId) => host.foreignPeer(id, clusterId),
+      onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
     this.#transport = transport;
     const streamSilenceMs = config.raftReadTimeoutMs;
-    this.#peers.serve({ identity, host, transport, log, streamSilenceMs });
+    this.#peers.serve({ identity, host, transport, log, streamIdleTimeoutMs: streamSilenceMs });
     return transport;
   }
 }

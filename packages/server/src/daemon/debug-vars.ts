@@ -1,7 +1,7 @@
 /** `/debug/vars`: the state of the process and its Raft node as one JSON document, with etcd's field names. */
 import { openFilesMax } from "../env/open-files.ts";
 import type { ProcessUsage } from "../env/process-usage.ts";
-import type { Document } from "../http/client-http.ts";
+import type { HttpDocument } from "../http/client-http.ts";
 import { hex } from "../raft/messages.ts";
 import type { Status } from "../raft/status.ts";
 
@@ -9,7 +9,7 @@ export function debugVars(
   usage: ProcessUsage,
   raft: Status,
   settings: Readonly<Record<string, string>>,
-): Document {
+): HttpDocument {
   const vars = {
     cmdline: withoutPasswords(usage.commandLine),
     file_descriptor_limit: openFilesMax(),

@@ -10,7 +10,7 @@ import { RecentRequests } from "../http/recent-requests.ts";
 import type { Member } from "../member/member.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import { debugVars } from "./debug-vars.ts";
-import { settingsInForce } from "./settings-in-force.ts";
+import { effectiveSettings } from "./settings-in-force.ts";
 
 export interface Debugging {
   readonly documents: ReadonlyMap<string, DocumentSource>;
@@ -24,8 +24,8 @@ export async function createDebugging(
 ): Promise<Debugging> {
   const isDebug = env.log.enabled("debug");
   const settings = (): Readonly<Record<string, string>> => ({
-    ...settingsInForce(config),
-    ...member.settings.ofCluster,
+    ...effectiveSettings(config),
+    ...member.settings.clusterValues,
   });
   const documents = new Map<string, DocumentSource>([
     ["/debug/vars", () => debugVars(readProcessUsage(), member.core.node.status(), settings())],

@@ -1,5 +1,5 @@
 import type { FileSystem } from "../env/file-system.ts";
-import { isSecureUrl, isSocketUrl, type MemberUrl, placeOf } from "../lib/member-url.ts";
+import { isSecureUrl, isSocketUrl, type MemberUrl, addressKey } from "../lib/member-url.ts";
 import type { ListenAddress } from "../rpc/listener.ts";
 import type { SecurePort } from "../rpc/tls.ts";
 
@@ -16,7 +16,7 @@ export function listenAddresses(
 ): ListenAddress[] {
   const ports = new Map<string, MemberUrl[]>();
   for (const url of urls) {
-    ports.set(placeOf(url), [...(ports.get(placeOf(url)) ?? []), url]);
+    ports.set(addressKey(url), [...(ports.get(addressKey(url)) ?? []), url]);
   }
   return [...ports.values()].map((same) => ({
     url: same.map(({ text }) => text).join(","),
@@ -26,7 +26,7 @@ export function listenAddresses(
     // Removes a stale socket file left by a killed process.
     removeSocket: (path) => fs.unlink(path),
     secure: same.some(isSecureUrl) ? secure : undefined,
-    isPlainToo: !same.every(isSecureUrl),
+    allowsPlaintext: !same.every(isSecureUrl),
     protocols,
   }));
 }

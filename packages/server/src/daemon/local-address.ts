@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import type { MemberUrl } from "../lib/member-url.ts";
 
-const OF_THIS_MACHINE_ALONE = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
+const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
 /**
  * Returns the source address for peer connections: the first advertised IP address that is neither loopback
@@ -10,5 +10,5 @@ const OF_THIS_MACHINE_ALONE = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 export function localAddress(advertised: readonly MemberUrl[]): string | undefined {
   return advertised
     .map(({ hostname }) => hostname)
-    .find((name) => isIP(name) !== 0 && !OF_THIS_MACHINE_ALONE.test(name));
+    .find((name) => isIP(name) !== 0 && !LOOPBACK_OR_UNSPECIFIED.test(name));
 }

@@ -1,4 +1,4 @@
-import { DiskRoom } from "../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../env/disk-room.ts";
 import type { Env } from "../env/env.ts";
 import type { MemberDisks } from "../member/member-options.ts";
 
@@ -8,7 +8,7 @@ import type { MemberDisks } from "../member/member-options.ts";
  */
 export function memberDisks(env: Env, dataDir: string, walDirectory: string): MemberDisks {
   const reservePath = `${dataDir}/member/reserve`;
-  const data = new DiskRoom({ env, directory: dataDir, reservePath });
+  const data = new DiskSpaceMonitor({ env, directory: dataDir, reservePath });
   const isInside = walDirectory.startsWith(`${dataDir}/`);
-  return { data, log: isInside ? data : new DiskRoom({ env, directory: walDirectory }) };
+  return { data, log: isInside ? data : new DiskSpaceMonitor({ env, directory: walDirectory }) };
 }

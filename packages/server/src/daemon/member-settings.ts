@@ -5,7 +5,7 @@ import type { Env } from "../env/env.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
 import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
-import type { FoundingOptions } from "../member/founding/founding.ts";
+import type { BootstrapOptions } from "../member/founding/founding.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./overload.ts";
 import { UrlResolver } from "./url-resolver.ts";
@@ -53,11 +53,11 @@ function autoCompaction(config: Config): AutoCompaction {
 }
 
 /** Throws ValueError with etcd's message if `--initial-cluster` is malformed. */
-export function foundingOptions(
+export function bootstrapOptions(
   config: Config,
   env: Env,
-  fetchMembership: FoundingOptions["fetchMembership"],
-): FoundingOptions {
+  fetchMembership: BootstrapOptions["fetchMembership"],
+): BootstrapOptions {
   const { discovery, joined } = config;
   const resolver = new UrlResolver(env.clock);
   return {
@@ -72,8 +72,8 @@ export function foundingOptions(
     discover:
       discovery &&
       (async () => {
-        const { discoverFounders } = await import("../discovery/discover-founders.ts");
-        return discoverFounders(discovery, config, env);
+        const { discoverInitialMembers } = await import("../discovery/discover-founders.ts");
+        return discoverInitialMembers(discovery, config, env);
       }),
     resolveUrl: (url) => resolver.resolve(url),
     fetchMembership,

@@ -2,28 +2,28 @@
 import { createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import { dirname, resolve } from "node:path";
 import { EtcdError, GrpcCode, type JoinRequest, Setting, SettingFile } from "@kvorum/proto";
-import type { Newcomers } from "../api/invitations.ts";
+import type { JoinConfig } from "../api/invitations.ts";
 import { clientSideUrls, type Config } from "../config/config.ts";
-import { JOINED_FOLDER } from "../config/joined-settings.ts";
+import { JOINED_DIR } from "../config/joined-settings.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
 import { isSecureUrl } from "../lib/member-url.ts";
-import type { IssuePass } from "../member/ports.ts";
+import type { IssueCredentials } from "../member/ports.ts";
 import { fingerprintOf } from "../tls/fingerprint.ts";
-import type { SigningAuthority } from "../tls/signing-authority.ts";
+import type { SigningCa } from "../tls/signing-authority.ts";
 
 const SECRET_BYTES = 16;
 
 /** Rejects with `CertificateError` if the CA key is unusable. */
-export async function openNewcomers(config: Config, env: Env): Promise<Newcomers> {
+export async function createJoinerSupport(config: Config, env: Env): Promise<JoinConfig> {
   const { clientTls, peerTls, shared } = config;
-  const authority = await openAuthority(config, env);
-  const trusted = authority?.certificate ?? (await selfMadeCertificate(config, env));
+  const authority = await openSigningCa(config, env);
+  const trusted = authority?.certificate ?? (await selfSignedCertificate(config, env));
   return {
     isOpen: clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "",
-    authority: trusted,
-    issue: issuer(clientTls, authority, trusted, env),
+    caCert: trusted,
+    issue: credentialIssuer(clientTls, authority, trusted, env),
     neededFlags: authority === undefined ? fileFlags(config).map(([flag]) => flag) : [],
     settings: shared.map((setting) => Setting.create(setting)),
     files: async (request) =>
@@ -34,36 +34,36 @@ export async function openNewcomers(config: Config, env: Env): Promise<Newcomers
   };
 }
 
-async function openAuthority(
+async function openSigningCa(
   { authorityKeyFile, dataDir, clientTls, peerTls }: Config,
   env: Env,
-): Promise<SigningAuthority | undefined> {
+): Promise<SigningCa | undefined> {
   if (authorityKeyFile === "") return undefined;
-  const { SigningAuthority } = await import("../tls/signing-authority.ts");
+  const { SigningCa } = await import("../tls/signing-authority.ts");
   const trusted = [clientTls, peerTls].map((side) => side.trustedCaFile);
-  const isOwnCopy = dirname(resolve(authorityKeyFile)) === resolve(dataDir, JOINED_FOLDER);
-  return SigningAuthority.open(authorityKeyFile, trusted, env, { isOwnCopy });
+  const isOwnCopy = dirname(resolve(authorityKeyFile)) === resolve(dataDir, JOINED_DIR);
+  return SigningCa.open(authorityKeyFile, trusted, env, { isOwnCopy });
 }
 
 /** Returns the self-signed certificate that joining members must trust under `--auto-tls`, or an empty string. */
-async function selfMadeCertificate(config: Config, { fs }: Env): Promise<string> {
-  const isUsed = config.clientTls.isSelfMade && clientSideUrls(config).some(isSecureUrl);
+async function selfSignedCertificate(config: Config, { fs }: Env): Promise<string> {
+  const isUsed = config.clientTls.isSelfSigned && clientSideUrls(config).some(isSecureUrl);
   if (!isUsed) return "";
   return Buffer.from(await readFile(fs, `${config.dataDir}/fixtures/client/cert.pem`)).toString();
 }
 
 /** If clients need a certificate, the join token carries one, and its private key is the token's secret. */
-function issuer(
+function credentialIssuer(
   { allowedHostnames, allowedNames, trustedCaFile }: TlsSettings,
-  authority: SigningAuthority | undefined,
+  authority: SigningCa | undefined,
   trusted: string,
   { random }: Env,
-): IssuePass {
+): IssueCredentials {
   return async (notAfterMs) => {
     const fingerprint = trusted === "" ? "" : fingerprintOf(new X509Certificate(trusted));
     if (authority === undefined || trustedCaFile === "") {
       const secret = random.bytes(SECRET_BYTES);
-      return { secret, authority: fingerprint, certificate: new Uint8Array() };
+      return { secret, caFingerprint: fingerprint, certificate: new Uint8Array() };
     }
     const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const commonName = allowedNames[0] ?? "invitation";
@@ -71,7 +71,7 @@ function issuer(
     const certificate = authority.sign({ publicKey, commonName, hosts, notAfterMs });
     return {
       secret: Buffer.from(privateKey.export({ format: "jwk" }).d ?? "", "base64url"),
-      authority: fingerprint,
+      caFingerprint: fingerprint,
       certificate: new X509Certificate(certificate).raw,
     };
   };
@@ -94,7 +94,7 @@ function fileFlags({ clientTls, peerTls }: Config): [flag: string, file: string]
 
 async function filesFor(
   { publicKey, hosts, name }: JoinRequest,
-  authority: SigningAuthority,
+  authority: SigningCa,
   { config, env }: { readonly config: Config; readonly env: Env },
 ): Promise<SettingFile[]> {
   const certificate = authority.sign({
@@ -105,8 +105,8 @@ async function filesFor(
   const files = [SettingFile.create({ flag: "authority-key-file", content: authority.key })];
   for (const [flag, file] of fileFlags(config)) {
     if (flag.endsWith("key-file")) continue;
-    const isOwn = flag.endsWith("cert-file");
-    const content = isOwn
+    const isJoinerCertificate = flag.endsWith("cert-file");
+    const content = isJoinerCertificate
       ? certificate
       : Buffer.from(await readFile(env.fs, file)).toString("latin1");
     files.push(SettingFile.create({ flag, content }));

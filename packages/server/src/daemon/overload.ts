@@ -30,10 +30,10 @@ export function connectionLimits(openFiles: number): Record<Port, number> {
   // LevelDB uses up to a fifth of the process's limit for open tables.
   const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
   // The runtime, the WAL, backups, and outgoing peer connections.
-  const own = clamp(openFiles / 8, 64, 1024);
+  const internal = clamp(openFiles / 8, 64, 1024);
   const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
   const metrics = clamp(openFiles / 32, 4, 128);
-  return { client: Math.max(8, openFiles - storage - own - peer - metrics), peer, metrics };
+  return { client: Math.max(8, openFiles - storage - internal - peer - metrics), peer, metrics };
 }
 
 /** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
@@ -72,7 +72,7 @@ export class Overload {
   }
 
   /** Returns the address with the connection limit that all ports of its kind share. */
-  limited(port: Port, address: ListenAddress): ListenAddress {
+  withLimit(port: Port, address: ListenAddress): ListenAddress {
     return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
   }
 

@@ -22,12 +22,12 @@ export function processMetrics(usage: ProcessUsage): Family[] {
 
 function systemMetrics({ system }: ProcessUsage): Family[] {
   if (system === undefined) return [];
-  const { virtualBytes, ownBytes, memoryBytesMax, openFiles, openFilesMax } = system;
+  const { virtualBytes, anonymousBytes, memoryBytesMax, openFiles, openFilesMax } = system;
   return [
     gauge(
       "kvorum_memory_used_ratio",
       "Fraction of the host's or container's memory that this member needs.",
-      ownBytes / memoryBytesMax,
+      anonymousBytes / memoryBytesMax,
     ),
     gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtualBytes),
     gauge("process_open_fds", "Number of open file descriptors.", openFiles),

@@ -7,40 +7,40 @@ import type { BucketSource } from "../backup/bolt/bucket-source.ts";
 import { nodeClock } from "../env/node-env.ts";
 
 const SLICE_MS = 0.5;
-const REST_MS = 0.05;
+const SLEEP_MS = 0.05;
 
 /** Never notified, so that a wait on it always sleeps for the full timeout. */
-const bed = new Int32Array(new SharedArrayBuffer(4));
+const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * Sleeps by blocking the current thread, which must be the backup thread. `requestCounter` changes with each
  * request served. Reading throws once `signal` is aborted.
  */
-export function restingSource(
+export function throttledSource(
   source: BucketSource,
-  answers: Int32Array,
-  ending: AbortSignal,
+  requestCounter: Int32Array,
+  signal: AbortSignal,
 ): BucketSource {
   return {
     name: source.name,
-    lengths: () => resting(source.lengths(), answers, ending),
-    entries: () => resting(source.entries(), answers, ending),
+    lengths: () => throttled(source.lengths(), requestCounter, signal),
+    entries: () => throttled(source.entries(), requestCounter, signal),
   };
 }
 
-async function* resting<T>(
+async function* throttled<T>(
   batches: AsyncIterable<T>,
-  answers: Int32Array,
-  ending: AbortSignal,
+  requestCounter: Int32Array,
+  signal: AbortSignal,
 ): AsyncGenerator<T> {
-  let restedMs = nodeClock.monotonicMs();
-  let answered = answers[0];
+  let sliceStartMs = nodeClock.monotonicMs();
+  let lastCount = requestCounter[0];
   for await (const batch of batches) {
-    ending.throwIfAborted();
+    signal.throwIfAborted();
     yield batch;
-    if (nodeClock.monotonicMs() < restedMs + SLICE_MS) continue;
-    if (answers[0] !== answered) Atomics.wait(bed, 0, 0, REST_MS);
-    answered = answers[0];
-    restedMs = nodeClock.monotonicMs();
+    if (nodeClock.monotonicMs() < sliceStartMs + SLICE_MS) continue;
+    if (requestCounter[0] !== lastCount) Atomics.wait(sleepCell, 0, 0, SLEEP_MS);
+    lastCount = requestCounter[0];
+    sliceStartMs = nodeClock.monotonicMs();
   }
 }

@@ -7,7 +7,7 @@ import type { Config } from "../config/config.ts";
 
 type Values = Readonly<Record<ComparedSetting, string | number | boolean>>;
 
-export function settingsInForce(config: Config): Readonly<Record<string, string>> {
+export function effectiveSettings(config: Config): Readonly<Record<string, string>> {
   const { clientTls } = config;
   const compared: Values = {
     "auth-token": config.authToken.kind,

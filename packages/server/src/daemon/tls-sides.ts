@@ -18,8 +18,8 @@ async function open(
 ): Promise<TlsSide> {
   // Loaded lazily to keep startup fast for members without TLS.
   const { TlsSide } = await import("../tls/tls-side.ts");
-  const { isSelfMade, side, selfSignedYears: validityYears } = settings;
-  if (!isSelfMade) return TlsSide.open(settings, env);
+  const { isSelfSigned, side, selfSignedYears: validityYears } = settings;
+  if (!isSelfSigned) return TlsSide.open(settings, env);
   const { ensureSelfSigned } = await import("../tls/self-signed.ts");
   const directory = join(resolve(config.dataDir), "fixtures", side);
   const hosts = [...new Set(urls.map(({ hostname }) => hostname).filter((host) => host !== ""))];
@@ -27,17 +27,17 @@ async function open(
   return TlsSide.open({ ...settings, ...pair }, env);
 }
 
-function isUsed({ isSelfMade, certFile, dialCertFile, trustedCaFile }: TlsSettings): boolean {
-  return isSelfMade || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
+function isUsed({ isSelfSigned, certFile, dialCertFile, trustedCaFile }: TlsSettings): boolean {
+  return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
 }
 
 /** Rejects with `CertificateError`. Without TLS no files are read. */
 export async function openTlsSides(config: Config, env: Env): Promise<TlsSides> {
   const { clientTls, listenPeerUrls, peerTls } = config;
   const clientUrls = clientSideUrls(config);
-  const to = { config, env };
+  const context = { config, env };
   return {
-    clients: clientUrls.some(isSecureUrl) ? await open(clientTls, clientUrls, to) : undefined,
-    peers: isUsed(peerTls) ? await open(peerTls, listenPeerUrls, to) : undefined,
+    clients: clientUrls.some(isSecureUrl) ? await open(clientTls, clientUrls, context) : undefined,
+    peers: isUsed(peerTls) ? await open(peerTls, listenPeerUrls, context) : undefined,
   };
 }

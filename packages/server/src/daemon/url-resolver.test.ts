@@ -5,15 +5,15 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { UrlResolver } from "./url-resolver.ts";
 
 test("a URL's host is resolved, and looked up only once", async () => {
-  let asked = 0;
+  let lookups = 0;
   const resolver = new UrlResolver(nodeClock, async (host) => {
-    asked += 1;
+    lookups += 1;
     return `address of ${host}`;
   });
   assert.equal(await resolver.resolve("https://a:1"), "https://address of a:1");
   assert.equal(await resolver.resolve("https://a:1"), "https://address of a:1");
   assert.equal(await resolver.resolve("unix://a:1"), "unix://a:1");
-  assert.equal(asked, 1);
+  assert.equal(lookups, 1);
 });
 
 test("a name that does not resolve is retried for a while, then left unchanged", async () => {
@@ -24,7 +24,7 @@ test("a name that does not resolve is retried for a while, then left unchanged",
   });
   const urls = Promise.all([resolver.resolve("http://late:1"), resolver.resolve("http://never:1")]);
   const isDone = urls.then(() => true);
-  const nextTurn = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
-  while (!(await Promise.race([isDone, nextTurn()]))) clock.advance(1_000);
+  const nextIteration = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
+  while (!(await Promise.race([isDone, nextIteration()]))) clock.advance(1_000);
   assert.deepEqual(await urls, ["http://10.0.0.1:1", "http://never:1"]);
 });

@@ -7,7 +7,7 @@ import type { Member } from "../member/member.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { authRoute } from "../v2/auth/auth-route.ts";
-import { SignIn } from "../v2/auth/sign-in.ts";
+import { BasicAuthenticator } from "../v2/auth/sign-in.ts";
 import { createKeysRoute } from "../v2/http/keys-route.ts";
 import { machinesRoute, MEMBERS, membersRoute } from "../v2/http/members-route.ts";
 import {
@@ -19,12 +19,12 @@ import {
 import { StoreCounts } from "../v2/http/store-counts.ts";
 import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
-import { Numbers } from "../v2/keys/numbers.ts";
+import { SequenceNumbers } from "../v2/keys/numbers.ts";
 import { waitForEvents } from "../v2/waiting/wait-for-events.ts";
 import type { Overload } from "./overload.ts";
 
 /** URL encoding expands a byte to at most three. */
-const EXPANSION = 3;
+const FORM_SIZE_FACTOR = 3;
 
 export interface V2ServiceOptions {
   readonly config: Config;
@@ -37,12 +37,12 @@ export interface V2ServiceOptions {
 export function createV2Service(member: Member, options: V2ServiceOptions): V2Http {
   const { config, env, errorToStatus } = options;
   const port = MemberApi.forClients(member);
-  const users = new SignIn(env.random);
+  const authenticator = new BasicAuthenticator(env.random);
   const counts = new StoreCounts();
-  const numbers = new Numbers();
+  const numbers = new SequenceNumbers();
   const keys = createKeysRoute({
-    treeOf: (own) => new KeyTree(own, env.clock, numbers),
-    wait: (own, request) => waitForEvents(own, env.clock, request),
+    treeOf: (caller) => new KeyTree(caller, env.clock, numbers),
+    wait: (caller, request) => waitForEvents(caller, env.clock, request),
     raftIndex: () => member.core.driver.basicStatus().commit,
     counts,
   });
@@ -53,7 +53,7 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
   });
   const service: V2Http = new V2Http({
     member: port,
-    signIn: (authorization, client) => users.memberFor(port, authorization, client),
+    authenticate: (authorization, client) => authenticator.memberFor(port, authorization, client),
     routes: new Map([
       ["/v2/keys", keys],
       [MEMBERS, membersRoute],
@@ -64,7 +64,7 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
     errorToStatus,
     clock: env.clock,
     reads: options.overload.reads,
-    bodyBytesMax: EXPANSION * (config.maxRequestBytes + REQUEST_OVERHEAD_BYTES),
+    bodyBytesMax: FORM_SIZE_FACTOR * (config.maxRequestBytes + REQUEST_OVERHEAD_BYTES),
   });
   return service;
 }

@@ -4,9 +4,9 @@ import type { ServiceAddress } from "@kvorum/client";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import {
-  found,
-  type Founders,
-  type FoundingOptions,
+  bootstrap,
+  type InitialCluster,
+  type BootstrapOptions,
   StartError,
 } from "../member/founding/founding.ts";
 import { discoverByDns, type Resolver } from "./by-dns.ts";
@@ -23,17 +23,17 @@ const at = (...hosts: string[]): ServiceAddress[] => hosts.map((host) => ({ host
 
 /** Resolves the addresses above and the given services. `c.example` does not resolve yet. */
 function resolver(services: Readonly<Record<string, readonly ServiceAddress[]>>): Resolver {
-  const answer = async <T>(value: T | undefined, name: string): Promise<T> => {
+  const respond = async <T>(value: T | undefined, name: string): Promise<T> => {
     if (value === undefined) throw new Error(`lookup ${name}: no such host`);
     return value;
   };
   return {
-    service: (service, domain) => answer(services[service], `_${service}._tcp.${domain}`),
-    address: (host) => answer(ADDRESSES[host], host),
+    service: (service, domain) => respond(services[service], `_${service}._tcp.${domain}`),
+    address: (host) => respond(ADDRESSES[host], host),
   };
 }
 
-interface Asked {
+interface DiscoveryInput {
   readonly peerUrls?: string;
   readonly serviceName?: string;
   readonly services?: Readonly<Record<string, readonly ServiceAddress[]>>;
@@ -41,7 +41,7 @@ interface Asked {
 
 const ALL = { "etcd-server": at("a.example", "b.example", "c.example") };
 
-function discover({ peerUrls = "http://10.0.0.1:2380", ...more }: Asked = {}): Promise<Founders> {
+function discover({ peerUrls = "http://10.0.0.1:2380", ...more }: DiscoveryInput = {}): Promise<InitialCluster> {
   const { serviceName = "", services = ALL } = more;
   const settings = { kind: "dns", domain: "example", serviceName } as const;
   const self = { name: "me", peerUrls: parseUrlList(peerUrls) };
@@ -51,7 +51,7 @@ function discover({ peerUrls = "http://10.0.0.1:2380", ...more }: Asked = {}): P
 test("members discovered through DNS start with the same log, whichever member queries and however it is addressed", async () => {
   const [a, b] = await Promise.all(
     ["http://10.0.0.1:2380", "http://b.example:2380"].map((url) => {
-      const options: FoundingOptions = {
+      const options: BootstrapOptions = {
         name: url,
         advertisePeerURLs: [url],
         initialCluster: [],
@@ -60,7 +60,7 @@ test("members discovered through DNS start with the same log, whichever member q
         discover: () => discover({ peerUrls: url }),
         fetchMembership: () => Promise.resolve(undefined),
       };
-      return found(options);
+      return bootstrap(options);
     }),
   );
   assert.deepEqual(a!.entries, b!.entries);
@@ -70,16 +70,16 @@ test("members discovered through DNS start with the same log, whichever member q
 
 test("a record's service determines its scheme, and services may have a suffix", async () => {
   const services = { "etcd-server-ssl-x": at("a.example"), "etcd-server-x": at("b.example") };
-  const { own, members } = await discover({
+  const { local, members } = await discover({
     peerUrls: "https://10.0.0.1:2380",
     serviceName: "x",
     services,
   });
-  assert.deepEqual(own.peerURLs, ["https://a.example:2380"]);
+  assert.deepEqual(local.peerURLs, ["https://a.example:2380"]);
   assert.deepEqual(members.at(-1)?.peerURLs, ["http://b.example:2380"]);
 });
 
-const refusals: [what: string, asked: Asked, message: RegExp][] = [
+const rejections: [what: string, asked: DiscoveryInput, message: RegExp][] = [
   [
     "a domain without records",
     { services: {} },
@@ -108,9 +108,9 @@ const refusals: [what: string, asked: Asked, message: RegExp][] = [
     /lookup c\.example/,
   ],
 ];
-for (const [what, asked, message] of refusals) {
+for (const [what, input, message] of rejections) {
   test(`DNS discovery rejects ${what}`, () =>
-    assert.rejects(discover(asked), (error) => {
+    assert.rejects(discover(input), (error) => {
       assert.ok(error instanceof StartError);
       assert.match(error.message, message);
       return true;

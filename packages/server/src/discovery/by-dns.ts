@@ -13,7 +13,7 @@ import { toError } from "../lib/error-code.ts";
 import type { InitialMember } from "../lib/initial-cluster.ts";
 import { type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
-import { type Founders, StartError } from "../member/founding/founding.ts";
+import { type InitialCluster, StartError } from "../member/founding/founding.ts";
 
 /** Performs DNS lookups. */
 export interface Resolver {
@@ -44,29 +44,29 @@ export async function discoverByDns(
   { name, peerUrls }: Advertised,
   log: Log,
   resolver: Resolver = RESOLVER,
-): Promise<Founders> {
+): Promise<InitialCluster> {
   const [advertised, ...more] = peerUrls;
   if (advertised === undefined || more.length > 0) {
     throw new StartError(
       "with --discovery-srv, --initial-advertise-peer-urls must have exactly one URL, because each member has one SRV record",
     );
   }
-  const urls = await namedUrls(settings, log, resolver);
-  const ownEnd = await endOf(advertised, resolver).catch((cause: unknown) => {
+  const urls = await lookUpPeerUrls(settings, log, resolver);
+  const localAddress = await resolveAddress(advertised, resolver).catch((cause: unknown) => {
     throw failure(toError(cause).message, cause);
   });
   // A host that does not resolve yet cannot be this one, so it belongs to another member.
-  const ends = await Promise.all(urls.map((url) => endOf(url, resolver).catch(() => undefined)));
-  const [own, ...again] = urls.filter((_, position) => ends[position] === ownEnd);
+  const addresses = await Promise.all(urls.map((url) => resolveAddress(url, resolver).catch(() => undefined)));
+  const [own, ...duplicates] = urls.filter((_, position) => addresses[position] === localAddress);
   if (own === undefined) {
     throw failure(`cannot find local etcd member ${quote(name)} in SRV records`);
   }
-  if (again.length > 0 || own.scheme !== advertised.scheme) {
-    const found = [own, ...again].map((url) => url.text).join(", ");
+  if (duplicates.length > 0 || own.scheme !== advertised.scheme) {
+    const found = [own, ...duplicates].map((url) => url.text).join(", ");
     throw failure(`SRV records have ${found} for the expected peer ${advertised.text}`);
   }
   const members = urls.map(({ text }): InitialMember => ({ name: "", peerURLs: [text] }));
-  return { members, own: members[urls.indexOf(own)]! };
+  return { members, local: members[urls.indexOf(own)]! };
 }
 
 function failure(reason: string, cause?: unknown): StartError {
@@ -74,15 +74,15 @@ function failure(reason: string, cause?: unknown): StartError {
 }
 
 /** Returns the URLs from the records of both services. One of the two may have no records. */
-async function namedUrls(
+async function lookUpPeerUrls(
   { domain, serviceName }: DnsDiscovery,
   log: Log,
   resolver: Resolver,
 ): Promise<readonly MemberUrl[]> {
   const urls: MemberUrl[] = [];
   const failures: string[] = [];
-  for (const [scheme, usualName] of SERVICES) {
-    const service = serviceName === "" ? usualName : `${usualName}-${serviceName}`;
+  for (const [scheme, baseName] of SERVICES) {
+    const service = serviceName === "" ? baseName : `${baseName}-${serviceName}`;
     try {
       const found = await resolver.service(service, domain);
       urls.push(...found.map(({ host, port }) => parseUrl(`${scheme}://${host}:${port}`)));
@@ -97,6 +97,6 @@ async function namedUrls(
 }
 
 /** Returns the IP address and port that a URL resolves to. */
-async function endOf({ hostname, port }: MemberUrl, resolver: Resolver): Promise<string> {
+async function resolveAddress({ hostname, port }: MemberUrl, resolver: Resolver): Promise<string> {
   return `${await resolver.address(hostname)} ${port}`;
 }

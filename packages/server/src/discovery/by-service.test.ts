@@ -5,7 +5,7 @@ import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
-import type { Founders } from "../member/founding/founding.ts";
+import type { InitialCluster } from "../member/founding/founding.ts";
 import { discoverByService } from "./by-service.ts";
 import { MEMBERS, serveDiscovery, TOKEN } from "./testing/discovery-service.ts";
 
@@ -13,7 +13,7 @@ function discover(
   endpoint: string,
   url: string,
   more: { readonly settings?: Partial<ServiceDiscovery>; readonly log?: Env["log"] } = {},
-): Promise<Founders> {
+): Promise<InitialCluster> {
   const settings: ServiceDiscovery = {
     kind: "service",
     token: TOKEN,
@@ -43,7 +43,7 @@ test("members with the same name are kept distinct", () =>
     ]);
     assert.deepEqual(one!.members, other!.members);
     assert.equal(one!.members.length, 2);
-    assert.deepEqual([one!.own.peerURLs, other!.own.peerURLs], [["http://a:1"], ["http://b:1"]]);
+    assert.deepEqual([one!.local.peerURLs, other!.local.peerURLs], [["http://a:1"], ["http://b:1"]]);
   }));
 
 test("a member that registers too late is told that the token was already used", () =>

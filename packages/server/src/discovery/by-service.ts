@@ -3,7 +3,7 @@ import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { type InitialMember, parseInitialCluster } from "../lib/initial-cluster.ts";
-import { StartError, type Founders } from "../member/founding/founding.ts";
+import { StartError, type InitialCluster } from "../member/founding/founding.ts";
 import { computeMemberId, formatId } from "../membership/member.ts";
 import { FullClusterError, Registry } from "./registry.ts";
 import { openServiceClient } from "./service-client.ts";
@@ -13,7 +13,7 @@ export async function discoverByService(
   settings: ServiceDiscovery,
   own: InitialMember,
   env: Env,
-): Promise<Founders> {
+): Promise<InitialCluster> {
   env.log.info("Bootstrapping cluster using v3 discovery.");
   const memberId = computeMemberId(own.peerURLs, settings.token);
   try {
@@ -25,7 +25,7 @@ export async function discoverByService(
     if (self === undefined) {
       throw new Error("discovery: this member's registration was modified");
     }
-    return { members, own: self };
+    return { members, local: self };
   } catch (cause) {
     if (cause instanceof FullClusterError) reportUsedToken(settings, env);
     const reason = toError(cause).message;

@@ -5,16 +5,16 @@
 import type { Config } from "../config/config.ts";
 import type { DiscoverySettings } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
-import { type Founders, StartError } from "../member/founding/founding.ts";
+import { type InitialCluster, StartError } from "../member/founding/founding.ts";
 import { discoverByDns } from "./by-dns.ts";
 import { discoverByService } from "./by-service.ts";
 
 /** Rejects with StartError. */
-export async function discoverFounders(
+export async function discoverInitialMembers(
   settings: DiscoverySettings,
   config: Pick<Config, "name" | "advertisePeerUrls" | "initialClusterState">,
   env: Env,
-): Promise<Founders> {
+): Promise<InitialCluster> {
   const { name, advertisePeerUrls: peerUrls, initialClusterState } = config;
   if (settings.kind === "dns") return discoverByDns(settings, { name, peerUrls }, env.log);
   if (initialClusterState === "existing") {

@@ -22,25 +22,25 @@ function registry({ client }: DiscoveryService, clock = nodeClock): Registry {
 const join = (service: DiscoveryService, name: string): Promise<readonly string[]> =>
   registry(service).join(name, `${name}=http://${name}:1`);
 
-const nextTurn = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
+const nextIteration = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
 
 test("all members that register in time see the same membership, however many try", () =>
   serveDiscovery("3", async (service) => {
     const names = ["e", "d", "c", "b", "a"];
-    const ends = await Promise.allSettled(names.map((name) => join(service, name)));
-    const joined = ends.flatMap((end) => (end.status === "fulfilled" ? [end.value] : []));
-    const refused = ends.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
+    const results = await Promise.allSettled(names.map((name) => join(service, name)));
+    const joined = results.flatMap((end) => (end.status === "fulfilled" ? [end.value] : []));
+    const rejected = results.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
     assert.equal(joined.length, 3);
     assert.equal(joined[0]!.length, 3);
     for (const members of joined) assert.deepEqual(members, joined[0]);
-    const refusal = "RegistryError: discovery: cluster is full";
-    assert.deepEqual(refused, [refusal, refusal]);
+    const rejection = "RegistryError: discovery: cluster is full";
+    assert.deepEqual(rejected, [rejection, rejection]);
   }));
 
 test("a member waits for the others, and may register again", () =>
   serveDiscovery("2", async (service) => {
     const first = join(service, "z");
-    while (service.local.watch.watchable.counts.watchers === 0) await nextTurn();
+    while (service.local.watch.watchable.counts.watchers === 0) await nextIteration();
     const expected = ["z=http://z:1", "a=http://a:1"];
     assert.deepEqual(await join(service, "a"), expected);
     assert.deepEqual(await first, expected);
@@ -76,7 +76,7 @@ test("a failing service is retried, but one that rejects the password is not", (
     const clock = new ManualClock();
     const joining = registry(service, clock).join("a", "a=http://a:1");
     const isDone = joining.then(() => true);
-    while (!(await Promise.race([isDone, nextTurn()]))) clock.advance(1_000);
+    while (!(await Promise.race([isDone, nextIteration()]))) clock.advance(1_000);
     assert.deepEqual(await joining, ["a=http://a:1"]);
     assert.ok(failures > 3);
 

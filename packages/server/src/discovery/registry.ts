@@ -14,8 +14,8 @@ import type { Env } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 
 const ROOT = "/_etcd/registry";
-const PAUSE_FIRST_MS = 2_000;
-const PAUSE_MS_MAX = 32_000;
+const BACKOFF_INITIAL_MS = 2_000;
+const BACKOFF_MS_MAX = 32_000;
 
 /** A non-retryable error. The message is etcd's. */
 class RegistryError extends Error {
@@ -28,7 +28,7 @@ export class FullClusterError extends RegistryError {
   }
 }
 
-interface Registered {
+interface RegistryState {
   readonly size: number;
   /** In registration order. */
   readonly members: readonly Registration[];
@@ -69,12 +69,12 @@ export class Registry {
    */
   async join(memberId: string, urls: string): Promise<readonly string[]> {
     const key = `${this.#membersPrefix}/${memberId}`;
-    const look = (): Promise<Registered> =>
-      this.#patiently("cluster status check", () => this.#look(key));
-    await look();
-    await this.#patiently("register member itself", () => this.#register(key, urls));
+    const checkCluster = (): Promise<RegistryState> =>
+      this.#withRetry("cluster status check", () => this.#checkCluster(key));
+    await checkCluster();
+    await this.#withRetry("register member itself", () => this.#register(key, urls));
     for (;;) {
-      const { size, members, revision } = await look();
+      const { size, members, revision } = await checkCluster();
       const { log } = this.#options.env;
       const counts = { clusterSize: size, "found-peers": members.length };
       if (members.length >= size) {
@@ -82,26 +82,26 @@ export class Registry {
         return members.slice(0, size).map((member) => member.urls);
       }
       log.info("waiting for peers from discovery service", counts);
-      await this.#patiently("wait for peers", () => this.#untilChanged(revision + 1));
+      await this.#withRetry("wait for peers", () => this.#waitForChange(revision + 1));
     }
   }
 
   /** Reads the registrations. Rejects if the cluster is full and `key` is not among its members. */
-  async #look(key: string): Promise<Registered> {
+  async #checkCluster(key: string): Promise<RegistryState> {
     const size = await this.#size();
     const range = prefixRange(this.#membersPrefix);
-    const { kvs, header } = await this.#client.kv.range(range, this.#call);
+    const { kvs, header } = await this.#client.kv.range(range, this.#callOptions);
     kvs.sort((a, b) => a.createRevision - b.createRevision);
     const members = kvs
       .map((kv) => ({ key: toText(kv.key), urls: toText(kv.value).trim() }))
       .filter((member) => this.#isRegistration(member));
-    const isIn = members.slice(0, size).some((member) => member.key === key);
-    if (!isIn && members.length >= size) throw new FullClusterError();
+    const isIncluded = members.slice(0, size).some((member) => member.key === key);
+    if (!isIncluded && members.length >= size) throw new FullClusterError();
     return { size, members, revision: header?.revision ?? 0 };
   }
 
   async #size(): Promise<number> {
-    const entry = await this.#client.kv.get(this.#sizeKey, this.#call);
+    const entry = await this.#client.kv.get(this.#sizeKey, this.#callOptions);
     if (entry === undefined) throw new RegistryError("discovery: size key not found");
     const text = toText(entry.value);
     const size = Number(text);
@@ -117,39 +117,39 @@ export class Registry {
   }
 
   async #register(key: string, value: string): Promise<void> {
-    await this.#client.kv.put({ key, value }, { ...this.#call, retry: "repeatable" });
+    await this.#client.kv.put({ key, value }, { ...this.#callOptions, retry: "repeatable" });
     const fields = { memberKey: key, memberInfo: value };
     this.#options.env.log.info("register member itself successfully", fields);
   }
 
-  async #untilChanged(startRevision: number): Promise<void> {
+  async #waitForChange(startRevision: number): Promise<void> {
     const watcher = this.#client.watch({ ...prefixRange(this.#membersPrefix), startRevision });
     for await (const { events } of watcher) {
       if (events.length > 0) return;
     }
   }
 
-  get #call(): { readonly timeoutMs: number } {
+  get #callOptions(): { readonly timeoutMs: number } {
     return { timeoutMs: this.#options.requestTimeoutMs };
   }
 
   /** Retries indefinitely, because the members have no other way to find each other. */
-  async #patiently<T>(step: string, attempt: () => Promise<T>): Promise<T> {
+  async #withRetry<T>(step: string, attempt: () => Promise<T>): Promise<T> {
     const { clock, log } = this.#options.env;
-    for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    for (let backoffMs = BACKOFF_INITIAL_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
       try {
         return await attempt();
       } catch (error) {
-        if (isFinal(error)) throw error;
-        const fields = { reason: step, backoff: `${pauseMs / 1000}s`, error };
+        if (isPermanent(error)) throw error;
+        const fields = { reason: step, backoff: `${backoffMs / 1000}s`, error };
         log.warn("retry connecting to discovery service", fields);
-        await sleep(clock, pauseMs);
+        await sleep(clock, backoffMs);
       }
     }
   }
 }
 
-function isFinal(error: unknown): boolean {
+function isPermanent(error: unknown): boolean {
   if (error instanceof RegistryError) return true;
   return error instanceof EtcdError && error.is(EtcdErrors.authFailed);
 }

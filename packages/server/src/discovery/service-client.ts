@@ -14,8 +14,8 @@ async function tlsOptions(settings: ServiceDiscovery, fs: FileSystem): Promise<T
   }
   const served = { certFile: "", keyFile: "", crlFile: "" };
   const files = { ...served, dialCertFile: certFile, dialKeyFile: keyFile, trustedCaFile };
-  const { dialled, ca } = toCertificates(await readContents(fs, files), files);
-  return { ...dialled, ca, insecureSkipVerify: skipsVerification };
+  const { dialed, ca } = toCertificates(await readContents(fs, files), files);
+  return { ...dialed, ca, insecureSkipVerify: skipsVerification };
 }
 
 /** The client connects lazily. Rejects with CertificateError if the TLS files are unusable. */
@@ -25,7 +25,7 @@ export async function openServiceClient(
 ): Promise<Client> {
   const { endpoints, dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = settings;
   const { user: name, password } = settings;
-  const signIn = (client: Client): Promise<string | undefined> =>
+  const authenticate = (client: Client): Promise<string | undefined> =>
     passwordToken(client, { name, password }, dialTimeoutMs);
   return createClient({
     endpoints,
@@ -33,6 +33,6 @@ export async function openServiceClient(
     keepaliveTimeMs,
     keepaliveTimeoutMs,
     tls: settings.usesTls ? await tlsOptions(settings, fs) : undefined,
-    authToken: name === "" ? undefined : signIn,
+    authToken: name === "" ? undefined : authenticate,
   });
 }

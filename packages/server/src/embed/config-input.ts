@@ -10,8 +10,8 @@ import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
  * time.
  */
 export async function configInput(argv: readonly string[], env: Environment): Promise<ConfigInput> {
-  const namesFile = env["ETCD_CONFIG_FILE"] !== undefined || argv.some(isConfigFileFlag);
-  const yaml: Yaml | undefined = namesFile ? (await import("./yaml-library.ts")).yaml : undefined;
+  const hasConfigFile = env["ETCD_CONFIG_FILE"] !== undefined || argv.some(isConfigFileFlag);
+  const yaml: Yaml | undefined = hasConfigFile ? (await import("./yaml-library.ts")).yaml : undefined;
   return {
     argv,
     env,
@@ -22,7 +22,7 @@ export async function configInput(argv: readonly string[], env: Environment): Pr
       platform: `${process.platform}/${process.arch}`,
     },
     readFile: (path) => readFileSync(path),
-    readKept: (path) => (existsSync(path) ? readFileSync(path) : undefined),
+    readSaved: (path) => (existsSync(path) ? readFileSync(path) : undefined),
     loadYaml: () => {
       if (yaml === undefined) throw new TypeError("the YAML library was not loaded");
       return yaml;

@@ -6,7 +6,7 @@ import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand } from "../config/flags/subcommand.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { isFree } from "../env/free-ports.ts";
-import { type MemberOfLog, readableLine } from "./readable-log.ts";
+import { type LogSource, readableLine } from "./readable-log.ts";
 import { type MemberOptions, type RunningMember, startCluster } from "./start-member.ts";
 
 const MEMBERS_MAX = 7;
@@ -33,7 +33,7 @@ const COMMAND = {
 export async function startDev(argv: readonly string[]): Promise<{ stop(): Promise<void> }> {
   const flags = parseSubcommand(COMMAND, argv);
   const members = await startCluster(await memberOptions(flags));
-  process.stdout.write(greeting(members, flags.get("data-dir", "string")));
+  process.stdout.write(banner(members, flags.get("data-dir", "string")));
   return {
     stop: async () => {
       await Promise.all(members.map((member) => member.stop()));
@@ -56,7 +56,7 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
       ...(await ports(flags.get("port", "uint") + at * PORT_STEP, dataDir !== "")),
       ...(dataDir === "" ? {} : { dataDir: join(resolve(dataDir), name) }),
       ...(flags.get("verbose", "bool")
-        ? { onLog: (line) => logTo({ name, place: at }, line) }
+        ? { onLog: (line) => logTo({ name, index: at }, line) }
         : {}),
       flags: { "log-format": "console" },
     });
@@ -68,23 +68,23 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
  * Members with temporary data fall back to free ports if the default ones are in use. Members with persistent
  * data must find each other at the same addresses after a restart, so their ports are fixed.
  */
-async function ports(clientPort: number, insist: boolean): Promise<Partial<MemberOptions>> {
+async function ports(clientPort: number, isFixed: boolean): Promise<Partial<MemberOptions>> {
   const peerPort = clientPort + 1;
-  if (insist) return { clientPort, peerPort };
+  if (isFixed) return { clientPort, peerPort };
   return (await isFree(clientPort)) && (await isFree(peerPort)) ? { clientPort, peerPort } : {};
 }
 
-function logTo(member: MemberOfLog, line: string): void {
+function logTo(member: LogSource, line: string): void {
   const { stderr } = process;
   process.stderr.write(readableLine(line, member, stderr.isTTY && stderr.hasColors()));
 }
 
-function greeting(members: readonly RunningMember[], dataDir: string): string {
+function banner(members: readonly RunningMember[], dataDir: string): string {
   const endpoints = members.map((member) => member.endpoint).join(",");
-  const keeps =
+  const exitNote =
     dataDir === ""
       ? "Ctrl-C stops the cluster and deletes its data."
       : `Ctrl-C stops the cluster; its data is kept in ${resolve(dataDir)}.`;
   const lines = members.map((member) => `  ${member.name}  ${member.clientUrl}`);
-  return `${["Kvorum is ready.", ...lines, "", `export ETCDCTL_ENDPOINTS=${endpoints}`, "", keeps].join("\n")}\n`;
+  return `${["Kvorum is ready.", ...lines, "", `export ETCDCTL_ENDPOINTS=${endpoints}`, "", exitNote].join("\n")}\n`;
 }

@@ -10,21 +10,21 @@ const LEVEL_COLORS: Readonly<Record<string, string>> = {
 /** Cyan, magenta, green and blue, in rotation. */
 const NAME_COLORS = ["\u001b[36m", "\u001b[35m", "\u001b[32m", "\u001b[34m"];
 
-export interface MemberOfLog {
+export interface LogSource {
   readonly name: string;
   /** Zero-based index of the member. Adjacent members get different colors. */
-  readonly place: number;
+  readonly index: number;
 }
 
 /** Turns a line in console format into `name time level message fields caller`. */
 export function readableLine(
   line: string,
-  { name, place }: MemberOfLog,
+  { name, index }: LogSource,
   hasColors: boolean,
 ): string {
   const paint = (color: string | undefined, text: string): string =>
     hasColors && color !== undefined ? `${color}${text}${RESET}` : text;
-  const member = paint(NAME_COLORS[place % NAME_COLORS.length], name);
+  const member = paint(NAME_COLORS[index % NAME_COLORS.length], name);
   const [, time, level = "", caller = "", rest = ""] =
     /^\S+T(\S+?)\d{3}Z\t(\w+)\t([^\t]*)\t([\s\S]*)\n$/.exec(line) ?? [];
   if (time === undefined) return `${member} ${line}`;

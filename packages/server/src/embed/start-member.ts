@@ -108,7 +108,7 @@ async function start(plan: Plan, initialCluster: string): Promise<RunningMember>
       writeLog: options.onLog ?? (() => undefined),
     });
     daemon = new Daemon({ config, env, onStopped: ended.resolve });
-    await Promise.race([daemon.start(), ended.promise.then(refuseStart)]);
+    await Promise.race([daemon.start(), ended.promise.then(failStart)]);
   } catch (error) {
     await stop();
     throw error;
@@ -125,7 +125,7 @@ async function start(plan: Plan, initialCluster: string): Promise<RunningMember>
   };
 }
 
-function refuseStart(failure: Error | undefined): never {
+function failStart(failure: Error | undefined): never {
   throw failure ?? new Error("the member was removed from its cluster");
 }
 

@@ -9,8 +9,8 @@ import { errorCode } from "../lib/error-code.ts";
 export async function readFully(file: File, buffer: Uint8Array, position: number): Promise<number> {
   let done = 0;
   while (done < buffer.length) {
-    const piece = buffer.subarray(done, done + (1 << 20));
-    const count = await file.read(piece, position + done);
+    const chunk = buffer.subarray(done, done + (1 << 20));
+    const count = await file.read(chunk, position + done);
     if (count === 0) break;
     done += count;
   }

@@ -43,7 +43,7 @@ export interface File {
    * Like `read`, but blocks the event loop: for a few microseconds if the data is in the page cache,
    * otherwise for the duration of the disk read. Undefined if the implementation has no synchronous reads.
    */
-  readonly readNow?: (buffer: Uint8Array, position: number) => number;
+  readonly readSync?: (buffer: Uint8Array, position: number) => number;
   /** Writes at `position`, extending the file if needed. Resolves to the count, which may be short. */
   write(data: Uint8Array, position: number): Promise<number>;
   /** Writes the parts one after the other. Resolves to the total count, which may be short. */
@@ -92,7 +92,7 @@ export interface FileSystem {
    * Changes the owner of a directory and its files to the owner of `like`. This covers files created by other
    * code, such as the storage engine. Undefined if everything belongs to the current user anyway.
    */
-  handOver?(directory: string, like?: string): Promise<void>;
+  matchOwner?(directory: string, like?: string): Promise<void>;
   /** When resolved, creations, renames and removals of entries of this directory are durable. */
   syncDirectory(path: string): Promise<void>;
 }

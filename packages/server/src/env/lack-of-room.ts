@@ -5,7 +5,7 @@ const CODES: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
 const TEXT = /No space left on device|Disk quota exceeded/;
 
 /** Reports whether the error, or its cause, was raised because the disk is full. */
-export function isLackOfRoom(error: unknown): boolean {
+export function isOutOfSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return CODES.has(errorCode(error)) || TEXT.test(error.message) || isLackOfRoom(error.cause);
+  return CODES.has(errorCode(error)) || TEXT.test(error.message) || isOutOfSpace(error.cause);
 }

@@ -35,7 +35,7 @@ export class MemoryFileSystem implements FileSystem {
   readonly #latencyMs: (() => number) | undefined;
   readonly #root = new DirectoryNode(0o755);
   /** Incremented by every crash. Operations and handles from an earlier generation never complete. */
-  #life = 0;
+  #generation = 0;
 
   constructor(options: MemoryFileSystemOptions) {
     this.uid = options.uid ?? 1000;
@@ -45,13 +45,13 @@ export class MemoryFileSystem implements FileSystem {
 
   /** Simulates a power failure: open files are closed, and in-flight calls never settle. */
   crash(outcome: CrashOutcome, prng: Prng): void {
-    this.#life += 1;
+    this.#generation += 1;
     this.#root.crash(outcome, prng);
   }
 
   /** Simulates a process crash: all writes, synced or not, remain in the page cache. */
   kill(): void {
-    this.#life += 1;
+    this.#generation += 1;
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<File> {
@@ -125,9 +125,9 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   /** Runs `effect` immediately, and settles after the simulated latency. Also used by `MemoryFile`. */
-  run<T>(effect: () => T, life: number = this.#life): Promise<T> {
+  run<T>(effect: () => T, generation: number = this.#generation): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (life !== this.#life) return;
+      if (generation !== this.#generation) return;
       let settle: () => void;
       try {
         const value = effect();
@@ -139,14 +139,14 @@ export class MemoryFileSystem implements FileSystem {
           reject(error as Error);
         };
       }
-      this.#later(() => {
-        if (life === this.#life) settle();
+      this.#scheduleCompletion(() => {
+        if (generation === this.#generation) settle();
       });
     });
   }
 
-  get life(): number {
-    return this.#life;
+  get generation(): number {
+    return this.#generation;
   }
 
   statNode(node: Node): FileStat {
@@ -154,7 +154,7 @@ export class MemoryFileSystem implements FileSystem {
     return { kind: node.kind, size, mode: node.mode, uid: this.uid };
   }
 
-  #later(callback: () => void): void {
+  #scheduleCompletion(callback: () => void): void {
     if (this.#latencyMs === undefined) {
       this.#clock.defer(callback);
     } else {
@@ -213,7 +213,7 @@ export class MemoryFile implements File {
   readonly #fs: MemoryFileSystem;
   readonly #node: FileNode;
   readonly #options: OpenOptions;
-  readonly #life: number;
+  readonly #generation: number;
   #closed = false;
 
   constructor(fs: MemoryFileSystem, path: string, node: FileNode, options: OpenOptions) {
@@ -221,7 +221,7 @@ export class MemoryFile implements File {
     this.#fs = fs;
     this.#node = node;
     this.#options = options;
-    this.#life = fs.life;
+    this.#generation = fs.generation;
   }
 
   /**
@@ -283,7 +283,7 @@ export class MemoryFile implements File {
     return this.#fs.run(() => {
       if (this.#closed) throw new FileSystemError("EBADF", operation, this.path);
       return effect();
-    }, this.#life);
+    }, this.#generation);
   }
 
   #assertWritable(): void {

@@ -44,14 +44,14 @@ export class FileNode {
     const end = position + data.length;
     this.#reserve(end);
     this.content.set(data, position);
-    this.#touch(Math.min(position, this.size), end);
+    this.#markDirty(Math.min(position, this.size), end);
     this.size = Math.max(this.size, end);
   }
 
   truncate(size: number): void {
     this.#reserve(size);
     this.content.fill(0, Math.min(size, this.size), Math.max(size, this.size));
-    this.#touch(Math.min(size, this.size), Math.max(size, this.size));
+    this.#markDirty(Math.min(size, this.size), Math.max(size, this.size));
     this.size = size;
   }
 
@@ -60,7 +60,7 @@ export class FileNode {
     const upTo = this.#writes;
     const size = this.size;
     return () => {
-      this.#settle(upTo, size);
+      this.#persist(upTo, size);
     };
   }
 
@@ -98,7 +98,7 @@ export class FileNode {
     }
   }
 
-  #settle(upTo: number, size: number): void {
+  #persist(upTo: number, size: number): void {
     for (const [sector, write] of this.#dirty) {
       const start = sector * SECTOR_BYTES;
       this.#reserveDurable(start + SECTOR_BYTES);
@@ -108,7 +108,7 @@ export class FileNode {
     this.#durableSize = size;
   }
 
-  #touch(start: number, end: number): void {
+  #markDirty(start: number, end: number): void {
     this.#writes += 1;
     for (let at = Math.floor(start / SECTOR_BYTES); at * SECTOR_BYTES < end; at++) {
       this.#dirty.set(at, this.#writes);

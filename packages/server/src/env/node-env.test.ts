@@ -86,10 +86,10 @@ test("timestamps in file names are in UTC or local time, and sort chronologicall
 
 test("timers fire once unless canceled, and deferred calls run after the current event-loop iteration", async () => {
   const calls: string[] = [];
-  const cancelled = nodeClock.setTimer(0, () => {
+  const canceled = nodeClock.setTimer(0, () => {
     calls.push("cancelled");
   });
-  cancelled.cancel();
+  canceled.cancel();
   nodeClock.defer(() => {
     calls.push("deferred");
   });

@@ -59,7 +59,7 @@ export const nodeRandom: Random = {
  * Writes all of `line` to a descriptor before returning. A pipe that is full and non-blocking is
  * retried a bounded number of times. Throws the system's error.
  */
-export function writeWhole(fd: number, line: string): void {
+export function writeAll(fd: number, line: string): void {
   let rest: Uint8Array = Buffer.from(line);
   for (let attempt = 1; rest.length > 0; attempt++) {
     try {
@@ -73,7 +73,7 @@ export function writeWhole(fd: number, line: string): void {
 /** Like `writeAll`, but drops output that cannot be written: logging must not stop the daemon. */
 export function writeLine(fd: number, line: string): void {
   try {
-    writeWhole(fd, line);
+    writeAll(fd, line);
   } catch {
     // The failure cannot be reported anywhere.
   }

@@ -65,7 +65,7 @@ class NodeFile implements File {
     return call((done) => fs.read(this.#fd, buffer, 0, buffer.length, position, done));
   }
 
-  readNow(buffer: Uint8Array, position: number): number {
+  readSync(buffer: Uint8Array, position: number): number {
     return fs.readSync(this.#fd, buffer, 0, buffer.length, position);
   }
 

@@ -2,8 +2,8 @@
 import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
 
 /** Retries an operation as long as it fails because the disk is full. */
-export interface Patience {
-  outlast<T>(attempt: () => Promise<T>): Promise<T>;
+export interface RetryPolicy {
+  retryWhileFull<T>(attempt: () => Promise<T>): Promise<T>;
 }
 
 /**
@@ -11,20 +11,20 @@ export interface Patience {
  * the next one. A write can be retried even if it failed during writeback, because the retry supplies the
  * same data again.
  */
-export class PatientFileSystem implements FileSystem {
+export class RetryingFileSystem implements FileSystem {
   readonly uid: number;
   readonly #inner: FileSystem;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
 
-  constructor(inner: FileSystem, patience: Patience) {
+  constructor(inner: FileSystem, retryPolicy: RetryPolicy) {
     this.#inner = inner;
-    this.#patience = patience;
+    this.#retryPolicy = retryPolicy;
     this.uid = inner.uid;
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<File> {
-    const file = await this.#patience.outlast(() => this.#inner.open(path, options));
-    return options.access === "read-write" ? new PatientFile(file, this.#patience) : file;
+    const file = await this.#retryPolicy.retryWhileFull(() => this.#inner.open(path, options));
+    return options.access === "read-write" ? new RetryingFile(file, this.#retryPolicy) : file;
   }
 
   stat(path: string): Promise<FileStat> {
@@ -36,15 +36,15 @@ export class PatientFileSystem implements FileSystem {
   }
 
   mkdir(path: string, mode: number): Promise<void> {
-    return this.#patience.outlast(() => this.#inner.mkdir(path, mode));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.mkdir(path, mode));
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#patience.outlast(() => this.#inner.rename(from, to));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.rename(from, to));
   }
 
   link(from: string, to: string): Promise<void> {
-    return this.#patience.outlast(() => this.#inner.link(from, to));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.link(from, to));
   }
 
   unlink(path: string): Promise<void> {
@@ -60,15 +60,15 @@ export class PatientFileSystem implements FileSystem {
   }
 }
 
-class PatientFile implements File {
+class RetryingFile implements File {
   readonly path: string;
   readonly #inner: File;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
 
-  constructor(inner: File, patience: Patience) {
+  constructor(inner: File, retryPolicy: RetryPolicy) {
     this.path = inner.path;
     this.#inner = inner;
-    this.#patience = patience;
+    this.#retryPolicy = retryPolicy;
   }
 
   read(buffer: Uint8Array, position: number): Promise<number> {
@@ -76,11 +76,11 @@ class PatientFile implements File {
   }
 
   write(data: Uint8Array, position: number): Promise<number> {
-    return this.#patience.outlast(() => this.#inner.write(data, position));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.write(data, position));
   }
 
   writev(parts: readonly Uint8Array[], position: number): Promise<number> {
-    return this.#patience.outlast(() => this.#inner.writev(parts, position));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.writev(parts, position));
   }
 
   datasync(): Promise<void> {
@@ -92,7 +92,7 @@ class PatientFile implements File {
   }
 
   truncate(size: number): Promise<void> {
-    return this.#patience.outlast(() => this.#inner.truncate(size));
+    return this.#retryPolicy.retryWhileFull(() => this.#inner.truncate(size));
   }
 
   stat(): Promise<FileStat> {

@@ -28,7 +28,7 @@ export interface ProcessUsage {
 export interface SystemUsage {
   readonly virtualBytes: number;
   /** Anonymous resident memory (`RssAnon`), which the kernel cannot reclaim because no file backs it. */
-  readonly ownBytes: number;
+  readonly anonymousBytes: number;
   /** The host's total memory or the container's limit, whichever is lower. */
   readonly memoryBytesMax: number;
   readonly openFiles: number;
@@ -90,7 +90,7 @@ function readSystemUsage(): SystemUsage | undefined {
       Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
     return {
       virtualBytes: bytesOf("VmSize"),
-      ownBytes: bytesOf("RssAnon"),
+      anonymousBytes: bytesOf("RssAnon"),
       memoryBytesMax: memoryBytesMax(),
       openFiles: readdirSync("/proc/self/fd").length,
       openFilesMax: openFilesMax(),

@@ -10,17 +10,17 @@ const skip = process.getuid?.() !== 0 && "only root can give files to others";
 const MEMBER = 12_345;
 
 test("files created by root get the owner of their parent directory", { skip }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "kvorum-root-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  chownSync(folder, MEMBER, MEMBER);
+  const directory = mkdtempSync(join(tmpdir(), "kvorum-root-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  chownSync(directory, MEMBER, MEMBER);
   const fs = new RootFileSystem();
-  await replaceFile(fs, folder, "file", Buffer.from("x"));
-  await fs.mkdir(join(folder, "inner"), 0o700);
-  await replaceFile(fs, join(folder, "inner"), "file", Buffer.from("x"));
+  await replaceFile(fs, directory, "file", Buffer.from("x"));
+  await fs.mkdir(join(directory, "inner"), 0o700);
+  await replaceFile(fs, join(directory, "inner"), "file", Buffer.from("x"));
   for (const path of ["file", "inner", "inner/file"]) {
-    assert.equal(statSync(join(folder, path)).uid, MEMBER, path);
+    assert.equal(statSync(join(directory, path)).uid, MEMBER, path);
   }
-  assert.equal((await fs.stat(folder)).uid, fs.uid);
+  assert.equal((await fs.stat(directory)).uid, fs.uid);
 });
 
 test("a store owned by root can be used without hard links", { skip }, async () => {

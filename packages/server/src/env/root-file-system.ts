@@ -8,7 +8,7 @@ import { errorCode } from "../lib/error-code.ts";
 import { type File, type FileStat, noLinkCodes, type OpenOptions } from "./file-system.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 
-async function giveToOwner(path: string): Promise<void> {
+async function inheritOwner(path: string): Promise<void> {
   const { uid, gid } = await stat(dirname(path));
   await lchown(path, uid, gid);
 }
@@ -21,16 +21,16 @@ export class RootFileSystem extends NodeFileSystem {
 
   override async open(path: string, options: OpenOptions = {}): Promise<File> {
     const file = await super.open(path, options);
-    if (options.create !== undefined) await giveToOwner(path);
+    if (options.create !== undefined) await inheritOwner(path);
     return file;
   }
 
   override async mkdir(path: string, mode: number): Promise<void> {
     await super.mkdir(path, mode);
-    await giveToOwner(path);
+    await inheritOwner(path);
   }
 
-  async handOver(directory: string, like: string = directory): Promise<void> {
+  async matchOwner(directory: string, like: string = directory): Promise<void> {
     const { uid, gid } = await stat(like);
     const names = await readdir(directory);
     for (const path of [directory, ...names.map((name) => join(directory, name))]) {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { type AccessRules, withAccess } from "./access.ts";
 
 /** Sends a request with these headers and returns the response status and the allowed origin. */
-async function ask(
+async function send(
   rules: Partial<AccessRules>,
   headers: Record<string, string>,
   method = "POST",
@@ -40,20 +40,20 @@ test("access: serves only whitelisted hosts, ignoring the port", async () => {
     ["evil.example", 421],
     ["db.example.evil", 421],
   ] as const) {
-    assert.equal((await ask({ hosts }, { host }))[0], status, host);
+    assert.equal((await send({ hosts }, { host }))[0], status, host);
   }
-  assert.equal((await ask({}, { host: "evil.example" }))[0], 204);
+  assert.equal((await send({}, { host: "evil.example" }))[0], 204);
 });
 
 test("access: sets CORS headers for allowed origins", async () => {
   const origins = ["http://a.example"];
-  assert.deepEqual(await ask({ origins }, { origin: "http://a.example" }), [
+  assert.deepEqual(await send({ origins }, { origin: "http://a.example" }), [
     204,
     "http://a.example",
   ]);
-  assert.deepEqual(await ask({ origins }, { origin: "http://b.example" }), [204, undefined]);
-  assert.deepEqual(await ask({}, { origin: "http://b.example" }), [204, "*"]);
-  assert.deepEqual(await ask({ origins }, { origin: "http://a.example" }, "OPTIONS"), [
+  assert.deepEqual(await send({ origins }, { origin: "http://b.example" }), [204, undefined]);
+  assert.deepEqual(await send({}, { origin: "http://b.example" }), [204, "*"]);
+  assert.deepEqual(await send({ origins }, { origin: "http://a.example" }, "OPTIONS"), [
     200,
     "http://a.example",
   ]);

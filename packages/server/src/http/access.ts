@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { clientOf } from "../rpc/client.ts";
-import { answerWhole } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-answer.ts";
 
 const ANY = "*";
 const CORS_HEADERS = {
@@ -38,13 +38,13 @@ export function withAccess(listener: RequestListener, rules: AccessRules): Reque
     if (!allows(rules.hosts, host) && !clientOf(request.socket).isSecure) {
       request.resume();
       const text = `host ${JSON.stringify(host)} is not allowed on this server; see --host-whitelist\n`;
-      answerWhole(response, 421, { "content-type": "text/plain; charset=utf-8" }, text);
+      sendResponse(response, 421, { "content-type": "text/plain; charset=utf-8" }, text);
       return;
     }
     addCorsHeaders(request, response, rules);
     if (request.method === "OPTIONS") {
       request.resume();
-      answerWhole(response, 200, {});
+      sendResponse(response, 200, {});
       return;
     }
     listener(request, response);

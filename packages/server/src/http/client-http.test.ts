@@ -25,7 +25,7 @@ interface State {
 }
 
 /** A stub with only the parts of a member that health checks use. */
-function memberIn(state: State): MemberPort {
+function stubMember(state: State): MemberPort {
   const alarms = state.alarm === undefined ? [] : [AlarmMember.create({ alarm: state.alarm })];
   return {
     leaderId: state.leaderId ?? 1n,
@@ -39,7 +39,7 @@ function memberIn(state: State): MemberPort {
   } as unknown as MemberPort;
 }
 
-interface Answer {
+interface HttpResult {
   readonly status: number;
   readonly body: string;
   readonly allow: string | null;
@@ -52,10 +52,10 @@ async function ask(
   path: string,
   method = "GET",
   { create = createClientHttp, health = new HealthCounts(), headers: sent = {} } = {},
-): Promise<Answer> {
+): Promise<HttpResult> {
   const log = new JsonLog({ clock: { wallMs: () => 0 }, level: "fatal", write: () => {} });
   const listener = create({
-    member: memberIn(state),
+    member: stubMember(state),
     clusterVersion: () => "3.7.0",
     clusterRelease: () => "0.1.0",
     health,

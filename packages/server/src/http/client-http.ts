@@ -7,11 +7,11 @@ import { versionDocument } from "../lib/version.ts";
 import type { MemberPort } from "../member/ports.ts";
 import { TEXT_FORMAT } from "../metrics/text-format.ts";
 import type { HealthCounts } from "./health-counts.ts";
-import { answerWhole } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-answer.ts";
 import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts";
 
 /** Handles a set of paths, for any HTTP method. */
-export interface PathOwner {
+export interface PathHandler {
   owns(path: string): boolean;
   serve(path: string, request: IncomingMessage, response: ServerResponse): void;
   /** Closes open-ended responses, such as watches. */
@@ -19,7 +19,7 @@ export interface PathOwner {
 }
 
 /** The response to one request. */
-export interface Document {
+export interface HttpDocument {
   /** Default: 200. */
   readonly status?: number;
   readonly type: string;
@@ -27,7 +27,7 @@ export interface Document {
 }
 
 /** Builds the response to a request. Errors are logged and result in a 500. */
-export type DocumentSource = (query: URLSearchParams) => Document | Promise<Document>;
+export type DocumentSource = (query: URLSearchParams) => HttpDocument | Promise<HttpDocument>;
 
 export interface ClientHttpOptions {
   readonly member: MemberPort;
@@ -49,7 +49,7 @@ type Route = (response: ServerResponse, query: URLSearchParams) => Promise<void>
 /** The only path that accepts any HTTP method, like the Prometheus handler. */
 const METRICS = "/metrics";
 /** Compresses on the thread pool, off the event loop. */
-const gzipLater = promisify(gzip);
+const gzipAsync = promisify(gzip);
 
 const TEXT = {
   "content-type": "text/plain; charset=utf-8",
@@ -57,7 +57,7 @@ const TEXT = {
 };
 
 function sendText(response: ServerResponse, status: number, text: string): void {
-  answerWhole(response, status, TEXT, text);
+  sendResponse(response, status, TEXT, text);
 }
 
 async function health(
@@ -70,9 +70,9 @@ async function health(
     excludedAlarms: query.getAll("exclude"),
   });
   const body = JSON.stringify(report);
-  counts.noteHealth(report.health === "true");
+  counts.recordHealth(report.health === "true");
   if (report.health === "true") {
-    answerWhole(response, 200, { "content-type": "text/plain; charset=utf-8" }, body);
+    sendResponse(response, 200, { "content-type": "text/plain; charset=utf-8" }, body);
     return;
   }
   log.warn("/health error", { output: body, "status-code": 503 });
@@ -80,21 +80,21 @@ async function health(
 }
 
 /** The checks that a path runs. `type` is `livez` or `readyz`. */
-interface Selection {
+interface CheckSelection {
   readonly type: string;
   readonly checks: Checks;
 }
 
 async function checks(
   { member, health: counts }: ClientHttpOptions,
-  { type, checks: selected }: Selection,
+  { type, checks: selected }: CheckSelection,
   response: ServerResponse,
   query: URLSearchParams,
 ): Promise<void> {
   const excluded = query.getAll("exclude");
-  const wanted = Object.entries(selected).filter(([name]) => !excluded.includes(name));
-  const note = (name: string, isOk: boolean): void => counts.noteCheck(type, name, isOk);
-  const { ok, lines } = await runChecks(member, Object.fromEntries(wanted), note);
+  const included = Object.entries(selected).filter(([name]) => !excluded.includes(name));
+  const record = (name: string, isOk: boolean): void => counts.recordCheck(type, name, isOk);
+  const { ok, lines } = await runChecks(member, Object.fromEntries(included), record);
   if (!ok) sendText(response, 503, `${lines}\n`);
   else sendText(response, 200, `${query.has("verbose") ? lines : ""}ok\n`);
 }
@@ -103,7 +103,7 @@ async function checks(
 async function sendMetrics(response: ServerResponse, text: string): Promise<void> {
   if (!acceptsGzip(response.req)) return sendDocument(response, TEXT_FORMAT, text);
   const headers = { "content-type": TEXT_FORMAT, "content-encoding": "gzip" };
-  answerWhole(response, 200, headers, await gzipLater(text));
+  sendResponse(response, 200, headers, await gzipAsync(text));
 }
 
 function acceptsGzip({ headers }: IncomingMessage): boolean {
@@ -128,10 +128,10 @@ function monitoringRoutes(options: ClientHttpOptions): Map<string, Route> {
 }
 
 function sendDocument(response: ServerResponse, type: string, body: string): void {
-  answerWhole(response, 200, { "content-type": type }, body);
+  sendResponse(response, 200, { "content-type": type }, body);
 }
 
-function refuse(request: IncomingMessage, response: ServerResponse, known: boolean): void {
+function rejectRequest(request: IncomingMessage, response: ServerResponse, known: boolean): void {
   request.resume();
   if (!known) return sendText(response, 404, "404 page not found\n");
   response.setHeader("allow", "GET");
@@ -144,7 +144,7 @@ function refuse(request: IncomingMessage, response: ServerResponse, known: boole
  */
 export function createClientHttp(
   options: ClientHttpOptions,
-  owners: readonly PathOwner[] = [],
+  handlers: readonly PathHandler[] = [],
 ): RequestListener {
   const routes = monitoringRoutes(options);
   routes.set("/version", async (response) => {
@@ -154,18 +154,18 @@ export function createClientHttp(
       versionDocument(options.clusterVersion(), options.clusterRelease()),
     );
   });
-  for (const [path, make] of options.documents) {
+  for (const [path, build] of options.documents) {
     routes.set(path, async (response, query) => {
-      const { status = 200, type, body } = await make(query);
-      answerWhole(response, status, { "content-type": type }, body);
+      const { status = 200, type, body } = await build(query);
+      sendResponse(response, status, { "content-type": type }, body);
     });
   }
   const listener = listenerOf(routes, options.log);
   return (request, response) => {
     const path = pathOf(request);
-    const owner = owners.find((one) => one.owns(path));
-    if (owner === undefined) listener(request, response);
-    else owner.serve(path, request, response);
+    const handler = handlers.find((one) => one.owns(path));
+    if (handler === undefined) listener(request, response);
+    else handler.serve(path, request, response);
   };
 }
 
@@ -185,7 +185,7 @@ function listenerOf(routes: ReadonlyMap<string, Route>, log: Log): RequestListen
     const [path = "/", search = ""] = (request.url ?? "/").split("?");
     const route = routes.get(path);
     if (route === undefined || (request.method !== "GET" && path !== METRICS)) {
-      return refuse(request, response, route !== undefined);
+      return rejectRequest(request, response, route !== undefined);
     }
     route(response, new URLSearchParams(search)).catch((error: unknown) => {
       log.warn("failed to serve HTTP request", { path, error });

@@ -17,12 +17,12 @@ export class HealthCounts {
   readonly #checks = new Map<string, CheckCounts>();
 
   /** Records the result of a `/health` request. */
-  noteHealth(isHealthy: boolean): void {
+  recordHealth(isHealthy: boolean): void {
     if (isHealthy) this.#healthy += 1;
     else this.#unhealthy += 1;
   }
 
-  noteCheck(type: string, name: string, isOk: boolean): void {
+  recordCheck(type: string, name: string, isOk: boolean): void {
     const path = `${type}/${name}`;
     const counts = this.#checks.get(path) ?? {
       type,

@@ -21,7 +21,7 @@ const ALARM_NAMES: Readonly<Record<number, string>> = {
   [AlarmType.CORRUPT]: "CORRUPT",
 };
 
-async function raisedAlarms(member: MemberPort): Promise<string[]> {
+async function activeAlarms(member: MemberPort): Promise<string[]> {
   const { alarms } = await member.alarm(AlarmRequest.create());
   return alarms.map(({ alarm }) => ALARM_NAMES[alarm] ?? "UNKNOWN");
 }
@@ -36,8 +36,8 @@ async function read(member: MemberPort, serializable: boolean): Promise<void> {
  * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read
  * to fail.
  */
-async function readCurrent(member: MemberPort): Promise<void> {
-  if (member.hindrance !== undefined) throw new Error(member.hindrance);
+async function checkLinearizableRead(member: MemberPort): Promise<void> {
+  if (member.unavailableReason !== undefined) throw new Error(member.unavailableReason);
   await read(member, false);
 }
 
@@ -50,7 +50,7 @@ export async function checkHealth(
   options: { readonly serializable: boolean; readonly excludedAlarms: readonly string[] },
 ): Promise<HealthReport> {
   const { serializable, excludedAlarms } = options;
-  const alarm = (await raisedAlarms(member)).find((name) => !excludedAlarms.includes(name));
+  const alarm = (await activeAlarms(member)).find((name) => !excludedAlarms.includes(name));
   if (alarm !== undefined) return unhealthy(`ALARM ${alarm}`);
   if (!serializable && member.leaderId === 0n) return unhealthy("RAFT NO LEADER");
   try {
@@ -66,11 +66,11 @@ export type Check = (member: MemberPort) => Promise<void>;
 
 export type Checks = Readonly<Record<string, Check>>;
 
-async function refuseCorruption(member: MemberPort): Promise<void> {
-  if ((await raisedAlarms(member)).includes("CORRUPT")) throw new Error("alarm activated: CORRUPT");
+async function checkNoCorruption(member: MemberPort): Promise<void> {
+  if ((await activeAlarms(member)).includes("CORRUPT")) throw new Error("alarm activated: CORRUPT");
 }
 
-async function refuseLearner(member: MemberPort): Promise<void> {
+async function checkNotLearner(member: MemberPort): Promise<void> {
   await Promise.resolve();
   if (member.isLearner) throw new Error("not supported for learner");
 }
@@ -78,10 +78,10 @@ async function refuseLearner(member: MemberPort): Promise<void> {
 export const LIVEZ: Checks = { serializable_read: (member) => read(member, true) };
 
 export const READYZ: Checks = {
-  data_corruption: refuseCorruption,
+  data_corruption: checkNoCorruption,
   serializable_read: (member) => read(member, true),
-  linearizable_read: readCurrent,
-  non_learner: refuseLearner,
+  linearizable_read: checkLinearizableRead,
+  non_learner: checkNotLearner,
 };
 
 export interface CheckReport {
@@ -94,7 +94,7 @@ export interface CheckReport {
 export async function runChecks(
   member: MemberPort,
   checks: Checks,
-  note: (name: string, isOk: boolean) => void,
+  onResult: (name: string, isOk: boolean) => void,
 ): Promise<CheckReport> {
   let ok = true;
   let lines = "";
@@ -102,10 +102,10 @@ export async function runChecks(
     try {
       await check(member);
       lines += `[+]${name} ok\n`;
-      note(name, true);
+      onResult(name, true);
     } catch (error) {
       ok = false;
-      note(name, false);
+      onResult(name, false);
       lines += `[-]${name} failed: ${error instanceof Error ? error.message : String(error)}\n`;
     }
   }

@@ -4,7 +4,7 @@ import { gzip } from "node:zlib";
 import { Profile } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { CPU_PERIOD_MICROSECONDS, HEAP_PERIOD_BYTES, Profiler } from "../env/profiler.ts";
-import type { Document, DocumentSource } from "./client-http.ts";
+import type { HttpDocument, DocumentSource } from "./client-http.ts";
 import { cpuSamples, type Frame, heapSamples, type StackSample } from "./stack-samples.ts";
 
 const SECONDS_DEFAULT = 30;
@@ -28,9 +28,9 @@ async function cpuDocument(
   profiler: Profiler,
   clock: Clock,
   query: URLSearchParams,
-): Promise<Document> {
-  const asked = Number(query.get("seconds"));
-  const seconds = asked > 0 ? Math.min(asked, SECONDS_MAX) : SECONDS_DEFAULT;
+): Promise<HttpDocument> {
+  const requested = Number(query.get("seconds"));
+  const seconds = requested > 0 ? Math.min(requested, SECONDS_MAX) : SECONDS_DEFAULT;
   const startedAtMs = clock.wallMs();
   const profile = await profiler.cpu(seconds * 1_000);
   if (profile === undefined) {
@@ -42,7 +42,7 @@ async function cpuDocument(
   return pprofDocument({ types, period, startedAtMs, durationMs, samples: cpuSamples(profile) });
 }
 
-async function heapDocument(profiler: Profiler, clock: Clock): Promise<Document> {
+async function heapDocument(profiler: Profiler, clock: Clock): Promise<HttpDocument> {
   const period = { type: "inuse_space", unit: "bytes", every: HEAP_PERIOD_BYTES };
   const samples = heapSamples(await profiler.heap());
   const startedAtMs = clock.wallMs();
@@ -54,7 +54,7 @@ interface ValueType {
   readonly unit: string;
 }
 
-export interface Measured {
+export interface ProfileData {
   /** Types of the values in each sample. */
   readonly types: readonly ValueType[];
   readonly period: ValueType & { readonly every: number };
@@ -63,43 +63,43 @@ export interface Measured {
   readonly samples: readonly StackSample[];
 }
 
-async function pprofDocument(measured: Measured): Promise<Document> {
-  const body = await promisify(gzip)(Profile.encode(toProfile(measured)));
+async function pprofDocument(data: ProfileData): Promise<HttpDocument> {
+  const body = await promisify(gzip)(Profile.encode(toProfile(data)));
   return { type: "application/octet-stream", body };
 }
 
 /** Assigns consecutive ids to strings, starting at 1. */
-class Numbering {
-  readonly #numbers = new Map<string, number>();
+class Interner {
+  readonly #ids = new Map<string, number>();
 
   /** Returns the id of `name`. Calls `onNew` if the id was just assigned. */
-  of(name: string, isNew: (number: number) => void = () => undefined): number {
-    const known = this.#numbers.get(name);
+  intern(name: string, onNew: (number: number) => void = () => undefined): number {
+    const known = this.#ids.get(name);
     if (known !== undefined) return known;
-    const number = this.#numbers.size + 1;
-    this.#numbers.set(name, number);
-    isNew(number);
+    const number = this.#ids.size + 1;
+    this.#ids.set(name, number);
+    onNew(number);
     return number;
   }
 
   get names(): string[] {
-    return [...this.#numbers.keys()];
+    return [...this.#ids.keys()];
   }
 }
 
-const PROGRAM = 1;
+const MAPPING_ID = 1;
 
-function toProfile({ types, period, startedAtMs, durationMs, samples }: Measured): Profile {
-  const texts = new Numbering();
-  const places = new Numbering();
+function toProfile({ types, period, startedAtMs, durationMs, samples }: ProfileData): Profile {
+  const strings = new Interner();
+  const locations = new Interner();
   const profile = Profile.create();
-  const typeOf = ({ type, unit }: ValueType) => ({ type: texts.of(type), unit: texts.of(unit) });
+  const typeOf = ({ type, unit }: ValueType) => ({ type: strings.intern(type), unit: strings.intern(unit) });
   const locationOf = ({ functionName, url, lineNumber }: Frame): number =>
-    places.of(`${url}:${lineNumber}:${functionName}`, (id) => {
-      const [name, filename] = [texts.of(functionName || "(anonymous)"), texts.of(url)];
+    locations.intern(`${url}:${lineNumber}:${functionName}`, (id) => {
+      const [name, filename] = [strings.intern(functionName || "(anonymous)"), strings.intern(url)];
       const line = lineNumber + 1;
       profile.function.push({ id, name, filename, startLine: line });
-      profile.location.push({ id, mappingId: PROGRAM, line: [{ functionId: id, line }] });
+      profile.location.push({ id, mappingId: MAPPING_ID, line: [{ functionId: id, line }] });
     });
   profile.sampleType = types.map(typeOf);
   profile.periodType = typeOf(period);
@@ -107,11 +107,11 @@ function toProfile({ types, period, startedAtMs, durationMs, samples }: Measured
   profile.timeNanos = BigInt(Math.round(startedAtMs)) * 1_000_000n;
   profile.durationNanos = durationMs * 1e6;
   const known = { hasFunctions: true, hasFilenames: true, hasLineNumbers: true };
-  profile.mapping = [{ id: PROGRAM, filename: texts.of("kvorum"), ...known }];
+  profile.mapping = [{ id: MAPPING_ID, filename: strings.intern("kvorum"), ...known }];
   profile.sample = samples.map(({ frames, values }) => ({
     locationId: frames.map(locationOf),
     value: [...values],
   }));
-  profile.stringTable = ["", ...texts.names];
+  profile.stringTable = ["", ...strings.names];
   return profile;
 }

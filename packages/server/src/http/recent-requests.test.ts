@@ -12,7 +12,7 @@ function lines(requests: RecentRequests, query: string): string[] {
   return String(body).trimEnd().split("\n");
 }
 
-const methodsOf = (shown: string[]): string[] => shown.map((line) => line.split("/")[2] ?? "");
+const methodsOf = (listed: string[]): string[] => listed.map((line) => line.split("/")[2] ?? "");
 
 test("debug: slow and failed RPCs remain listed after many other RPCs", () => {
   const requests = new RecentRequests(new ManualClock());

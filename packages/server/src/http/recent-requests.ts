@@ -7,21 +7,21 @@ import type { Clock } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { Call } from "../rpc/service.ts";
-import type { Document } from "./client-http.ts";
+import type { HttpDocument } from "./client-http.ts";
 
 /**
  * Lower bounds of the latency buckets. Each bucket has its own history, so that many fast RPCs do not evict
  * the slow ones.
  */
-const CLASSES_MS = [0, 50, 100, 200, 500, 1_000, 10_000, 100_000];
-const KEPT_OF_CLASS = 10;
-const ACTIVE_SHOWN = 20;
+const BUCKETS_MS = [0, 50, 100, 200, 500, 1_000, 10_000, 100_000];
+const CALLS_PER_BUCKET = 10;
+const ACTIVE_LISTED_MAX = 20;
 
-interface NotedCall {
+interface CallRecord {
   readonly call: Pick<Call, "path" | "peer">;
   /** Undefined while the RPC is in flight. */
   readonly code: number | undefined;
-  readonly tookMs: number;
+  readonly durationMs: number;
   readonly startedAtMs: number;
 }
 
@@ -30,13 +30,13 @@ interface Family {
   /** In-flight RPCs, with their monotonic start times. */
   readonly active: Map<Call, number>;
   /** The most recent RPCs for each of `BUCKETS_MS`, followed by the failed ones. */
-  readonly finished: NotedCall[][];
+  readonly finished: CallRecord[][];
 }
 
 /** Bucket indexes as on etcd's page: -1 for in-flight RPCs, then the latency buckets, then errors. */
 const ACTIVE = -1;
-const FAILED = CLASSES_MS.length;
-const CLASS_NAMES = [...CLASSES_MS.map((ms) => `>=${ms / 1000}s`), "errors"];
+const FAILED = BUCKETS_MS.length;
+const BUCKET_NAMES = [...BUCKETS_MS.map((ms) => `>=${ms / 1000}s`), "errors"];
 
 export class RecentRequests implements Interceptor {
   readonly #clock: Clock;
@@ -50,27 +50,27 @@ export class RecentRequests implements Interceptor {
     this.#familyOf(call).active.set(call, this.#clock.monotonicMs());
   }
 
-  end(call: Call, code: number, _message: string, tookMs: number): void {
+  end(call: Call, code: number, _message: string, durationMs: number): void {
     const { active, finished } = this.#familyOf(call);
     active.delete(call);
     const { path, peer } = call;
     // Do not retain the call itself, because it references the request.
-    const noted = {
+    const record = {
       call: { path, peer },
       code,
-      tookMs,
-      startedAtMs: this.#clock.wallMs() - tookMs,
+      durationMs,
+      startedAtMs: this.#clock.wallMs() - durationMs,
     };
     for (const [index, calls] of finished.entries()) {
-      const belongs = index === FAILED ? code !== 0 : tookMs >= CLASSES_MS[index]!;
+      const belongs = index === FAILED ? code !== 0 : durationMs >= BUCKETS_MS[index]!;
       if (!belongs) continue;
-      calls.push(noted);
-      if (calls.length > KEPT_OF_CLASS) calls.shift();
+      calls.push(record);
+      if (calls.length > CALLS_PER_BUCKET) calls.shift();
     }
   }
 
   /** Lists the RPCs of a service (`fam`) and bucket (`b`), newest first. Without `fam`, lists the counts. */
-  read(query: URLSearchParams): Document {
+  read(query: URLSearchParams): HttpDocument {
     const family = this.#families.get(query.get("fam") ?? "");
     const lines = family === undefined ? this.#overview() : this.#calls(family, query.get("b"));
     return { type: "text/plain; charset=utf-8", body: `${lines.join("\n")}\n` };
@@ -80,7 +80,7 @@ export class RecentRequests implements Interceptor {
     const name = `grpc.Recv.${path.slice(1, path.lastIndexOf("/"))}`;
     let family = this.#families.get(name);
     if (family === undefined) {
-      family = { active: new Map(), finished: CLASS_NAMES.map(() => []) };
+      family = { active: new Map(), finished: BUCKET_NAMES.map(() => []) };
       this.#families.set(name, family);
     }
     return family;
@@ -92,26 +92,26 @@ export class RecentRequests implements Interceptor {
       `Recorded RPCs per service. List them with ?fam=SERVICE&b=BUCKET; use b=${ACTIVE} for active RPCs.`,
       ...families.map(([name, { active, finished }]) => {
         const counts = finished.map(
-          ({ length }, index) => `${index}[${CLASS_NAMES[index]}]=${length}`,
+          ({ length }, index) => `${index}[${BUCKET_NAMES[index]}]=${length}`,
         );
         return [name, `${ACTIVE}[active]=${active.size}`, ...counts].join(" ");
       }),
     ];
   }
 
-  #calls({ active, finished }: Family, which: string | null): string[] {
-    const index = Number(which ?? 0);
+  #calls({ active, finished }: Family, bucket: string | null): string[] {
+    const index = Number(bucket ?? 0);
     if (index !== ACTIVE) return (finished[index] ?? []).toReversed().map(describe);
     const now = { wallMs: this.#clock.wallMs(), monotonicMs: this.#clock.monotonicMs() };
-    return [...active].slice(0, ACTIVE_SHOWN).map(([call, since]) => {
-      const tookMs = now.monotonicMs - since;
-      return describe({ call, code: undefined, tookMs, startedAtMs: now.wallMs - tookMs });
+    return [...active].slice(0, ACTIVE_LISTED_MAX).map(([call, since]) => {
+      const durationMs = now.monotonicMs - since;
+      return describe({ call, code: undefined, durationMs, startedAtMs: now.wallMs - durationMs });
     });
   }
 }
 
-function describe({ call, code, tookMs, startedAtMs }: NotedCall): string {
-  const took = `${(tookMs / 1000).toFixed(6)}s`;
+function describe({ call, code, durationMs, startedAtMs }: CallRecord): string {
+  const duration = `${(durationMs / 1000).toFixed(6)}s`;
   const outcome = code === undefined ? "active" : grpcCodeName(code);
-  return [formatTimestamp(startedAtMs), took, outcome, call.path, call.peer].join(" ");
+  return [formatTimestamp(startedAtMs), duration, outcome, call.path, call.peer].join(" ");
 }

@@ -7,7 +7,7 @@ const frame = (functionName: string) => {
   return { functionName, scriptId: "1", url: "a.js", lineNumber: 1, columnNumber: 1 };
 };
 
-const told = (samples: StackSample[]): [string, readonly number[]][] =>
+const summarize = (samples: StackSample[]): [string, readonly number[]][] =>
   samples.map(({ frames, values }) => [
     frames.map(({ functionName }) => functionName).join("<"),
     values,
@@ -29,7 +29,7 @@ test("profiles: CPU time is attributed to the stacks that used it, and idle time
     samples: [3, 2, 4, 3],
     timeDeltas: [5, 10, 20, 40],
   };
-  assert.deepEqual(told(cpuSamples(profile)), [
+  assert.deepEqual(summarize(cpuSamples(profile)), [
     ["a", [1, 20_000]],
     ["b<a", [2, 10_000]],
   ]);
@@ -45,7 +45,7 @@ test("profiles: memory in use is attributed to the stacks that allocated it", ()
     return { id, callFrame: frame(name), selfSize, children };
   };
   const head = node(1, "(root)", 0, [node(2, "a", 8, [node(3, "b", 16), node(4, "c", 0)])]);
-  assert.deepEqual(told(heapSamples({ head })), [
+  assert.deepEqual(summarize(heapSamples({ head })), [
     ["a", [8]],
     ["b<a", [16]],
   ]);

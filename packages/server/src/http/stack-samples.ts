@@ -16,28 +16,28 @@ export interface StackSample {
 }
 
 /** V8's synthetic frames for idle time and for the root of the call tree. */
-const NOT_WORK: ReadonlySet<string> = new Set(["(idle)", "(root)"]);
+const SYNTHETIC_FRAMES: ReadonlySet<string> = new Set(["(idle)", "(root)"]);
 
 /** Returns the hit count and the CPU time in nanoseconds for each stack. */
 export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile): StackSample[] {
   const microseconds = new Map<number, number>();
   for (const [index, id] of samples.entries()) {
     // A sample accounts for the time until the next sample.
-    const lasted = Math.max(timeDeltas[index + 1] ?? 0, 0);
-    microseconds.set(id, (microseconds.get(id) ?? 0) + lasted);
+    const duration = Math.max(timeDeltas[index + 1] ?? 0, 0);
+    microseconds.set(id, (microseconds.get(id) ?? 0) + duration);
   }
   const parents = new Map(
     nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)),
   );
-  const framesOf = (id: number, own: Frame): Frame[] => {
-    const frames = [own];
+  const framesOf = (id: number, leaf: Frame): Frame[] => {
+    const frames = [leaf];
     for (let node = parents.get(id); node !== undefined; node = parents.get(node.id)) {
       frames.push(node.callFrame);
     }
-    return frames.filter(isWork);
+    return frames.filter(isRealFrame);
   };
   return nodes
-    .filter(({ id, callFrame }) => isWork(callFrame) && microseconds.has(id))
+    .filter(({ id, callFrame }) => isRealFrame(callFrame) && microseconds.has(id))
     .map(({ id, callFrame, hitCount = 0 }) => ({
       frames: framesOf(id, callFrame),
       values: [hitCount, (microseconds.get(id) ?? 0) * 1_000],
@@ -48,7 +48,7 @@ export function cpuSamples({ nodes, samples = [], timeDeltas = [] }: CpuProfile)
 export function heapSamples({ head }: HeapProfile): StackSample[] {
   const found: StackSample[] = [];
   const visit = (node: HeapProfile["head"], callers: readonly Frame[]): void => {
-    const frames = isWork(node.callFrame) ? [node.callFrame, ...callers] : callers;
+    const frames = isRealFrame(node.callFrame) ? [node.callFrame, ...callers] : callers;
     if (node.selfSize > 0) found.push({ frames, values: [node.selfSize] });
     for (const child of node.children) visit(child, frames);
   };
@@ -56,6 +56,6 @@ export function heapSamples({ head }: HeapProfile): StackSample[] {
   return found;
 }
 
-function isWork({ functionName }: Frame): boolean {
-  return !NOT_WORK.has(functionName);
+function isRealFrame({ functionName }: Frame): boolean {
+  return !SYNTHETIC_FRAMES.has(functionName);
 }

@@ -9,7 +9,7 @@ import { buckets } from "../storage/buckets.ts";
 
 const KEY = Buffer.from("invitations");
 /** How long an expired invitation is retained, so that its holder can be told why it is rejected. */
-const KEPT_MS = 24 * 60 * 60 * 1000;
+const RETENTION_MS = 24 * 60 * 60 * 1000;
 /** The list is bounded because every change rewrites all of it. */
 const COUNT_MAX = 500;
 
@@ -46,16 +46,16 @@ export class Invitations {
    */
   change(change: InvitationChange, isLearner: (id: bigint) => boolean): void {
     const { id, time, memberId } = change;
-    const known = this.get(id);
-    if (known?.memberId !== undefined && known.memberId !== memberId) throw alreadyUsed();
+    const existing = this.get(id);
+    if (existing?.memberId !== undefined && existing.memberId !== memberId) throw alreadyUsed();
     const { name, expires: expiresMs, secretHash } = change;
-    const others = this.#all.filter((one) => {
-      const isOnItsWay = one.memberId !== undefined && isLearner(one.memberId);
-      return one.id !== id && (isOnItsWay || one.expiresMs + KEPT_MS > time);
+    const others = this.#all.filter((other) => {
+      const isJoining = other.memberId !== undefined && isLearner(other.memberId);
+      return other.id !== id && (isJoining || other.expiresMs + RETENTION_MS > time);
     });
     if (memberId === 0n && others.length >= COUNT_MAX) throw tooMany();
-    const made = known ?? { id, name, expiresMs, secretHash };
-    this.#all = [...others, { ...made, memberId: memberId === 0n ? undefined : memberId }];
+    const invitation = existing ?? { id, name, expiresMs, secretHash };
+    this.#all = [...others, { ...invitation, memberId: memberId === 0n ? undefined : memberId }];
     this.#backend.put(buckets.meta, KEY, encode(this.#all));
   }
 }

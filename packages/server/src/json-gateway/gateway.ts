@@ -7,7 +7,7 @@ import { Auth } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { clientOf } from "../rpc/client.ts";
-import { answerWhole } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-answer.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { ReadAdmission } from "../rpc/read-admission.ts";
 import type {
@@ -28,7 +28,7 @@ import { type AnyMethod, methodAt } from "./routes.ts";
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
 /** JSON is larger than the equivalent gRPC message because of base64 and field names. */
-const EXPANSION = 2;
+const JSON_SIZE_FACTOR = 2;
 
 export interface GatewayOptions {
   readonly methods: readonly MethodRegistration[];
@@ -76,14 +76,14 @@ export class Gateway {
     const method = methodAt(path);
     const registration = this.#registrations.get(method?.path ?? "");
     if (method === undefined || registration === undefined) {
-      return refuse(request, response, new RpcError(NOT_FOUND, "Not Found"));
+      return rejectRequest(request, response, new RpcError(NOT_FOUND, "Not Found"));
     }
     if (request.method !== "POST") {
       const status = new RpcError(StatusCode.Unimplemented, "Method Not Allowed");
-      return refuse(request, response, status);
+      return rejectRequest(request, response, status);
     }
     if (this.#options.usesCertificates() && reliesOnCertificate(request, method)) {
-      return refuse(request, response, CERTIFICATE_IGNORED);
+      return rejectRequest(request, response, CERTIFICATE_IGNORED);
     }
     this.#run(registration, this.#open(registration, method, request, response));
   }
@@ -102,7 +102,7 @@ export class Gateway {
   ): Exchange {
     const { clock, interceptors, reads } = this.#options;
     const onAbort = (status: RpcError): void => {
-      if (registration.kind === "unary") sink.refuse(status);
+      if (registration.kind === "unary") sink.reject(status);
       else sink.end(status);
     };
     const sink: JsonSink = new JsonSink(response, method, {
@@ -132,7 +132,7 @@ export class Gateway {
     const work = async (): Promise<void> => {
       call.intercept();
       if (registration.kind === "unary") await this.#unary(registration, exchange);
-      else if (registration.kind === "bidi") await this.#converse(registration, exchange);
+      else if (registration.kind === "bidi") await this.#bidi(registration, exchange);
       else await this.#stream(registration, exchange);
     };
     work().catch((error: unknown) => {
@@ -140,7 +140,7 @@ export class Gateway {
       if (error === request.errored) call.onCanceled();
       if (!call.isOpen) return;
       const status = this.#toStatus(error);
-      if (registration.kind === "unary") sink.refuse(status);
+      if (registration.kind === "unary") sink.reject(status);
       else sink.end(status);
     });
   }
@@ -150,11 +150,11 @@ export class Gateway {
     const request = await this.#readOne(exchange);
     call.exchange = { request, response: undefined, responseBytes: 0 };
     const response = await handler(request, call);
-    const answer = method.responseType.encode(
+    const encoded = method.responseType.encode(
       complete === undefined ? response : complete(response),
     );
-    call.exchange = { request, response, responseBytes: answer.length };
-    if (call.isOpen) sink.answer(answer);
+    call.exchange = { request, response, responseBytes: encoded.length };
+    if (call.isOpen) sink.respond(encoded);
   }
 
   async #stream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {
@@ -162,10 +162,10 @@ export class Gateway {
     await handler(await this.#readOne(exchange), call, sink);
   }
 
-  async #converse({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
+  async #bidi({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
     const { call, sink, method } = exchange;
     const receiver = handler(call, sink);
-    for await (const json of this.#pieces(exchange)) {
+    for await (const json of this.#messages(exchange)) {
       if (!call.isOpen) return;
       await receiver.onMessage(parse(method, json, call));
     }
@@ -174,24 +174,24 @@ export class Gateway {
 
   /** Reads the single message of a body. An empty body is an empty message. */
   async #readOne(exchange: Exchange): Promise<unknown> {
-    const pieces: Buffer[] = [];
-    for await (const json of this.#pieces(exchange)) pieces.push(json);
+    const messages: Buffer[] = [];
+    for await (const json of this.#messages(exchange)) messages.push(json);
     // etcd silently ignores extra messages; this gateway rejects them.
-    if (pieces.length > 1)
+    if (messages.length > 1)
       throw new ValueError("the method accepts one message, but the request body contains more");
-    return parse(exchange.method, pieces[0] ?? Buffer.from("{}"), exchange.call);
+    return parse(exchange.method, messages[0] ?? Buffer.from("{}"), exchange.call);
   }
 
   /** Yields each message in the body, then any trailing bytes other than whitespace. */
-  async *#pieces({ request }: Exchange): AsyncGenerator<Buffer> {
+  async *#messages({ request }: Exchange): AsyncGenerator<Buffer> {
     const splitter = new JsonSplitter();
     for await (const chunk of request) {
       yield* splitter.push(chunk as Buffer);
-      if (splitter.waitingBytes > EXPANSION * this.#options.receiveBytesMax) {
+      if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {
         throw new RpcError(StatusCode.ResourceExhausted, "http: request body too large");
       }
     }
-    const rest = splitter.rest();
+    const rest = splitter.takePending();
     if (!rest.every(isSpace)) yield rest;
   }
 
@@ -217,7 +217,7 @@ function parse(method: AnyMethod, json: Buffer, call: HttpCall): unknown {
   return request;
 }
 
-function refuse(request: IncomingMessage, response: ServerResponse, status: RpcError): void {
+function rejectRequest(request: IncomingMessage, response: ServerResponse, status: RpcError): void {
   request.resume();
-  answerWhole(response, httpStatusOf(status), JSON_TYPE, JSON.stringify(errorBody(status)));
+  sendResponse(response, httpStatusOf(status), JSON_TYPE, JSON.stringify(errorBody(status)));
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
-import { type CallSurroundings, CallLife } from "../rpc/call-life.ts";
+import { type BaseCallContext, BaseCall } from "../rpc/call-life.ts";
 import { clientOf } from "../rpc/client.ts";
 import type { Delivery, ReadAdmission, Reservation } from "../rpc/read-admission.ts";
 import type { CallClient, Exchange, MethodRegistration } from "../rpc/service.ts";
@@ -13,7 +13,7 @@ const METADATA = "grpc-metadata-";
 /** A response is held in memory three times: as records, in wire format, and decoded. */
 const COPIES = 3;
 
-export interface HttpCallOptions extends CallSurroundings {
+export interface HttpCallOptions extends BaseCallContext {
   readonly registration: MethodRegistration;
   readonly request: IncomingMessage;
   readonly delivery: Delivery;
@@ -21,7 +21,7 @@ export interface HttpCallOptions extends CallSurroundings {
   readonly onAbort: (status: RpcError) => void;
 }
 
-export class HttpCall extends CallLife {
+export class HttpCall extends BaseCall {
   readonly path: string;
   readonly isStream: boolean;
   readonly isOpenEnded: boolean;

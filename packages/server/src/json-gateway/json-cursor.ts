@@ -3,13 +3,13 @@ import { isUtf8 } from "node:buffer";
 import { ValueError } from "../lib/value-error.ts";
 import {
   BACKSLASH,
-  CLOSE_LIST,
+  CLOSE_ARRAY,
   CLOSE_OBJECT,
   COLON,
   COMMA,
   isSpace,
   LINE_FEED,
-  OPEN_LIST,
+  OPEN_ARRAY,
   OPEN_OBJECT,
   QUOTE,
 } from "./json-syntax.ts";
@@ -24,58 +24,58 @@ export interface Token {
 const BRACKETS: ReadonlyMap<number, Token["kind"]> = new Map([
   [OPEN_OBJECT, "{"],
   [CLOSE_OBJECT, "}"],
-  [OPEN_LIST, "["],
-  [CLOSE_LIST, "]"],
+  [OPEN_ARRAY, "["],
+  [CLOSE_ARRAY, "]"],
 ]);
 /** Matches a lone surrogate, which UTF-8 cannot encode. */
-const HALF_CHARACTER = /\p{Surrogate}/u;
-const SHOWN_BYTES_MAX = 256;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const EXCERPT_BYTES_MAX = 256;
 
 export class JsonCursor {
   readonly #bytes: Buffer;
   readonly #start: number;
-  #at = 0;
-  #ahead: Token | undefined;
+  #offset = 0;
+  #lookahead: Token | undefined;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
-    this.#pass();
-    this.#start = this.#at;
+    this.#skipSeparators();
+    this.#start = this.#offset;
   }
 
   /** Skips whitespace, commas and colons. */
-  #pass(): void {
-    for (let byte = this.#bytes[this.#at]; ; byte = this.#bytes[++this.#at]) {
+  #skipSeparators(): void {
+    for (let byte = this.#bytes[this.#offset]; ; byte = this.#bytes[++this.#offset]) {
       if (!isSpace(byte) && byte !== COMMA && byte !== COLON) return;
     }
   }
 
   /** Returns the next token without consuming it. */
   peek(): Token {
-    this.#ahead ??= this.#read();
-    return this.#ahead;
+    this.#lookahead ??= this.#read();
+    return this.#lookahead;
   }
 
   next(): Token {
     const token = this.peek();
-    this.#ahead = undefined;
-    this.#at = token.end;
+    this.#lookahead = undefined;
+    this.#offset = token.end;
     return token;
   }
 
   #read(): Token {
-    this.#pass();
-    const start = this.#at;
+    this.#skipSeparators();
+    const start = this.#offset;
     const byte = this.#bytes[start];
     if (byte === undefined) return { kind: "end", start, end: start };
     const bracket = BRACKETS.get(byte);
     if (bracket !== undefined) return { kind: bracket, start, end: start + 1 };
-    if (byte === QUOTE) return { kind: "text", start, end: this.#endOfText(start + 1) };
-    return { kind: byte < 0x3a ? "number" : "word", start, end: this.#endOfWord(start) };
+    if (byte === QUOTE) return { kind: "text", start, end: this.#endOfString(start + 1) };
+    return { kind: byte < 0x3a ? "number" : "word", start, end: this.#endOfLiteral(start) };
   }
 
   /** Finds the closing quote of a string: the first one preceded by an even number of backslashes. */
-  #endOfText(from: number): number {
+  #endOfString(from: number): number {
     for (let quote = this.#bytes.indexOf(QUOTE, from); ; ) {
       let before = quote;
       while (before > from && this.#bytes[before - 1] === BACKSLASH) before--;
@@ -84,10 +84,10 @@ export class JsonCursor {
     }
   }
 
-  #endOfWord(from: number): number {
+  #endOfLiteral(from: number): number {
     let at = from;
     for (let byte = this.#bytes[at]; byte !== undefined; byte = this.#bytes[++at]) {
-      if (isSpace(byte) || byte === COMMA || byte === CLOSE_LIST || byte === CLOSE_OBJECT) break;
+      if (isSpace(byte) || byte === COMMA || byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) break;
     }
     return at;
   }
@@ -97,27 +97,27 @@ export class JsonCursor {
     let depth = 0;
     do {
       const token = this.next();
-      if (token.kind === "text") this.textOf(token);
+      if (token.kind === "text") this.stringOf(token);
       else if (token.kind === "{" || token.kind === "[") depth++;
       else if (token.kind === "}" || token.kind === "]") depth--;
     } while (depth > 0);
   }
 
   /** Decodes a string token. */
-  textOf(token: Token): string {
+  stringOf(token: Token): string {
     const bytes = this.#bytes.subarray(token.start + 1, token.end - 1);
     if (!isUtf8(bytes)) throw this.syntaxError(token, "invalid UTF-8 in string");
     const raw = bytes.toString();
     if (!raw.includes("\\")) return raw;
     const text = JSON.parse(`"${raw}"`) as string;
-    if (!HALF_CHARACTER.test(text)) return text;
+    if (!LONE_SURROGATE.test(text)) return text;
     throw this.syntaxError(token, `invalid escape code in string ${this.rawOf(token)}`);
   }
 
   /** Returns the source text of a token, truncated if it is long. */
   rawOf({ start, end }: Token): string {
-    const text = this.#bytes.toString("utf8", start, Math.min(end, start + SHOWN_BYTES_MAX));
-    return end - start > SHOWN_BYTES_MAX ? `${text}…` : text;
+    const text = this.#bytes.toString("utf8", start, Math.min(end, start + EXCERPT_BYTES_MAX));
+    return end - start > EXCERPT_BYTES_MAX ? `${text}…` : text;
   }
 
   syntaxError(token: Token, reason: string): ValueError {
@@ -133,8 +133,8 @@ export class JsonCursor {
     const before = this.#bytes.subarray(this.#start, start);
     let line = 1;
     for (const byte of before) if (byte === LINE_FEED) line++;
-    const beside = before.subarray(before.lastIndexOf(LINE_FEED) + 1).toString();
-    const column = Array.from(beside).length + 1;
+    const linePrefix = before.subarray(before.lastIndexOf(LINE_FEED) + 1).toString();
+    const column = Array.from(linePrefix).length + 1;
     return `(line ${line}:${column})`;
   }
 }

@@ -32,12 +32,12 @@ function messageOf(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown>
           ? fc.constant(undefined)
           : messageOf(field.messageType, depth - 1),
     }[field.kind];
-    const isSometimesLeftOut = field.kind === "message" || field.oneof !== undefined;
+    const isOptional = field.kind === "message" || field.oneof !== undefined;
     if (field.repeated) {
       const isPossible = field.kind !== "message" || depth > 0;
       return [localName, isPossible ? fc.array(one, { maxLength: 2 }) : fc.constant([])] as const;
     }
-    return [localName, isSometimesLeftOut ? fc.option(one, { nil: undefined }) : one] as const;
+    return [localName, isOptional ? fc.option(one, { nil: undefined }) : one] as const;
   });
   return fc.record(Object.fromEntries(fields)).map((message) => oneOfEach(type, message));
 }
@@ -85,7 +85,7 @@ test("json: objects are extracted from a stream regardless of chunk boundaries",
         found.map((one) => one.toString().trim()),
         expected,
       );
-      assert.equal(splitter.waitingBytes, 0);
+      assert.equal(splitter.pendingBytes, 0);
     }),
   );
 });

@@ -20,7 +20,7 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   const json: Record<string, unknown> = {};
   for (const field of schemaOf(type)) {
     const value = fields[field.localName];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEmit(field, value)) continue;
     json[field.name] = field.repeated
       ? (value as readonly unknown[]).map((one) => valueToJson(field, one))
       : valueToJson(field, value);
@@ -29,7 +29,7 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
 }
 
 /** Yields the serialized form of `toJson` in chunks of at most one key-value pair each. */
-export function* jsonPieces(type: MessageType<unknown>, message: unknown): Generator<string> {
+export function* jsonChunks(type: MessageType<unknown>, message: unknown): Generator<string> {
   const schema = schemaOf(type);
   if (schema.every(({ kind }) => kind !== "message")) {
     yield JSON.stringify(toJson(type, message));
@@ -39,12 +39,12 @@ export function* jsonPieces(type: MessageType<unknown>, message: unknown): Gener
   yield "{";
   for (const field of schema) {
     const value = (message as Fields)[field.localName];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEmit(field, value)) continue;
     yield `${separator}"${field.name}":${field.repeated ? "[" : ""}`;
     separator = ",";
     for (const [index, one] of (field.repeated ? (value as unknown[]) : [value]).entries()) {
       if (index > 0) yield ",";
-      if (field.kind === "message") yield* jsonPieces(field.messageType!, one);
+      if (field.kind === "message") yield* jsonChunks(field.messageType!, one);
       else yield JSON.stringify(valueToJson(field, one));
     }
     if (field.repeated) yield "]";
@@ -52,7 +52,7 @@ export function* jsonPieces(type: MessageType<unknown>, message: unknown): Gener
   yield "}";
 }
 
-function isWritten(field: FieldInfo, value: unknown): boolean {
+function shouldEmit(field: FieldInfo, value: unknown): boolean {
   if (value === undefined) return false;
   if (field.repeated) return (value as readonly unknown[]).length > 0;
   return field.oneof !== undefined || !isDefault(value);

@@ -15,14 +15,14 @@ type AnyType = MessageType<unknown>;
  * As in etcd, an unknown enum name is normally treated as unset. These messages reject it instead, because
  * the default would change the comparison and the transaction could write by mistake.
  */
-const DECISIVE: ReadonlySet<AnyType> = new Set([Compare as AnyType]);
+const STRICT_ENUM_TYPES: ReadonlySet<AnyType> = new Set([Compare as AnyType]);
 
 const fieldsByName = new Map<AnyType, ReadonlyMap<string, FieldInfo>>();
 
 /** Returns the fields indexed by both their .proto name and their JSON name. */
 function fieldsOf(type: AnyType): ReadonlyMap<string, FieldInfo> {
-  const known = fieldsByName.get(type);
-  if (known !== undefined) return known;
+  const cached = fieldsByName.get(type);
+  if (cached !== undefined) return cached;
   const fields = schemaOf(type);
   const byName = new Map([
     ...fields.map((field) => [field.name, field] as const),
@@ -55,21 +55,21 @@ class RequestReader {
     const fields = fieldsOf(type);
     const seen = new Set<FieldInfo>();
     const init: Record<string, unknown> = {};
-    const chosen = new Set<string>();
+    const setOneofs = new Set<string>();
     for (let name = this.#json.next(); name.kind !== "}"; name = this.#json.next()) {
-      const field = fields.get(this.#json.textOf(name));
+      const field = fields.get(this.#json.stringOf(name));
       if (field === undefined) {
         this.#json.skip();
         continue;
       }
-      if (seen.has(field)) throw this.#misplaced(name, "duplicate field");
+      if (seen.has(field)) throw this.#tokenError(name, "duplicate field");
       seen.add(field);
-      if (this.#isNull()) continue;
-      if (field.oneof !== undefined && chosen.has(field.oneof)) {
+      if (this.#skipNull()) continue;
+      if (field.oneof !== undefined && setOneofs.has(field.oneof)) {
         const oneof = `oneof ${type.typeName}.${field.oneof} is already set`;
         throw this.#json.error(name, `error parsing ${this.#json.rawOf(name)}, ${oneof}`);
       }
-      if (field.oneof !== undefined) chosen.add(field.oneof);
+      if (field.oneof !== undefined) setOneofs.add(field.oneof);
       const value = field.repeated
         ? this.#list(type, field, depth)
         : this.#value(type, field, depth);
@@ -78,7 +78,7 @@ class RequestReader {
     return type.create(init as Partial<unknown>);
   }
 
-  #misplaced(token: Token, what: string): ValueError {
+  #tokenError(token: Token, what: string): ValueError {
     return this.#json.error(token, `${what} ${this.#json.rawOf(token)}`);
   }
 
@@ -89,7 +89,7 @@ class RequestReader {
   }
 
   /** Skips a `null`, which leaves a field unset. */
-  #isNull(): boolean {
+  #skipNull(): boolean {
     const token = this.#json.peek();
     const isNull = token.kind === "word" && this.#json.rawOf(token) === "null";
     if (isNull) this.#json.next();
@@ -111,17 +111,17 @@ class RequestReader {
   #value(type: AnyType, field: FieldInfo, depth: number): unknown {
     if (field.kind === "message") return this.message(field.messageType!, depth + 1);
     const token = this.#json.next();
-    if (field.kind === "enum" && token.kind === "text" && !DECISIVE.has(type)) {
-      return numberOf(field, this.#json.textOf(token));
+    if (field.kind === "enum" && token.kind === "text" && !STRICT_ENUM_TYPES.has(type)) {
+      return numberOf(field, this.#json.stringOf(token));
     }
     const value = this.#scalar(field, token);
     if (value !== undefined) return value;
     const what = `${field.kind} field ${jsonNameOf(field)}`;
-    throw this.#misplaced(token, `invalid value for ${what}:`);
+    throw this.#tokenError(token, `invalid value for ${what}:`);
   }
 
   #scalar(field: FieldInfo, token: Token): unknown {
-    const text = token.kind === "text" ? this.#json.textOf(token) : undefined;
+    const text = token.kind === "text" ? this.#json.stringOf(token) : undefined;
     switch (field.kind) {
       case "message":
         return undefined;
@@ -141,7 +141,7 @@ class RequestReader {
 
   /** Reads an integer written as either a number or a string. */
   #integer({ kind, bigint }: FieldInfo, token: Token): number | bigint | undefined {
-    const text = token.kind === "text" ? this.#json.textOf(token) : this.#json.rawOf(token);
+    const text = token.kind === "text" ? this.#json.stringOf(token) : this.#json.rawOf(token);
     const integer = parseInteger(text, kind);
     return integer === undefined || bigint ? integer : Number(integer);
   }

@@ -3,8 +3,8 @@
 /** Node.js silently skips invalid characters, so they are detected by a result that is too short. */
 function decodeDigits(digits: string): Buffer | undefined {
   const bytes = Buffer.from(digits, "base64");
-  const isWhole = digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
-  return isWhole ? bytes : undefined;
+  const isComplete = digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
+  return isComplete ? bytes : undefined;
 }
 
 /**
@@ -25,7 +25,7 @@ const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const [DIGITS_MAX, LENGTH_MAX] = [20, 100];
 
 /** Parses a JSON number with an integer value, in any notation, such as `1e3` or `5.0`. */
-function parseWhole(text: string): bigint | undefined {
+function parseIntegral(text: string): bigint | undefined {
   const parts = text.length > LENGTH_MAX ? null : NUMBER.exec(text);
   if (parts === null) return undefined;
   const [, sign = "", whole = "", fraction = "", exponent = "0"] = parts;
@@ -47,7 +47,7 @@ const BOUNDS: Readonly<Record<string, readonly [bigint, bigint]>> = {
 };
 
 export function parseInteger(text: string, kind: string): bigint | undefined {
-  const integer = parseWhole(text);
-  const [least, greatest] = BOUNDS[kind]!;
-  return integer !== undefined && integer >= least && integer <= greatest ? integer : undefined;
+  const integer = parseIntegral(text);
+  const [min, max] = BOUNDS[kind]!;
+  return integer !== undefined && integer >= min && integer <= max ? integer : undefined;
 }

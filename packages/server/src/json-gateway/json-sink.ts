@@ -1,12 +1,12 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
-import { answerWhole } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-answer.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, httpStatusOf } from "./http-status.ts";
-import { jsonPieces, toJson } from "./json-message.ts";
+import { jsonChunks, toJson } from "./json-message.ts";
 import type { AnyMethod } from "./routes.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
@@ -15,7 +15,7 @@ export const JSON_TYPE = { "content-type": "application/json" };
  * Larger messages are serialized incrementally while they are sent. Serializing one at once would block the
  * event loop and fill the heap.
  */
-const WHOLE_BYTES_MAX = 1024 * 1024;
+const UNCHUNKED_BYTES_MAX = 1024 * 1024;
 
 export interface JsonSinkOptions {
   readonly clock: Pick<Clock, "defer">;
@@ -74,27 +74,27 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   /** Sends the response to a unary call. `message` is in wire format. */
-  answer(message: Uint8Array | LongMessage): void {
+  respond(message: Uint8Array | LongMessage): void {
     const { responseType } = this.#method;
     const decoded = responseType.decode(bytesOf(message));
     this.#options.onMessage(message.length);
-    if (message.length <= WHOLE_BYTES_MAX) {
+    if (message.length <= UNCHUNKED_BYTES_MAX) {
       this.#send(200, toJson(responseType, decoded), undefined);
       return;
     }
     this.#options.onEnd(undefined);
     this.#response.writeHead(200, JSON_TYPE);
-    this.delivery.endWith(jsonPieces(responseType, decoded));
+    this.delivery.endWith(jsonChunks(responseType, decoded));
   }
 
-  refuse(status: RpcError): void {
+  reject(status: RpcError): void {
     this.#send(httpStatusOf(status), errorBody(status), status);
   }
 
   #send(httpStatus: number, body: object, status: RpcError | undefined): void {
     if (this.#response.writableEnded) return;
     this.#options.onEnd(status);
-    answerWhole(this.#response, httpStatus, JSON_TYPE, JSON.stringify(body));
+    sendResponse(this.#response, httpStatus, JSON_TYPE, JSON.stringify(body));
   }
 
   #writeLine(line: object): boolean {

@@ -1,19 +1,19 @@
 const QUOTE = 0x22;
 /** The characters that matter inside a string: a quote ends it, and a backslash escapes the next character. */
-const NOTABLE = /["\\]/g;
+const STRING_SPECIALS = /["\\]/g;
 const OPENING = new Set([0x7b, 0x5b]);
 const CLOSING = new Set([0x7d, 0x5d]);
 
 /** Splits a stream of bytes into consecutive JSON objects. */
 export class JsonSplitter {
-  #waiting: Buffer[] = [];
+  #pending: Buffer[] = [];
   #bytes = 0;
   #depth = 0;
-  #isInText = false;
+  #isInString = false;
   #isEscaped = false;
 
   /** The number of buffered bytes of the incomplete object. */
-  get waitingBytes(): number {
+  get pendingBytes(): number {
     return this.#bytes;
   }
 
@@ -22,48 +22,48 @@ export class JsonSplitter {
     const objects: Buffer[] = [];
     const characters = chunk.toString("latin1");
     let start = 0;
-    let at = this.#passText(characters, 0);
+    let at = this.#skipString(characters, 0);
     while (at < chunk.length) {
-      const isEnd = this.#endsWith(chunk[at]!);
-      at = this.#passText(characters, at + 1);
+      const isEnd = this.#consume(chunk[at]!);
+      at = this.#skipString(characters, at + 1);
       if (!isEnd) continue;
-      this.#waiting.push(chunk.subarray(start, at));
-      objects.push(this.rest());
+      this.#pending.push(chunk.subarray(start, at));
+      objects.push(this.takePending());
       start = at;
     }
     if (start < chunk.length) {
-      this.#waiting.push(chunk.subarray(start));
+      this.#pending.push(chunk.subarray(start));
       this.#bytes += chunk.length - start;
     }
     return objects;
   }
 
   /** Removes and returns the bytes after the last complete object. */
-  rest(): Buffer {
-    const [only = Buffer.alloc(0), ...others] = this.#waiting;
-    const bytes = others.length === 0 ? only : Buffer.concat(this.#waiting);
-    this.#waiting = [];
+  takePending(): Buffer {
+    const [only = Buffer.alloc(0), ...others] = this.#pending;
+    const bytes = others.length === 0 ? only : Buffer.concat(this.#pending);
+    this.#pending = [];
     this.#bytes = 0;
     return bytes;
   }
 
   /** If inside a string, skips to the end of the string or of the chunk. */
-  #passText(characters: string, from: number): number {
+  #skipString(characters: string, from: number): number {
     let at = from;
-    while (this.#isInText && at < characters.length) {
-      NOTABLE.lastIndex = at;
-      const found = this.#isEscaped ? undefined : NOTABLE.exec(characters);
+    while (this.#isInString && at < characters.length) {
+      STRING_SPECIALS.lastIndex = at;
+      const found = this.#isEscaped ? undefined : STRING_SPECIALS.exec(characters);
       if (found === null) return characters.length;
       at = (found?.index ?? at) + 1;
       this.#isEscaped = found?.[0] === "\\";
-      this.#isInText = found?.[0] !== '"';
+      this.#isInString = found?.[0] !== '"';
     }
     return at;
   }
 
   /** Consumes a byte outside a string. Returns true if it completes an object. */
-  #endsWith(byte: number): boolean {
-    if (byte === QUOTE) this.#isInText = true;
+  #consume(byte: number): boolean {
+    if (byte === QUOTE) this.#isInString = true;
     else if (OPENING.has(byte)) this.#depth += 1;
     else if (CLOSING.has(byte)) {
       this.#depth -= 1;

@@ -9,8 +9,8 @@ export const QUOTE = 0x22;
 export const COMMA = 0x2c;
 export const COLON = 0x3a;
 export const BACKSLASH = 0x5c;
-export const OPEN_LIST = 0x5b;
-export const CLOSE_LIST = 0x5d;
+export const OPEN_ARRAY = 0x5b;
+export const CLOSE_ARRAY = 0x5d;
 export const OPEN_OBJECT = 0x7b;
 export const CLOSE_OBJECT = 0x7d;
 const [TAB, CARRIAGE_RETURN, SPACE] = [0x09, 0x0d, 0x20];
@@ -20,8 +20,8 @@ const DEPTH_MAX = 10_000;
 const ESCAPED = new Set(Buffer.from('bfnrt\\/"'));
 const HEX_DIGITS = new Set(Buffer.from("0123456789abcdefABCDEF"));
 /** The characters that are special inside a string: quotes, backslashes and control characters. */
-const NOTABLE = /[^ !#-[\]-\u00ff]/g;
-const WORDS: ReadonlyMap<number, string> = new Map(
+const STRING_SPECIALS = /[^ !#-[\]-\u00ff]/g;
+const LITERALS: ReadonlyMap<number, string> = new Map(
   ["true", "false", "null"].map((word) => [word.charCodeAt(0), word]),
 );
 
@@ -33,32 +33,32 @@ function isDigit(byte: number | undefined): boolean {
   return byte !== undefined && byte >= ZERO && byte <= NINE;
 }
 
-const SHOWN: ReadonlyMap<number, string> = new Map(
+const GO_ESCAPES: ReadonlyMap<number, string> = new Map(
   ["a", "b", "t", "n", "v", "f", "r"].map((letter, index) => [7 + index, `\\${letter}`]),
 )
   .set(0x27, String.raw`\'`)
   .set(BACKSLASH, String.raw`\\`);
 
 /** Formats a byte like Go, which treats it as a Latin-1 character. */
-function shown(byte: number): string {
+function quoteByte(byte: number): string {
   const hex = byte.toString(16);
-  if (byte < SPACE || byte === 0x7f) return SHOWN.get(byte) ?? `\\x${hex.padStart(2, "0")}`;
+  if (byte < SPACE || byte === 0x7f) return GO_ESCAPES.get(byte) ?? `\\x${hex.padStart(2, "0")}`;
   if ((byte > 0x7f && byte <= 0xa0) || byte === 0xad) return `\\u00${hex}`;
-  return SHOWN.get(byte) ?? String.fromCharCode(byte);
+  return GO_ESCAPES.get(byte) ?? String.fromCharCode(byte);
 }
 
 /** Throws `ValueError` unless the bytes are a single JSON value, optionally surrounded by whitespace. */
 export function checkJson(bytes: Buffer): void {
-  new SyntaxCheck(bytes).run();
+  new SyntaxChecker(bytes).run();
 }
 
 /** Tracks nesting on an explicit stack instead of recursing, so that a request cannot overflow the call stack. */
-class SyntaxCheck {
+class SyntaxChecker {
   readonly #bytes: Buffer;
   /** The input as Latin-1 (one character per byte), for fast scanning with regular expressions. */
   readonly #characters: string;
   readonly #open: number[] = [];
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
@@ -73,52 +73,52 @@ class SyntaxCheck {
 
   /** Skips whitespace and returns the next byte. */
   #peek(): number | undefined {
-    while (isSpace(this.#bytes[this.#at])) this.#at++;
-    return this.#bytes[this.#at];
+    while (isSpace(this.#bytes[this.#offset])) this.#offset++;
+    return this.#bytes[this.#offset];
   }
 
   #unexpected(where: string): ValueError {
-    const byte = this.#bytes[this.#at];
+    const byte = this.#bytes[this.#offset];
     if (byte === undefined) return new ValueError("unexpected EOF");
-    return new ValueError(`invalid character '${shown(byte)}' ${where}`);
+    return new ValueError(`invalid character '${quoteByte(byte)}' ${where}`);
   }
 
   /** Reads a scalar, or descends into objects and arrays until it reaches their first value. */
   #value(): void {
     for (;;) {
       const byte = this.#peek();
-      if (byte !== OPEN_OBJECT && byte !== OPEN_LIST) return this.#scalar(byte);
-      this.#at++;
+      if (byte !== OPEN_OBJECT && byte !== OPEN_ARRAY) return this.#scalar(byte);
+      this.#offset++;
       if (this.#open.push(byte) > DEPTH_MAX) throw new ValueError("exceeded max depth");
       const next = this.#peek();
       // `#hasNextValue` closes an empty object or array.
-      if (next === (byte === OPEN_LIST ? CLOSE_LIST : CLOSE_OBJECT)) return;
+      if (next === (byte === OPEN_ARRAY ? CLOSE_ARRAY : CLOSE_OBJECT)) return;
       if (byte === OPEN_OBJECT) this.#name();
     }
   }
 
   #scalar(byte: number | undefined): void {
-    const word = WORDS.get(byte ?? 0);
-    if (byte === QUOTE) this.#text();
+    const word = LITERALS.get(byte ?? 0);
+    if (byte === QUOTE) this.#string();
     else if (byte === MINUS || isDigit(byte)) this.#number();
     else if (word === undefined) throw this.#unexpected("looking for beginning of value");
-    else this.#word(word);
+    else this.#literal(word);
   }
 
   /** Closes the objects and arrays that end here. Returns true if a comma and another value follow. */
   #hasNextValue(): boolean {
     for (let within = this.#open.at(-1); within !== undefined; within = this.#open.at(-1)) {
-      const isList = within === OPEN_LIST;
+      const isArray = within === OPEN_ARRAY;
       const byte = this.#peek();
       if (byte === COMMA) {
-        this.#at++;
-        if (!isList) this.#name();
+        this.#offset++;
+        if (!isArray) this.#name();
         return true;
       }
-      if (byte !== (isList ? CLOSE_LIST : CLOSE_OBJECT)) {
-        throw this.#unexpected(isList ? "after array element" : "after object key:value pair");
+      if (byte !== (isArray ? CLOSE_ARRAY : CLOSE_OBJECT)) {
+        throw this.#unexpected(isArray ? "after array element" : "after object key:value pair");
       }
-      this.#at++;
+      this.#offset++;
       this.#open.pop();
     }
     return false;
@@ -128,62 +128,62 @@ class SyntaxCheck {
     if (this.#peek() !== QUOTE) {
       throw this.#unexpected("looking for beginning of object key string");
     }
-    this.#text();
+    this.#string();
     if (this.#peek() !== COLON) throw this.#unexpected("after object key");
-    this.#at++;
+    this.#offset++;
   }
 
-  #text(): void {
-    this.#at++;
+  #string(): void {
+    this.#offset++;
     for (;;) {
-      NOTABLE.lastIndex = this.#at;
-      this.#at = NOTABLE.exec(this.#characters)?.index ?? this.#bytes.length;
-      const byte = this.#bytes[this.#at];
+      STRING_SPECIALS.lastIndex = this.#offset;
+      this.#offset = STRING_SPECIALS.exec(this.#characters)?.index ?? this.#bytes.length;
+      const byte = this.#bytes[this.#offset];
       if (byte === undefined || byte < SPACE) throw this.#unexpected("in string literal");
-      this.#at++;
+      this.#offset++;
       if (byte === QUOTE) return;
       this.#escape();
     }
   }
 
   #escape(): void {
-    const byte = this.#bytes[this.#at] ?? 0;
+    const byte = this.#bytes[this.#offset] ?? 0;
     const digits = byte === 0x75 ? 4 : 0;
     if (digits === 0 && !ESCAPED.has(byte)) throw this.#unexpected("in string escape code");
-    this.#at++;
-    for (let i = 0; i < digits; i++, this.#at++) {
-      if (!HEX_DIGITS.has(this.#bytes[this.#at] ?? 0)) {
+    this.#offset++;
+    for (let i = 0; i < digits; i++, this.#offset++) {
+      if (!HEX_DIGITS.has(this.#bytes[this.#offset] ?? 0)) {
         throw this.#unexpected(String.raw`in \u hexadecimal character escape`);
       }
     }
   }
 
-  #word(word: string): void {
+  #literal(word: string): void {
     for (const letter of word) {
-      if (this.#bytes[this.#at] !== letter.charCodeAt(0)) {
+      if (this.#bytes[this.#offset] !== letter.charCodeAt(0)) {
         throw this.#unexpected(`in literal ${word} (expecting '${letter}')`);
       }
-      this.#at++;
+      this.#offset++;
     }
   }
 
   #number(): void {
     const bytes = this.#bytes;
-    if (bytes[this.#at] === MINUS) this.#at++;
-    if (bytes[this.#at] === ZERO) this.#at++;
+    if (bytes[this.#offset] === MINUS) this.#offset++;
+    if (bytes[this.#offset] === ZERO) this.#offset++;
     else this.#digits("in numeric literal");
-    if (bytes[this.#at] === DOT) {
-      this.#at++;
+    if (bytes[this.#offset] === DOT) {
+      this.#offset++;
       this.#digits("after decimal point in numeric literal");
     }
-    if (((bytes[this.#at] ?? 0) | 0x20) !== 0x65) return;
-    this.#at++;
-    if (bytes[this.#at] === MINUS || bytes[this.#at] === 0x2b) this.#at++;
+    if (((bytes[this.#offset] ?? 0) | 0x20) !== 0x65) return;
+    this.#offset++;
+    if (bytes[this.#offset] === MINUS || bytes[this.#offset] === 0x2b) this.#offset++;
     this.#digits("in exponent of numeric literal");
   }
 
   #digits(where: string): void {
-    if (!isDigit(this.#bytes[this.#at])) throw this.#unexpected(where);
-    while (isDigit(this.#bytes[this.#at])) this.#at++;
+    if (!isDigit(this.#bytes[this.#offset])) throw this.#unexpected(where);
+    while (isDigit(this.#bytes[this.#offset])) this.#offset++;
   }
 }

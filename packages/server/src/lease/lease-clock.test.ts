@@ -20,31 +20,31 @@ function setUp() {
 }
 
 test("the clock advances while the process runs, whether or not it is read", () => {
-  const { passed, run } = setUp();
+  const { passed: elapsed, run } = setUp();
   run(5_000);
-  assert.equal(passed(), 5_000);
+  assert.equal(elapsed(), 5_000);
 });
 
 test("a stall and the grace period after it are excluded", () => {
-  const { passed, run, stand } = setUp();
+  const { passed: elapsed, run, stand: stall } = setUp();
   run(1_000);
-  stand(60_000);
-  assert.equal(passed(), 1_000);
+  stall(60_000);
+  assert.equal(elapsed(), 1_000);
   run(1_000);
-  assert.equal(passed(), 1_000, "clients have a moment to keep their leases alive");
+  assert.equal(elapsed(), 1_000, "clients have a moment to keep their leases alive");
   run(3_000);
-  assert.equal(passed(), 4_000);
+  assert.equal(elapsed(), 4_000);
 });
 
 test("back-to-back stalls do not move the clock backward", () => {
-  const { passed, run, stand } = setUp();
+  const { passed: elapsed, run, stand: stall } = setUp();
   run(1_000);
-  stand(10_000);
+  stall(10_000);
   run(500);
-  stand(10_000);
-  assert.equal(passed(), 1_000);
+  stall(10_000);
+  assert.equal(elapsed(), 1_000);
   run(1_000);
-  assert.equal(passed(), 1_000);
+  assert.equal(elapsed(), 1_000);
   run(200);
-  assert.equal(passed(), 1_200);
+  assert.equal(elapsed(), 1_200);
 });

@@ -12,7 +12,7 @@ export interface LeaseClockOptions {
 }
 
 /** A longer gap between clock reads counts as a stall. A fraction of the minimum TTL. */
-const STANDSTILL = 1 / 4;
+const STALL_THRESHOLD = 1 / 4;
 /** The grace period after a stall, as a fraction of the minimum TTL. */
 const GRACE = 1 / 2;
 
@@ -20,17 +20,17 @@ export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
   readonly #clock: Clock;
   readonly #minTtlMs: number;
   /** The last value read from the underlying clock. */
-  #lookedMs: number;
+  #lastReadMs: number;
   /** The last value returned. */
   #nowMs: number;
   /** Total time excluded since startup. */
-  #stoodMs = 0;
+  #excludedMs = 0;
 
   constructor({ clock, minTtlSeconds }: LeaseClockOptions) {
     this.#clock = clock;
     this.#minTtlMs = minTtlSeconds * 1000;
-    this.#lookedMs = clock.monotonicMs();
-    this.#nowMs = this.#lookedMs;
+    this.#lastReadMs = clock.monotonicMs();
+    this.#nowMs = this.#lastReadMs;
   }
 
   /** Call on every tick, or a period without clock reads would be mistaken for a stall. */
@@ -39,13 +39,13 @@ export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
   }
 
   monotonicMs(): number {
-    const lookedMs = this.#clock.monotonicMs();
-    const passedMs = lookedMs - this.#lookedMs;
-    this.#lookedMs = lookedMs;
-    if (passedMs > this.#minTtlMs * STANDSTILL) {
-      this.#stoodMs = lookedMs - this.#nowMs + this.#minTtlMs * GRACE;
+    const readMs = this.#clock.monotonicMs();
+    const elapsedMs = readMs - this.#lastReadMs;
+    this.#lastReadMs = readMs;
+    if (elapsedMs > this.#minTtlMs * STALL_THRESHOLD) {
+      this.#excludedMs = readMs - this.#nowMs + this.#minTtlMs * GRACE;
     }
-    this.#nowMs = Math.max(this.#nowMs, lookedMs - this.#stoodMs);
+    this.#nowMs = Math.max(this.#nowMs, readMs - this.#excludedMs);
     return this.#nowMs;
   }
 

@@ -8,11 +8,11 @@ export class Lease {
   /** The remaining TTL at the last lease checkpoint, or 0 if there is none. */
   remainingTtlSeconds: number;
   /** True if the primary has proposed a checkpoint that has not been applied yet. */
-  isBeingSaved = false;
+  isCheckpointPending = false;
   /** The expiry time. Valid only on the primary lessor, for the promotion identified by `epoch`. */
   expiryMs: number = Number.POSITIVE_INFINITY;
   /** The promotion under which `expiryMs` was set, or 0 if it never was. */
-  era = 0;
+  epoch = 0;
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryDue: Due<Lease> | undefined = undefined;
   checkpointDue: Due<Lease> | undefined = undefined;

@@ -206,7 +206,7 @@ test("a regularly renewed lease is checkpointed only when part of its TTL has el
   assert.deepEqual(t.lessor.dueCheckpoints(10), [{ id: 1n, remainingTtlSeconds: 700 }]);
 });
 
-async function turns(count: number): Promise<void> {
+async function iterations(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -216,7 +216,7 @@ test("a new primary spreads out the expiry of thousands of leases", async () => 
     t.lessor.grant(id, 10);
   }
   t.lessor.promote(0);
-  await turns(2);
+  await iterations(2);
   let total = 0;
   for (let second = 1; total < 3000; second++) {
     t.nowMs = 9_000 + second * 1000;
@@ -239,7 +239,7 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   assert.ok(!t.lessor.expired(10_000).includes(5000n));
   assert.equal(t.lessor.renew(5000n), 10);
   t.lessor.grant(9999n, 10);
-  await turns(3);
+  await iterations(3);
   t.nowMs = 39_999;
   const early = t.lessor.expired(10_000);
   assert.ok(early.includes(2n) && early.includes(4000n));
@@ -258,7 +258,7 @@ test("an interrupted promotion leaves no lease queued for the next one", async (
   t.lessor.demote();
   t.nowMs = 5_000;
   t.lessor.promote(0);
-  await turns(4);
+  await iterations(4);
   t.nowMs = 14_999;
   assert.deepEqual(t.lessor.expired(), []);
   t.nowMs = 60_000;

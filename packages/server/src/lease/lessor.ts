@@ -51,7 +51,7 @@ export interface LeaseCounts {
 
 /** The parameters shared by all leases refreshed in one promotion. */
 interface Promotion {
-  readonly era: number;
+  readonly epoch: number;
   readonly extendMs: number;
   readonly spread: ExpirySpread | undefined;
 }
@@ -73,7 +73,7 @@ export class Lessor {
   #leases = new Map<bigint, Lease>();
   #isPrimary = false;
   /** Incremented on each promotion. */
-  #era = 0;
+  #epoch = 0;
 
   private constructor(options: LessorOptions) {
     this.#options = options;
@@ -150,7 +150,7 @@ export class Lessor {
     if (lease === undefined) throw EtcdError.from(EtcdErrors.leaseNotFound);
     this.#leases.delete(id);
     this.counts.revoked += 1;
-    this.#unqueue(lease);
+    this.#dequeue(lease);
     this.#backend.delete(buckets.lease, leaseKey(id));
     return lease.sortedKeys().map(keyToBytes);
   }
@@ -160,7 +160,7 @@ export class Lessor {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
     lease.remainingTtlSeconds = remainingTtlSeconds;
-    lease.isBeingSaved = false;
+    lease.isCheckpointPending = false;
     this.#persist(lease);
     if (this.#isPrimary) {
       if (remainingTtlSeconds === 0) this.#renewCleared(lease);
@@ -185,10 +185,10 @@ export class Lessor {
     if (!this.#isPrimary) throw EtcdError.from(EtcdErrors.notPrimaryLessor);
     const lease = this.#leases.get(id);
     const nowMs = this.#clock.monotonicMs();
-    if (lease === undefined || (this.#isCounted(lease) && lease.expiryMs <= nowMs)) {
+    if (lease === undefined || (this.#isTracked(lease) && lease.expiryMs <= nowMs)) {
       throw EtcdError.from(EtcdErrors.leaseNotFound);
     }
-    if (!this.#isCounted(lease)) this.#refresh(lease, 0);
+    if (!this.#isTracked(lease)) this.#refresh(lease, 0);
     lease.renew(nowMs);
     this.counts.renewed += 1;
     return lease.ttlSeconds;
@@ -200,7 +200,7 @@ export class Lessor {
    */
   hasCheckpoint(id: bigint): boolean {
     const lease = this.#leases.get(id);
-    return lease !== undefined && (lease.isBeingSaved || lease.remainingTtlSeconds > 0);
+    return lease !== undefined && (lease.isCheckpointPending || lease.remainingTtlSeconds > 0);
   }
 
   /**
@@ -219,7 +219,7 @@ export class Lessor {
   remainingSeconds(id: bigint): number | undefined {
     const lease = this.#leases.get(id);
     if (lease === undefined || !this.#isPrimary) return undefined;
-    return this.#isCounted(lease)
+    return this.#isTracked(lease)
       ? Math.trunc(lease.remainingMs(this.#clock.monotonicMs()) / 1000)
       : lease.ttlSeconds;
   }
@@ -236,12 +236,12 @@ export class Lessor {
    */
   promote(extendMs: number): void {
     this.#isPrimary = true;
-    this.#era++;
+    this.#epoch++;
     this.#expiry.clear();
     this.#checkpoints.clear();
     const isMany = this.#leases.size >= REVOKE_RATE;
     const spread = isMany ? new ExpirySpread((REVOKE_RATE * 3) / 4) : undefined;
-    this.#refreshSome(this.#leases.values(), { era: this.#era, extendMs, spread });
+    this.#refreshBatch(this.#leases.values(), { epoch: this.#epoch, extendMs, spread });
   }
 
   /** Stops tracking expiry. */
@@ -285,7 +285,7 @@ export class Lessor {
       const remainingTtlSeconds = Math.ceil(lease.remainingMs(nowMs) / 1000);
       if (remainingTtlSeconds <= 0) continue;
       if (remainingTtlSeconds < lease.ttlSeconds) {
-        lease.isBeingSaved = true;
+        lease.isCheckpointPending = true;
         due.push({ id: lease.id, remainingTtlSeconds });
       } else {
         this.#scheduleCheckpoint(lease);
@@ -302,7 +302,7 @@ export class Lessor {
   #renewCleared(lease: Lease): void {
     const nowMs = this.#clock.monotonicMs();
     // Skip an expired lease, which is already being revoked.
-    if (this.#isCounted(lease) && lease.expiryMs > nowMs) lease.renew(nowMs);
+    if (this.#isTracked(lease) && lease.expiryMs > nowMs) lease.renew(nowMs);
   }
 
   #persist(lease: Lease): void {
@@ -313,29 +313,29 @@ export class Lessor {
    * Refreshes the next batch of leases. Newly granted leases appear at the end of the iterator, and leases
    * renewed since the promotion are skipped.
    */
-  #refreshSome(left: Iterator<Lease>, promotion: Promotion): void {
-    const { era, extendMs, spread } = promotion;
-    if (!this.#isPrimary || this.#era !== era) return;
+  #refreshBatch(remaining: Iterator<Lease>, promotion: Promotion): void {
+    const { epoch, extendMs, spread } = promotion;
+    if (!this.#isPrimary || this.#epoch !== epoch) return;
     for (let count = 0; count < SLICE_LEASES; count++) {
-      const { value: lease, done } = left.next();
+      const { value: lease, done } = remaining.next();
       if (done === true) return;
-      if (lease.era !== era) this.#refresh(lease, extendMs, spread);
+      if (lease.epoch !== epoch) this.#refresh(lease, extendMs, spread);
     }
     this.#clock.defer(() => {
-      this.#refreshSome(left, promotion);
+      this.#refreshBatch(remaining, promotion);
     });
   }
 
   #refresh(lease: Lease, extendMs: number, spread?: ExpirySpread): void {
     lease.refresh(this.#clock.monotonicMs(), extendMs);
-    lease.expiryMs = spread?.place(lease.expiryMs) ?? lease.expiryMs;
-    lease.era = this.#era;
+    lease.expiryMs = spread?.schedule(lease.expiryMs) ?? lease.expiryMs;
+    lease.epoch = this.#epoch;
     lease.expiryDue = this.#expiry.add(lease, lease.expiryMs);
     this.#scheduleCheckpoint(lease);
   }
 
   /** Dequeues a revoked lease, which would otherwise stay in memory with its keys until its expiry time. */
-  #unqueue({ expiryDue, checkpointDue }: Lease): void {
+  #dequeue({ expiryDue, checkpointDue }: Lease): void {
     if (expiryDue !== undefined) this.#expiry.delete(expiryDue);
     if (checkpointDue !== undefined) this.#checkpoints.delete(checkpointDue);
   }
@@ -344,8 +344,8 @@ export class Lessor {
    * Reports whether this lessor tracks the lease's expiry: it is the primary and has refreshed the lease
    * since its promotion.
    */
-  #isCounted(lease: Lease): boolean {
-    return this.#isPrimary && lease.era === this.#era;
+  #isTracked(lease: Lease): boolean {
+    return this.#isPrimary && lease.epoch === this.#epoch;
   }
 
   #scheduleCheckpoint(lease: Lease): void {

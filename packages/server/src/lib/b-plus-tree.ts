@@ -93,7 +93,7 @@ export class BPlusTree<V> {
   #set(node: Node<V>, key: string, value: V): Split<V> | undefined {
     if (node.leaf) return this.#setInLeaf(node, key, value);
     const at = upperBound(node.keys, key);
-    return adopt(node, at, this.#set(node.children[at] as Node<V>, key, value));
+    return insertSplit(node, at, this.#set(node.children[at] as Node<V>, key, value));
   }
 
   #setInLeaf(leaf: Leaf<V>, key: string, value: V): Split<V> | undefined {
@@ -153,7 +153,7 @@ function higherOf<V>(node: Node<V>, key: string): V | undefined {
 }
 
 /** Inserts the new sibling that resulted from splitting the child at `at`. */
-function adopt<V>(parent: Inner<V>, at: number, split: Split<V> | undefined): Split<V> | undefined {
+function insertSplit<V>(parent: Inner<V>, at: number, split: Split<V> | undefined): Split<V> | undefined {
   if (split === undefined) return undefined;
   insertAt(parent.keys, at, split.key);
   insertAt(parent.children, at + 1, split.right);
@@ -222,8 +222,8 @@ function shrinkChild<V>(parent: Inner<V>, at: number): void {
     return;
   }
   const left = at > 0 ? at - 1 : at;
-  const neighbour = at > 0 ? at - 1 : at + 1;
-  if (size + nodeSize(parent.children[neighbour] as Node<V>) <= MERGED_SIZE_MAX) {
+  const sibling = at > 0 ? at - 1 : at + 1;
+  if (size + nodeSize(parent.children[sibling] as Node<V>) <= MERGED_SIZE_MAX) {
     mergeWithRight(parent, left);
   }
 }

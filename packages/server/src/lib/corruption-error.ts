@@ -9,9 +9,9 @@ export class CorruptionError extends Error {
   /** The position of the corruption: a byte offset, or a key in hexadecimal. */
   readonly position: string;
 
-  constructor(place: string, position: number | string, reason: string) {
-    super(`${place}: corrupt at ${position}: ${reason}`);
-    this.place = place;
+  constructor(location: string, position: number | string, reason: string) {
+    super(`${location}: corrupt at ${position}: ${reason}`);
+    this.place = location;
     this.position = String(position);
   }
 }

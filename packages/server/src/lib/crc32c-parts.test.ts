@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { crc32c } from "./crc32c.ts";
-import { Crc32cParts, joinCrc32c } from "./crc32c-parts.ts";
+import { Crc32cParts, combineCrc32c } from "./crc32c-parts.ts";
 import { Prng } from "./prng.ts";
 
 test("the checksum of a subrange equals the checksum computed directly", () => {
@@ -13,7 +13,7 @@ test("the checksum of a subrange equals the checksum computed directly", () => {
     const start = first + prng.nextInt(bytes.length - first + 1);
     const end = start + prng.nextInt(bytes.length - start + 1);
     assert.equal(parts.of(start, end), crc32c(bytes, 0, start, end));
-    const joined = joinCrc32c(crc32c(bytes, 0, 0, start), parts.of(start, end), end - start);
+    const joined = combineCrc32c(crc32c(bytes, 0, 0, start), parts.of(start, end), end - start);
     assert.equal(joined, crc32c(bytes, 0, 0, end));
   }
 });

@@ -37,7 +37,7 @@ function multiply(a: number, b: number): number {
  * Combines two checksums: returns the checksum of data with checksum `first` followed by `bytes` bytes with
  * checksum `second`.
  */
-export function joinCrc32c(first: number, second: number, bytes: number): number {
+export function combineCrc32c(first: number, second: number, bytes: number): number {
   let power = ONE;
   for (let left = bytes, at = 3; left > 0; left = Math.floor(left / 2), at++) {
     if (left % 2 === 1) power = multiply(power, squares[at]!);
@@ -66,7 +66,7 @@ export class Crc32cParts {
 
   /** Like `crc32c(bytes, 0, start, end)`. */
   of(start: number, end: number): number {
-    return joinCrc32c(this.#upTo(start), this.#upTo(end), end - start);
+    return combineCrc32c(this.#upTo(start), this.#upTo(end), end - start);
   }
 
   #upTo(end: number): number {

@@ -13,9 +13,9 @@ export type NativeCrc32c = (bytes: Uint8Array, seed: number) => number;
 const NATIVE_BYTES_MIN = 1024;
 
 /** The minimum input length at which creating a `DataView` pays off. */
-const VIEWED_BYTES_MIN = 192;
+const DATA_VIEW_BYTES_MIN = 192;
 /** A view of a larger buffer is not cached, because it would keep the buffer alive. */
-const KEPT_BYTES_MAX = 1024 * 1024;
+const CACHED_VIEW_BYTES_MAX = 1024 * 1024;
 
 const table: Int32Array = buildTable();
 let native: NativeCrc32c | undefined = undefined;
@@ -47,13 +47,13 @@ function buildTable(): Int32Array {
 }
 
 /** Uses `faster` for long inputs, provided that its results match this implementation on a sample. */
-export function speedUpCrc32c(faster: NativeCrc32c): void {
+export function setNativeCrc32c(faster: NativeCrc32c): void {
   native = undefined;
   const sample = Uint8Array.from({ length: 4099 }, (_none, at) => (at * 167) >>> 3);
-  const isRight = [0, 1, 0xffff_ffff].every(
+  const isCorrect = [0, 1, 0xffff_ffff].every(
     (seed) => faster(sample, seed) === crc32c(sample, seed),
   );
-  if (isRight) native = faster;
+  if (isCorrect) native = faster;
 }
 
 /**
@@ -66,18 +66,18 @@ export function crc32c(
   start: number = 0,
   end: number = bytes.length,
 ): number {
-  if (end - start < VIEWED_BYTES_MIN) return ofBytes(bytes, seed, start, end);
+  if (end - start < DATA_VIEW_BYTES_MIN) return ofBytes(bytes, seed, start, end);
   if (native !== undefined && end - start >= NATIVE_BYTES_MIN) {
     return native(bytes.subarray(start, end), seed);
   }
   const wordsEnd = end - ((end - start) % 16);
-  if (lastBytes !== bytes) look(bytes);
+  if (lastBytes !== bytes) cacheView(bytes);
   const crc = ofWords(lastView, seed, lastOffset + start, lastOffset + wordsEnd);
-  if (lastView.byteLength > KEPT_BYTES_MAX) look(NOTHING);
+  if (lastView.byteLength > CACHED_VIEW_BYTES_MAX) cacheView(NOTHING);
   return ofBytes(bytes, crc, wordsEnd, end);
 }
 
-function look(bytes: Uint8Array): void {
+function cacheView(bytes: Uint8Array): void {
   const memory = bytes.buffer;
   if (lastView.buffer !== memory) lastView = new DataView(memory);
   lastOffset = bytes.byteOffset;

@@ -1,7 +1,7 @@
-import { Heap, type InHeap } from "./heap.ts";
+import { Heap, type HeapItem } from "./heap.ts";
 
 /** A queued item and its deadline. */
-export interface Due<T> extends InHeap {
+export interface Due<T> extends HeapItem {
   readonly item: T;
   readonly atMs: number;
 }
@@ -16,7 +16,7 @@ export class DueQueue<T> {
 
   /** Returns a handle with which the caller can remove the item. */
   add(item: T, atMs: number): Due<T> {
-    const due = { item, atMs, place: 0 };
+    const due = { item, atMs, heapIndex: 0 };
     this.#heap.push(due);
     return due;
   }

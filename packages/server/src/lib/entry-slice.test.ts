@@ -7,8 +7,8 @@ const bytes = fc.uint8Array({ maxLength: 6, max: 3 });
 
 test("an entry is independent of its offset in the buffer, and is ordered by key", () => {
   fc.assert(
-    fc.property(bytes, bytes, bytes, bytes, bytes, (key, value, before, behind, other) => {
-      const memory = Buffer.concat([before, key, value, behind]);
+    fc.property(bytes, bytes, bytes, bytes, bytes, (key, value, before, after, other) => {
+      const memory = Buffer.concat([before, key, value, after]);
       const start = before.length;
       const valueStart = start + key.length;
       const entry = new EntrySlice(memory, start, valueStart, valueStart + value.length);

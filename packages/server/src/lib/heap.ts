@@ -1,14 +1,14 @@
 /** An item of a heap. It can be in only one heap at a time. */
-export interface InHeap {
+export interface HeapItem {
   /** The item's index in the heap. Only `Heap` may use it. */
-  place: number;
+  heapIndex: number;
 }
 
 /**
  * A binary min-heap ordered by `isBefore`. It is not stable. Each item stores its own index, so any item can
  * be removed.
  */
-export class Heap<T extends InHeap> {
+export class Heap<T extends HeapItem> {
   readonly #items: T[] = [];
   readonly #isBefore: (a: T, b: T) => boolean;
 
@@ -28,7 +28,7 @@ export class Heap<T extends InHeap> {
   /** The item must not be in a heap. */
   push(item: T): void {
     this.#items.push(item);
-    this.#rise(item, this.#items.length - 1);
+    this.#siftUp(item, this.#items.length - 1);
   }
 
   /** Removes and returns the first item; `undefined` if empty. */
@@ -41,13 +41,13 @@ export class Heap<T extends InHeap> {
   /** Does nothing if the item is not in this heap. */
   delete(item: T): void {
     const items = this.#items;
-    const { place } = item;
-    if (items[place] !== item) return;
+    const { heapIndex } = item;
+    if (items[heapIndex] !== item) return;
     const last = items.pop()!;
     if (last === item) return;
-    const isBeforeParent = place > 0 && this.#isBefore(last, items[(place - 1) >>> 1]!);
-    if (isBeforeParent) this.#rise(last, place);
-    else this.#sink(last, place);
+    const isBeforeParent = heapIndex > 0 && this.#isBefore(last, items[(heapIndex - 1) >>> 1]!);
+    if (isBeforeParent) this.#siftUp(last, heapIndex);
+    else this.#siftDown(last, heapIndex);
   }
 
   clear(): void {
@@ -55,7 +55,7 @@ export class Heap<T extends InHeap> {
   }
 
   /** Sifts `item` up from the vacant index `hole`. */
-  #rise(item: T, hole: number): void {
+  #siftUp(item: T, hole: number): void {
     while (hole > 0) {
       const parent = (hole - 1) >>> 1;
       if (!this.#isBefore(item, this.#items[parent]!)) break;
@@ -66,7 +66,7 @@ export class Heap<T extends InHeap> {
   }
 
   /** Sifts `item` down from the vacant index `hole`. */
-  #sink(item: T, hole: number): void {
+  #siftDown(item: T, hole: number): void {
     const items = this.#items;
     const size = items.length;
     for (;;) {
@@ -80,8 +80,8 @@ export class Heap<T extends InHeap> {
     this.#put(item, hole);
   }
 
-  #put(item: T, place: number): void {
-    this.#items[place] = item;
-    item.place = place;
+  #put(item: T, heapIndex: number): void {
+    this.#items[heapIndex] = item;
+    item.heapIndex = heapIndex;
   }
 }

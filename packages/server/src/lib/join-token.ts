@@ -14,7 +14,7 @@ export interface JoinToken {
   /** The new member's name. */
   readonly name: string;
   /** The SHA-256 of the CA certificate in hexadecimal. Empty if the cluster does not use TLS. */
-  readonly authority: string;
+  readonly caFingerprint: string;
   /**
    * A DER client certificate for the joining member if the cluster requires client certificates, otherwise
    * empty. Its private key is `secret`, which keeps the token short.
@@ -49,7 +49,7 @@ export function encodeJoinToken(token: JoinToken): string {
     s: Buffer.from(token.secret).toString("base64url"),
     x: Math.floor(token.expiresMs / 1000),
     n: token.name,
-    ...(token.authority !== "" && { a: token.authority }),
+    ...(token.caFingerprint !== "" && { a: token.caFingerprint }),
     ...(token.certificate.length > 0 && {
       t: Buffer.from(token.certificate).toString("base64url"),
     }),
@@ -69,7 +69,7 @@ export function parseJoinToken(text: string): JoinToken {
       secret: Buffer.from(packed.s, "base64url"),
       expiresMs: packed.x * 1000,
       name: String(packed.n),
-      authority: packed.a ?? "",
+      caFingerprint: packed.a ?? "",
       certificate: Buffer.from(packed.t ?? "", "base64url"),
     };
   } catch (cause) {

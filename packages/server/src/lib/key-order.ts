@@ -6,17 +6,17 @@
  * ranges are therefore radix-sorted two bytes at a time, and smaller ones are sorted natively by V8 as
  * numbers that hold the next bytes of each key.
  */
-import { COMMON_MAX, type PackedKeys, type Run, RunSorter } from "./key-run.ts";
+import { COMMON_PREFIX_BYTES_MAX, type PackedKeys, type Run, RunSorter } from "./key-run.ts";
 
 /** Yields to the event loop once the current time slice is used up. */
 export type Pause = () => Promise<void>;
 
 /** At each offset, a key either has one of 256 byte values or has ended. */
-const CHOICES = 257;
+const RADIX = 257;
 /** One bucket per combination of the next two bytes. */
-const BUCKETS = CHOICES * CHOICES;
+const BUCKETS = RADIX * RADIX;
 /** Larger ranges are processed in chunks of this many keys, yielding in between. */
-const PIECE = 16_384;
+const CHUNK_KEYS = 16_384;
 
 /** Returns the key indexes in ascending key order. The sort is stable. */
 export async function keyOrder(keys: PackedKeys, pause: Pause): Promise<Uint32Array> {
@@ -35,25 +35,25 @@ class KeySorter {
     this.#keys = keys;
     this.order = new Uint32Array(keys.starts.length);
     this.#spare = new Uint32Array(keys.starts.length);
-    this.#runs = new RunSorter(keys, this.order, Math.min(PIECE, keys.starts.length));
+    this.#runs = new RunSorter(keys, this.order, Math.min(CHUNK_KEYS, keys.starts.length));
   }
 
   async sort(pause: Pause): Promise<void> {
     const { order } = this;
     const all: Run = { start: 0, end: order.length, depth: 0 };
-    await inPieces(all, pause, (start, end) => {
-      for (let place = start; place < end; place++) order[place] = place;
+    await inChunks(all, pause, (start, end) => {
+      for (let slot = start; slot < end; slot++) order[slot] = slot;
     });
     const runs = [all];
     let sorted = 0;
     for (let run = runs.pop(); run !== undefined; run = runs.pop()) {
-      if (run.end - run.start > PIECE) {
+      if (run.end - run.start > CHUNK_KEYS) {
         await this.#distribute(run, runs, pause);
         continue;
       }
       this.#runs.sort(run, runs);
       sorted += run.end - run.start;
-      if (sorted < PIECE) continue;
+      if (sorted < CHUNK_KEYS) continue;
       sorted = 0;
       await pause();
     }
@@ -64,26 +64,26 @@ class KeySorter {
   async #distribute(run: Run, runs: Run[], pause: Pause): Promise<void> {
     const { start, end, depth } = run;
     const ends = new Uint32Array(BUCKETS);
-    await inPieces(run, pause, (from, to) => this.#count(from, to, depth, ends));
+    await inChunks(run, pause, (from, to) => this.#count(from, to, depth, ends));
     const first = this.#bucketOf(this.order[start]!, depth);
     if (ends[first] === end - start) {
-      if (!isEnd(first)) runs.push(await this.#passCommon(run, pause));
+      if (!isEnd(first)) runs.push(await this.#skipCommonPrefix(run, pause));
       return;
     }
     toEnds(ends, start);
     const next = new Uint32Array(BUCKETS);
     next.set(ends.subarray(0, -1), 1);
     next[0] = start;
-    await inPieces(run, pause, (from, to) => this.#move(from, to, depth, next));
-    await inPieces(run, pause, (from, to) => this.order.set(this.#spare.subarray(from, to), from));
+    await inChunks(run, pause, (from, to) => this.#move(from, to, depth, next));
+    await inChunks(run, pause, (from, to) => this.order.set(this.#spare.subarray(from, to), from));
     addBuckets(runs, ends, start, depth);
   }
 
   /** Skips the next bytes that all keys share, which is typical of the keys of one application. */
-  async #passCommon(run: Run, pause: Pause): Promise<Run> {
+  async #skipCommonPrefix(run: Run, pause: Pause): Promise<Run> {
     const { start, end, depth } = run;
-    let common = COMMON_MAX;
-    await inPieces(run, pause, (from, to) => {
+    let common = COMMON_PREFIX_BYTES_MAX;
+    await inChunks(run, pause, (from, to) => {
       common = this.#runs.commonBytes(start, from, to, depth, common);
     });
     // Round down to a multiple of two bytes.
@@ -108,24 +108,24 @@ class KeySorter {
     const at = starts[position]! + depth;
     const left = ends[position]! - at;
     if (left <= 0) return 0;
-    return (bytes[at]! + 1) * CHOICES + (left === 1 ? 0 : bytes[at + 1]! + 1);
+    return (bytes[at]! + 1) * RADIX + (left === 1 ? 0 : bytes[at + 1]! + 1);
   }
 }
 
-async function inPieces(
+async function inChunks(
   { start, end }: Run,
   pause: Pause,
   work: (start: number, end: number) => void,
 ): Promise<void> {
-  for (let from = start; from < end; from += PIECE) {
-    work(from, Math.min(from + PIECE, end));
+  for (let from = start; from < end; from += CHUNK_KEYS) {
+    work(from, Math.min(from + CHUNK_KEYS, end));
     await pause();
   }
 }
 
 /** Returns true if the keys in this bucket end here, and are therefore equal. */
 function isEnd(bucket: number): boolean {
-  return bucket % CHOICES === 0;
+  return bucket % RADIX === 0;
 }
 
 /** Pushes the buckets that still need sorting onto `runs`, merging small adjacent ones. */
@@ -133,11 +133,11 @@ function addBuckets(runs: Run[], ends: Uint32Array, start: number, depth: number
   let first = start;
   let from = start;
   for (const [bucket, to] of ends.entries()) {
-    if (to - first > PIECE) {
+    if (to - first > CHUNK_KEYS) {
       if (from > first) runs.push({ start: first, end: from, depth });
       first = from;
     }
-    if (to - from > PIECE) {
+    if (to - from > CHUNK_KEYS) {
       if (!isEnd(bucket)) runs.push({ start: from, end: to, depth: depth + 2 });
       first = to;
     }

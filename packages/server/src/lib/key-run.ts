@@ -18,7 +18,7 @@ export interface Run {
 /** Ranges of up to this many keys use insertion sort. */
 const INSERTION_MAX = 20;
 /** The maximum number of common prefix bytes that are skipped in one step. */
-export const COMMON_MAX = 256;
+export const COMMON_PREFIX_BYTES_MAX = 256;
 /**
  * The number of key bytes in a word. The word's lowest byte holds their count, or a higher value if the key
  * continues.
@@ -49,18 +49,18 @@ export class RunSorter {
   sort({ start, end, depth }: Run, runs: Run[]): void {
     const order = this.#order;
     const halves = this.#halves;
-    for (let place = start, at = 0; place < end; place++, at += 2) {
-      halves[at + HIGH] = this.#wordAt(order[place]!, depth);
-      halves[at + LOW] = order[place]!;
+    for (let slot = start, at = 0; slot < end; slot++, at += 2) {
+      halves[at + HIGH] = this.#wordAt(order[slot]!, depth);
+      halves[at + LOW] = order[slot]!;
     }
     this.#numbers.subarray(0, end - start).sort();
     let first = start;
-    for (let place = start, at = 0; place < end; place++, at += 2) {
-      order[place] = halves[at + LOW]!;
+    for (let slot = start, at = 0; slot < end; slot++, at += 2) {
+      order[slot] = halves[at + LOW]!;
       const word = halves[at + HIGH]!;
-      const isLast = place + 1 === end || halves[at + 2 + HIGH] !== word;
+      const isLast = slot + 1 === end || halves[at + 2 + HIGH] !== word;
       if (!isLast) continue;
-      const [from, to] = [first, place + 1];
+      const [from, to] = [first, slot + 1];
       first = to;
       // Keys that end within the word are equal.
       if (to - from === 1 || (word & 255) <= WORD_BYTES) continue;
@@ -70,7 +70,7 @@ export class RunSorter {
       } else {
         // Keys that all share a word often share a longer prefix.
         const isWhole = to - from === end - start;
-        const common = isWhole ? this.commonBytes(start, start, end, next, COMMON_MAX) : 0;
+        const common = isWhole ? this.commonBytes(start, start, end, next, COMMON_PREFIX_BYTES_MAX) : 0;
         runs.push({ start: from, end: to, depth: next + common });
       }
     }
@@ -85,8 +85,8 @@ export class RunSorter {
     const model = this.#order[first]!;
     const from = starts[model]! + depth;
     let common = Math.min(max, ends[model]! - from);
-    for (let place = start; place < end && common > 0; place++) {
-      const position = this.#order[place]!;
+    for (let slot = start; slot < end && common > 0; slot++) {
+      const position = this.#order[slot]!;
       const at = starts[position]! + depth;
       common = Math.min(common, ends[position]! - at);
       for (let i = 0; i < common; i++) {
@@ -113,12 +113,12 @@ export class RunSorter {
     const order = this.#order;
     for (let at = start + 1; at < end; at++) {
       const position = order[at]!;
-      let place = at;
-      while (place > start && this.#isLess(position, order[place - 1]!, depth)) {
-        order[place] = order[place - 1]!;
-        place--;
+      let slot = at;
+      while (slot > start && this.#isLess(position, order[slot - 1]!, depth)) {
+        order[slot] = order[slot - 1]!;
+        slot--;
       }
-      order[place] = position;
+      order[slot] = position;
     }
   }
 

@@ -15,7 +15,7 @@ import {
   putUint64,
   tryGetUint64,
 } from "./bytes.ts";
-import { crc32c, speedUpCrc32c } from "./crc32c.ts";
+import { crc32c, setNativeCrc32c } from "./crc32c.ts";
 import { createDeferred } from "./deferred.ts";
 import { DueQueue } from "./due-queue.ts";
 import { errorCode, toError } from "./error-code.ts";
@@ -118,8 +118,8 @@ const heapScripts = fc.array(
 test("a heap pops its items in order, except for deleted ones", () => {
   fc.assert(
     fc.property(heapScripts, (script) => {
-      const heap = new Heap<{ of: number; place: number }>((a, b) => a.of < b.of);
-      const model: { of: number; place: number }[] = [];
+      const heap = new Heap<{ of: number; heapIndex: number }>((a, b) => a.of < b.of);
+      const model: { of: number; heapIndex: number }[] = [];
       for (const step of script) {
         if (step === undefined) {
           const first = heap.pop();
@@ -127,7 +127,7 @@ test("a heap pops its items in order, except for deleted ones", () => {
           // Any of several equal items may be the first.
           if (first !== undefined) model.splice(model.indexOf(first), 1);
         } else if (typeof step === "number") {
-          const item = { of: step, place: 0 };
+          const item = { of: step, heapIndex: 0 };
           heap.push(item);
           model.push(item);
           model.sort((a, b) => a.of - b.of);
@@ -146,8 +146,8 @@ test("a heap pops its items in order, except for deleted ones", () => {
 });
 
 test("deleting an item that is no longer in the heap removes no other item", () => {
-  const heap = new Heap<{ of: number; place: number }>((a, b) => a.of < b.of);
-  const items = [1, 2, 3].map((of) => ({ of, place: 0 }));
+  const heap = new Heap<{ of: number; heapIndex: number }>((a, b) => a.of < b.of);
+  const items = [1, 2, 3].map((of) => ({ of, heapIndex: 0 }));
   for (const item of items) heap.push(item);
   const first = heap.pop();
   heap.delete(first!);
@@ -161,8 +161,8 @@ test("deleting an item that is no longer in the heap removes no other item", () 
 
 test("a due queue returns the due items, except for deleted ones", () => {
   const queue = new DueQueue<string>();
-  const [late, early, gone] = [queue.add("late", 20), queue.add("early", 10), queue.add("gone", 5)];
-  queue.delete(gone);
+  const [late, early, deleted] = [queue.add("late", 20), queue.add("early", 10), queue.add("gone", 5)];
+  queue.delete(deleted);
   assert.equal(queue.takeDue(9), undefined);
   assert.equal(queue.takeDue(10), "early");
   assert.equal(queue.takeDue(10), undefined);
@@ -252,10 +252,10 @@ test("a native crc32c is used for long inputs, unless its results are wrong", ()
     return crc;
   };
   let calls = 0;
-  speedUpCrc32c(slow);
+  setNativeCrc32c(slow);
   calls = 0;
   assert.equal(crc32c(long, 5, 100, 4900), expected);
   assert.equal(calls, 1);
-  speedUpCrc32c(() => 1);
+  setNativeCrc32c(() => 1);
   assert.equal(crc32c(long, 5, 100, 4900), expected);
 });

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type InLine, Line } from "./line.ts";
+import { type QueueItem, FifoQueue } from "./line.ts";
 
-class Item implements InLine {
+class Item implements QueueItem {
   readonly id: number;
-  place = 0;
+  queueIndex = 0;
 
   constructor(id: number) {
     this.id = id;
   }
 }
 
-const inOrder = (line: Line<Item>): number[] => {
+const inOrder = (queue: FifoQueue<Item>): number[] => {
   const ids: number[] = [];
-  line.forEach(({ id }) => ids.push(id));
+  queue.forEach(({ id }) => ids.push(id));
   return ids;
 };
 
@@ -27,25 +27,25 @@ test("a queue behaves like a set as items are added, removed and added again", (
   fc.assert(
     fc.property(fc.array(step, { maxLength: 400, size: "max" }), (steps) => {
       const items = Array.from({ length: 61 }, (_none, id) => new Item(id));
-      const line = new Line<Item>();
+      const queue = new FifoQueue<Item>();
       const model = new Set<number>();
       for (const taken of steps) {
         if ("push" in taken) {
           if (model.has(taken.push)) continue;
-          line.push(items[taken.push]!);
+          queue.push(items[taken.push]!);
           model.add(taken.push);
         } else if ("leave" in taken) {
-          line.delete(items[taken.leave]!);
+          queue.delete(items[taken.leave]!);
           model.delete(taken.leave);
         } else {
           for (let count = 0; count < taken.shift; count++) {
             const [first] = model;
-            assert.equal(line.shift()?.id, first);
+            assert.equal(queue.shift()?.id, first);
             if (first !== undefined) model.delete(first);
           }
         }
-        assert.equal(line.size, model.size);
-        assert.deepEqual(inOrder(line), [...model]);
+        assert.equal(queue.size, model.size);
+        assert.deepEqual(inOrder(queue), [...model]);
       }
     }),
     { numRuns: 100 },
@@ -53,22 +53,22 @@ test("a queue behaves like a set as items are added, removed and added again", (
 });
 
 test("deleting an item of another queue changes nothing", () => {
-  const [here, there] = [new Line<Item>(), new Line<Item>()];
+  const [queueA, queueB] = [new FifoQueue<Item>(), new FifoQueue<Item>()];
   const [first, second] = [new Item(1), new Item(2)];
-  here.push(first);
-  there.push(second);
-  here.delete(second);
-  assert.deepEqual([inOrder(here), inOrder(there)], [[1], [2]]);
+  queueA.push(first);
+  queueB.push(second);
+  queueA.delete(second);
+  assert.deepEqual([inOrder(queueA), inOrder(queueB)], [[1], [2]]);
 });
 
 test("visited items may be removed", () => {
-  const line = new Line<Item>();
-  for (let id = 0; id < 40; id++) line.push(new Item(id));
+  const queue = new FifoQueue<Item>();
+  for (let id = 0; id < 40; id++) queue.push(new Item(id));
   const visited: number[] = [];
-  line.forEach((item) => {
+  queue.forEach((item) => {
     visited.push(item.id);
-    line.delete(item);
+    queue.delete(item);
   });
   assert.equal(visited.length, 40);
-  assert.equal(line.size, 0);
+  assert.equal(queue.size, 0);
 });

@@ -1,11 +1,11 @@
 /** An item of a `FifoQueue`. It can be in only one queue at a time. */
-export interface InLine {
+export interface QueueItem {
   /** The item's slot in the queue. Only `FifoQueue` may use it. */
-  place: number;
+  queueIndex: number;
 }
 
 /** Shorter queues are not compacted. */
-const LENGTH_MIN = 16;
+const COMPACTION_LENGTH_MIN = 16;
 
 /**
  * A FIFO queue from which any item can be removed. Use it instead of a `Set` when items are added and removed
@@ -13,7 +13,7 @@ const LENGTH_MIN = 16;
  * garbage collector has promoted an old table, it keeps all later tables and their items alive until the next
  * full collection.
  */
-export class Line<T extends InLine> {
+export class FifoQueue<T extends QueueItem> {
   #slots: (T | undefined)[] = [];
   /** The occupied slots lie in [`#start`, `#end`). The next item goes to `#end`. */
   #start = 0;
@@ -26,8 +26,8 @@ export class Line<T extends InLine> {
 
   /** Appends an item, which must not be in a queue. */
   push(item: T): void {
-    if (this.#end === this.#slots.length) this.#makeRoom();
-    item.place = this.#end;
+    if (this.#end === this.#slots.length) this.#maybeCompact();
+    item.queueIndex = this.#end;
     this.#slots[this.#end] = item;
     this.#end += 1;
     this.#size += 1;
@@ -35,9 +35,9 @@ export class Line<T extends InLine> {
 
   /** Removes an item. Does nothing if it is not in this queue. */
   delete(item: T): void {
-    if (this.#slots[item.place] !== item) return;
-    this.#slots[item.place] = undefined;
-    this.#left();
+    if (this.#slots[item.queueIndex] !== item) return;
+    this.#slots[item.queueIndex] = undefined;
+    this.#onRemoved();
   }
 
   /** Removes and returns the first item, or undefined if the queue is empty. */
@@ -47,7 +47,7 @@ export class Line<T extends InLine> {
       this.#slots[this.#start] = undefined;
       this.#start += 1;
       if (item !== undefined) {
-        this.#left();
+        this.#onRemoved();
         return item;
       }
     }
@@ -56,13 +56,13 @@ export class Line<T extends InLine> {
 
   /** Visits the items in order. The callback may remove visited items, but must not add any. */
   forEach(visit: (item: T) => void): void {
-    for (let place = this.#start; place < this.#end; place++) {
-      const item = this.#slots[place];
+    for (let queueIndex = this.#start; queueIndex < this.#end; queueIndex++) {
+      const item = this.#slots[queueIndex];
       if (item !== undefined) visit(item);
     }
   }
 
-  #left(): void {
+  #onRemoved(): void {
     this.#size -= 1;
     if (this.#size > 0) return;
     this.#start = 0;
@@ -70,10 +70,10 @@ export class Line<T extends InLine> {
   }
 
   /** Compacts the queue if at least half of its slots are empty. Otherwise the next push grows it. */
-  #makeRoom(): void {
-    if (this.#end < LENGTH_MIN || this.#size > this.#end / 2) return;
+  #maybeCompact(): void {
+    if (this.#end < COMPACTION_LENGTH_MIN || this.#size > this.#end / 2) return;
     const items = this.#slots.filter((item) => item !== undefined);
-    for (const [place, item] of items.entries()) item.place = place;
+    for (const [queueIndex, item] of items.entries()) item.queueIndex = queueIndex;
     this.#slots = items;
     this.#start = 0;
     this.#end = items.length;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LongList, LongNumbers } from "./long-list.ts";
+import { ChunkedList, ChunkedNumberList } from "./long-list.ts";
 
-for (const list of [new LongList<number>(), new LongNumbers()]) {
+for (const list of [new ChunkedList<number>(), new ChunkedNumberList()]) {
   test(`a chunked list keeps its items in order: ${list.constructor.name}`, () => {
     for (let item = 0; item < 20_000; item++) list.push(item * 3);
     assert.equal(list.length, 20_000);

@@ -5,7 +5,7 @@ const CHUNK = 8192;
  * An append-only list for millions of items. A plain array copies all of its items when it grows, which
  * blocks the event loop for tens of milliseconds.
  */
-export class LongList<T> {
+export class ChunkedList<T> {
   readonly #newChunk: () => { [at: number]: T };
   readonly #chunks: { [at: number]: T }[] = [];
   #length = 0;
@@ -19,9 +19,9 @@ export class LongList<T> {
   }
 
   push(item: T): void {
-    const place = this.#length % CHUNK;
-    if (place === 0) this.#chunks.push(this.#newChunk());
-    this.#chunks.at(-1)![place] = item;
+    const offset = this.#length % CHUNK;
+    if (offset === 0) this.#chunks.push(this.#newChunk());
+    this.#chunks.at(-1)![offset] = item;
     this.#length++;
   }
 
@@ -32,7 +32,7 @@ export class LongList<T> {
 }
 
 /** A chunked list of numbers, stored in typed arrays that the garbage collector does not scan. */
-export class LongNumbers extends LongList<number> {
+export class ChunkedNumberList extends ChunkedList<number> {
   constructor() {
     super(() => new Float64Array(CHUNK));
   }

@@ -1,6 +1,6 @@
 /** Memory that must not be reused until the bytes borrowed from it have been sent. */
-export interface LentMemory {
-  readonly keptBytes: number;
+export interface BorrowedMemory {
+  readonly retainedBytes: number;
   release(): void;
 }
 
@@ -8,19 +8,19 @@ export interface LentMemory {
 export interface LongMessage {
   readonly length: number;
   /** The memory that the message retains until its last byte is consumed. */
-  readonly keptBytes: number;
+  readonly retainedBytes: number;
   /** Writes the next `end - start` bytes to `target[start, end)`. Each byte can be consumed only once. */
   take(target: Buffer, start: number, end: number): void;
   /**
    * Consumes up to `count` of the next bytes and returns them without copying. Returns undefined if they must
    * be copied with `take`.
    */
-  readonly lend?: (count: number) => Buffer | undefined;
+  readonly borrow?: (count: number) => Buffer | undefined;
   /**
    * The memory behind the borrowed bytes, available once the last byte is consumed. Release it after they
    * have been sent. Undefined if the bytes are immutable.
    */
-  readonly lentMemory?: LentMemory | undefined;
+  readonly borrowedMemory?: BorrowedMemory | undefined;
 }
 
 /** Returns the whole message as one buffer. None of it may have been consumed yet. */
@@ -32,7 +32,7 @@ export function bytesOf(message: Uint8Array | LongMessage): Uint8Array {
 }
 
 /** Wraps a message as the only field of an outer message that starts with `head`. */
-export class EnclosedMessage implements LongMessage {
+export class WrappedMessage implements LongMessage {
   readonly length: number;
   readonly #inner: LongMessage;
   #head: Uint8Array;
@@ -43,16 +43,16 @@ export class EnclosedMessage implements LongMessage {
     this.#inner = inner;
   }
 
-  get keptBytes(): number {
-    return this.#inner.keptBytes;
+  get retainedBytes(): number {
+    return this.#inner.retainedBytes;
   }
 
-  get lentMemory(): LentMemory | undefined {
-    return this.#inner.lentMemory;
+  get borrowedMemory(): BorrowedMemory | undefined {
+    return this.#inner.borrowedMemory;
   }
 
-  lend(count: number): Buffer | undefined {
-    return this.#head.length > 0 ? undefined : this.#inner.lend?.(count);
+  borrow(count: number): Buffer | undefined {
+    return this.#head.length > 0 ? undefined : this.#inner.borrow?.(count);
   }
 
   take(target: Buffer, start: number, end: number): void {

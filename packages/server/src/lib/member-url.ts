@@ -102,7 +102,7 @@ export function isSecureUrl(url: MemberUrl): boolean {
 }
 
 /** The address to listen on or to dial, which is the same for a plain and a secure URL. */
-export function placeOf({ hostname, port, socketPath }: MemberUrl): string {
+export function addressKey({ hostname, port, socketPath }: MemberUrl): string {
   return `${hostname}:${port}:${socketPath}`;
 }
 

@@ -3,7 +3,7 @@ import type { LongMessage } from "./long-message.ts";
 /** A message whose bytes are spread over several buffers. */
 export class PartsMessage implements LongMessage {
   readonly length: number;
-  readonly keptBytes: number;
+  readonly retainedBytes: number;
   readonly #parts: readonly Uint8Array[];
   /** Position of the next byte: its part, and the offset in that part. */
   #part = 0;
@@ -14,7 +14,7 @@ export class PartsMessage implements LongMessage {
   constructor(parts: readonly Uint8Array[], onTaken: () => void) {
     this.#parts = parts.filter((part) => part.length > 0);
     this.length = parts.reduce((bytes, part) => bytes + part.length, 0);
-    this.keptBytes = this.length;
+    this.retainedBytes = this.length;
     this.#onTaken = onTaken;
   }
 

@@ -4,17 +4,17 @@
  * once it is admitted. A queued read therefore holds no memory and pins no revision, and reads cannot
  * deadlock.
  */
-import type { Later } from "./reply.ts";
+import type { AsyncResult } from "./reply.ts";
 
 export interface ReadMemory {
   /** The memory limit of a single read. */
   readonly readBytesMax: number;
   /**
    * Reserves `bytes` in total for the next response. Throws `ReadQueued`, or the status of a canceled call.
-   * `certainBytes` is the part that is measured rather than estimated; above `readBytesMax` the read is
+   * `measuredBytes` is the part that is measured rather than estimated; above `readBytesMax` the read is
    * rejected.
    */
-  reserve(bytes: number, certainBytes?: number): void;
+  reserve(bytes: number, measuredBytes?: number): void;
 }
 
 /** Interrupts a read that has to wait for memory. */
@@ -33,9 +33,9 @@ export class ReadQueued extends Error {
  * Runs `read`, retrying it after each `ReadQueued`. `read` must have no side effects before its last
  * `reserve`.
  */
-export function whenAdmitted<T>(read: () => Later<T>): Later<T>;
-export function whenAdmitted<T>(read: () => T | Later<T>): T | Later<T>;
-export function whenAdmitted<T>(read: () => T | Later<T>): T | Later<T> {
+export function whenAdmitted<T>(read: () => AsyncResult<T>): AsyncResult<T>;
+export function whenAdmitted<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T>;
+export function whenAdmitted<T>(read: () => T | AsyncResult<T>): T | AsyncResult<T> {
   try {
     const result = read();
     return result instanceof Promise ? result.catch((error) => retry(error, read)) : result;
@@ -44,7 +44,7 @@ export function whenAdmitted<T>(read: () => T | Later<T>): T | Later<T> {
   }
 }
 
-function retry<T>(error: unknown, read: () => T | Later<T>): Promise<T> {
+function retry<T>(error: unknown, read: () => T | AsyncResult<T>): Promise<T> {
   if (!(error instanceof ReadQueued)) throw error;
   return error.admitted.then(() => whenAdmitted(read));
 }

@@ -31,20 +31,20 @@ export class Reply<T> implements PromiseLike<T> {
     if (this.isSettled) return;
     this.#outcome = "resolved";
     this.#value = value;
-    this.#tell();
+    this.#notify();
   }
 
   reject(error: unknown): void {
     if (this.isSettled) return;
     this.#outcome = "rejected";
     this.#error = error;
-    this.#tell();
+    this.#notify();
   }
 
   /** Sets the single listener. It is called immediately if the reply has already settled. */
   listen(listener: ReplyListener<T>): void {
     this.#listener = listener;
-    if (this.isSettled) this.#tell();
+    if (this.isSettled) this.#notify();
   }
 
   then<A = T, B = never>(
@@ -61,7 +61,7 @@ export class Reply<T> implements PromiseLike<T> {
     return this.then(undefined, onRejected);
   }
 
-  #tell(): void {
+  #notify(): void {
     const listener = this.#listener;
     if (listener === undefined) return;
     this.#listener = undefined;
@@ -71,17 +71,17 @@ export class Reply<T> implements PromiseLike<T> {
 }
 
 /** An asynchronous result: a promise or a `Reply`. */
-export type Later<T> = Promise<T> | Reply<T>;
+export type AsyncResult<T> = Promise<T> | Reply<T>;
 
-export function isLater<T>(value: T | Later<T>): value is Later<T> {
+export function isAsyncResult<T>(value: T | AsyncResult<T>): value is AsyncResult<T> {
   return value instanceof Reply || value instanceof Promise;
 }
 
 /** Passes the outcome of `pending` to `listener`, synchronously in the case of a `Reply`. */
-export function listenTo<T>(later: Later<T>, listener: ReplyListener<T>): void {
-  if (later instanceof Reply) later.listen(listener);
+export function listenTo<T>(pending: AsyncResult<T>, listener: ReplyListener<T>): void {
+  if (pending instanceof Reply) pending.listen(listener);
   else {
-    later.then(
+    pending.then(
       (value) => listener.onReply(value),
       (error: unknown) => listener.onFailure(error),
     );

@@ -8,7 +8,7 @@ export class Sampler {
   #count = 0;
 
   /** Counts an event at this time, and reports whether it is sampled. */
-  takes(nowMs: number): boolean {
+  sample(nowMs: number): boolean {
     const second = Math.floor(nowMs / SECOND_MS);
     if (second !== this.#second) {
       this.#second = second;

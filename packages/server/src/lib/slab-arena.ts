@@ -12,10 +12,10 @@ export class SlabArena {
   }
 
   /** Allocates `bytes` bytes, which are not zeroed. The buffer is valid until `release`. */
-  allot(bytes: number): Buffer {
+  allocate(bytes: number): Buffer {
     const slab = this.#slabs.at(-1);
     if (slab === undefined || this.#used + bytes > slab.length) {
-      this.#slabs.push(this.#pool.take(bytes));
+      this.#slabs.push(this.#pool.acquire(bytes));
       this.#used = 0;
     }
     const start = this.#used;
@@ -29,14 +29,14 @@ export class SlabArena {
   }
 
   /** Transfers ownership of the slabs, with all allocations in them, to the caller, and resets the arena. */
-  handOver(): Buffer[] {
+  detachSlabs(): Buffer[] {
     this.#used = 0;
     return this.#slabs.splice(0);
   }
 
   /** Returns the slabs to the pool, which invalidates all allocations. */
   release(): void {
-    this.#pool.giveAll(this.#slabs);
+    this.#pool.releaseAll(this.#slabs);
     this.#used = 0;
   }
 }

@@ -11,15 +11,15 @@ export class SlabPool {
   }
 
   /** Returns a slab, or a new buffer of exactly `bytes` bytes if a slab is too small. */
-  take(bytes = 0): Buffer {
+  acquire(bytes = 0): Buffer {
     if (bytes > this.slabBytes) return Buffer.allocUnsafeSlow(bytes);
     return this.#free.pop() ?? Buffer.allocUnsafeSlow(this.slabBytes);
   }
 
   /** Returns all of `slabs` to the pool and empties the array. */
-  giveAll(slabs: Buffer[]): void {
+  releaseAll(slabs: Buffer[]): void {
     for (const slab of slabs) {
-      this.give(slab);
+      this.release(slab);
     }
     slabs.length = 0;
   }
@@ -28,7 +28,7 @@ export class SlabPool {
    * Returns a slab to the pool. The slab and its views must not be used afterward. Buffers of other sizes are
    * dropped.
    */
-  give(slab: Buffer): void {
+  release(slab: Buffer): void {
     if (this.#free.length < this.#slabsMax && slab.length === this.slabBytes) this.#free.push(slab);
   }
 }

@@ -7,7 +7,7 @@ import { StartError } from "./founding/founding.ts";
 import { type LogPosition, StableLog } from "./log/stable-log.ts";
 
 /** Throws StartError if the WAL has released entries that the store does not contain. */
-export function refuseOlder(
+export function checkStoreNotStale(
   applied: LogPosition,
   { checkpoint }: Pick<WalContent, "checkpoint">,
   { store, walDirectory }: { readonly store: { directory: string }; readonly walDirectory: string },
@@ -23,7 +23,7 @@ export function refuseOlder(
 export interface ContinuedLog {
   readonly stableLog: StableLog;
   /** True if the WAL does not match the store and must be reset to the store's applied index. */
-  readonly beginsAnew: boolean;
+  readonly needsReset: boolean;
 }
 
 /**
@@ -33,7 +33,7 @@ export interface ContinuedLog {
  */
 export function logAfter(content: WalContent, applied: SnapshotMetadata): ContinuedLog {
   const { previous, entries } = content;
-  const hardState = raisedTo(applied, content.hardState);
+  const hardState = advancedTo(applied, content.hardState);
   assert(
     previous.index <= applied.index,
     `log starts after ${previous.index}, store ends at ${applied.index}`,
@@ -41,12 +41,12 @@ export function logAfter(content: WalContent, applied: SnapshotMetadata): Contin
   if (termAt(content, applied.index) !== applied.term) {
     const { index, term } = applied;
     const contents = { previous: { index, term }, entries: [], hardState, checkpoint: applied };
-    return { stableLog: new StableLog(contents), beginsAnew: true };
+    return { stableLog: new StableLog(contents), needsReset: true };
   }
   const last = entries.at(-1)?.index ?? previous.index;
   assert(hardState.commit <= last, `commit ${hardState.commit} beyond the last entry ${last}`);
   const stableLog = new StableLog({ previous, entries, hardState, checkpoint: applied });
-  return { stableLog, beginsAnew: false };
+  return { stableLog, needsReset: false };
 }
 
 /** Like `logAfter`, but also updates the WAL to match the returned log. */
@@ -55,8 +55,8 @@ export async function continueLog(
   content: WalContent,
   applied: SnapshotMetadata,
 ): Promise<StableLog> {
-  const { stableLog, beginsAnew } = logAfter(content, applied);
-  if (beginsAnew) {
+  const { stableLog, needsReset } = logAfter(content, applied);
+  if (needsReset) {
     const { index, term } = applied;
     const { hardState } = stableLog.initialState();
     await wal.append({ snapshot: { index, term }, hardState }, { sync: true });
@@ -68,9 +68,9 @@ export async function continueLog(
  * Advances the commit index and term to at least those of the last applied entry, which is known to be
  * committed.
  */
-function raisedTo(applied: LogPosition, known: HardState): HardState {
-  const commit = Math.max(known.commit, applied.index);
-  if (applied.term <= known.term) return { ...known, commit };
+function advancedTo(applied: LogPosition, stored: HardState): HardState {
+  const commit = Math.max(stored.commit, applied.index);
+  if (applied.term <= stored.term) return { ...stored, commit };
   return { term: applied.term, vote: NONE, commit };
 }
 

@@ -11,14 +11,14 @@ export type NewRequestKind = Extract<
  * rejected while the cluster has one. Once the log contains such an entry, it is not replicated any further
  * to older members.
  */
-export const KNOWN_SINCE: Readonly<Record<NewRequestKind, string>> = {
+export const SUPPORTED_SINCE: Readonly<Record<NewRequestKind, string>> = {
   historyPurge: "0.2.0",
   invitation: "0.2.0",
   settingsChange: "0.2.0",
 };
 
 /** Returns undefined for a request that all releases support. */
-export function knownSince(kind: RaftRequestKind): string | undefined {
-  const since: Partial<Record<RaftRequestKind, string>> = KNOWN_SINCE;
+export function supportedSince(kind: RaftRequestKind): string | undefined {
+  const since: Partial<Record<RaftRequestKind, string>> = SUPPORTED_SINCE;
   return since[kind];
 }

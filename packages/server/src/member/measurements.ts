@@ -1,20 +1,20 @@
 /** Durations of a member's slow operations, recorded where they run and exported as metrics. */
 import type { Clock } from "../env/env.ts";
-import { doublingBounds, Histogram } from "../metrics/histogram.ts";
+import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 
 /** Durations are in seconds, with etcd's bucket bounds. */
 export class Measurements {
   /** Bytes written to the write-ahead log, including padding. */
   walBytes = 0;
-  readonly walSync: Histogram = new Histogram(doublingBounds(0.001, 14));
-  readonly checkpoint: Histogram = new Histogram(doublingBounds(0.001, 14));
-  readonly defragment: Histogram = new Histogram(doublingBounds(0.1, 13));
-  readonly backup: Histogram = new Histogram(doublingBounds(0.01, 17));
+  readonly walSync: Histogram = new Histogram(exponentialBounds(0.001, 14));
+  readonly checkpoint: Histogram = new Histogram(exponentialBounds(0.001, 14));
+  readonly defragment: Histogram = new Histogram(exponentialBounds(0.1, 13));
+  readonly backup: Histogram = new Histogram(exponentialBounds(0.01, 17));
   /** When a client last fetched a complete backup, in milliseconds since the Unix epoch. */
   backupAtMs: number | undefined;
-  readonly hash: Histogram = new Histogram(doublingBounds(0.01, 15));
-  readonly hashKv: Histogram = new Histogram(doublingBounds(0.01, 15));
-  readonly receiveSnapshot: Histogram = new Histogram(doublingBounds(0.1, 10));
+  readonly hash: Histogram = new Histogram(exponentialBounds(0.01, 15));
+  readonly hashKv: Histogram = new Histogram(exponentialBounds(0.01, 15));
+  readonly receiveSnapshot: Histogram = new Histogram(exponentialBounds(0.1, 10));
 }
 
 /** Runs `work` and records its duration if it succeeds. */

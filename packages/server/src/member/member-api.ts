@@ -35,9 +35,9 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@kvorum/proto";
-import { ANONYMOUS, type Caller, MEMBER, type Who } from "../auth/caller.ts";
+import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "./member.ts";
 import type {
   AddedMember,
@@ -68,13 +68,13 @@ function hostOf(client: ClientConnection | undefined): string {
 export class MemberApi implements MemberPort {
   readonly #member: Member;
   readonly #credentials: Credentials;
-  readonly #who: Who;
+  readonly #getCaller: GetCaller;
   readonly #byClient = new WeakMap<ClientConnection, MemberPort>();
 
-  private constructor(member: Member, credentials: Credentials, who: Who) {
+  private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
     this.#member = member;
     this.#credentials = credentials;
-    this.#who = who;
+    this.#getCaller = getCaller;
   }
 
   /** The API for unauthenticated clients. */
@@ -83,7 +83,7 @@ export class MemberApi implements MemberPort {
   }
 
   /** The API for internal use, with all permissions. */
-  static forItself(member: Member): MemberApi {
+  static internal(member: Member): MemberApi {
     return new MemberApi(member, NO_CREDENTIALS, () => MEMBER);
   }
 
@@ -95,34 +95,34 @@ export class MemberApi implements MemberPort {
     const { auth } = this.#member;
     const client = { address: hostOf(connection), name: "" };
     // This runs several times per request, and an object spread would dominate its cost.
-    const who = (): Caller => {
+    const getCaller = (): Caller => {
       const { user, authRevision } = auth.callerOf(credentials);
       return { user, authRevision, client };
     };
-    return new MemberApi(this.#member, credentials, who);
+    return new MemberApi(this.#member, credentials, getCaller);
   }
 
   from(client: ClientConnection): MemberPort {
-    let own = this.#byClient.get(client);
-    if (own === undefined) {
+    let scoped = this.#byClient.get(client);
+    if (scoped === undefined) {
       const name = client.certificateName ?? "";
       const caller = { ...ANONYMOUS, client: { address: hostOf(client), name } };
-      own = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
-      this.#byClient.set(client, own);
+      scoped = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
+      this.#byClient.set(client, scoped);
     }
-    return own;
+    return scoped;
   }
 
   get history(): HistoryPort {
     const service = this.#member.history;
     return {
-      changes: (request) => service.changes(request, this.#who),
-      rangeAt: (request) => service.rangeAt(request, this.#who),
-      revisionAt: (request) => service.revisionAt(request, this.#who),
-      purge: (request) => service.purge(request, this.#who),
+      changes: (request) => service.changes(request, this.#getCaller),
+      rangeAt: (request) => service.rangeAt(request, this.#getCaller),
+      revisionAt: (request) => service.revisionAt(request, this.#getCaller),
+      purge: (request) => service.purge(request, this.#getCaller),
       erase: (request) => {
         this.checkRoot();
-        return this.#member.erasure.eraseAll(request, this.#who);
+        return this.#member.erasure.eraseAll(request, this.#getCaller);
       },
       isExpiry: (revision) => service.isExpiry(revision),
     };
@@ -133,7 +133,7 @@ export class MemberApi implements MemberPort {
     return {
       create: async (request, issue) => {
         this.checkRoot();
-        return service.create(request, issue, this.#who);
+        return service.create(request, issue, this.#getCaller);
       },
       join: (request, isOpen) => service.join(request, isOpen),
     };
@@ -144,7 +144,7 @@ export class MemberApi implements MemberPort {
     return {
       change: async (request) => {
         this.checkRoot();
-        return service.change(request, this.#who);
+        return service.change(request, this.#getCaller);
       },
       list: async () => {
         this.#checkUser();
@@ -159,11 +159,11 @@ export class MemberApi implements MemberPort {
   }
 
   checkRoot(): void {
-    this.#member.auth.checkRoot(this.#who);
+    this.#member.auth.checkRoot(this.#getCaller);
   }
 
-  recognized(): Later<void> | undefined {
-    return this.#member.auth.recognize(this.#credentials);
+  verifyCredentials(): AsyncResult<void> | undefined {
+    return this.#member.auth.verifyCredentials(this.#credentials);
   }
 
   get id(): bigint {
@@ -178,8 +178,8 @@ export class MemberApi implements MemberPort {
     return this.#member.isLearner;
   }
 
-  get hindrance(): string | undefined {
-    return this.#member.hindrance;
+  get unavailableReason(): string | undefined {
+    return this.#member.unavailableReason;
   }
 
   get currentRevision(): number {
@@ -194,48 +194,48 @@ export class MemberApi implements MemberPort {
     return this.#member.leaderLoss.onLost(listener);
   }
 
-  range(request: RangeRequest, memory?: ReadMemory): Later<RangeResponse> | RangeResponse {
-    return this.#member.kv.range(request, this.#who, memory);
+  range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse {
+    return this.#member.kv.range(request, this.#getCaller, memory);
   }
 
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse> {
-    return this.#member.kv.rangeStream(request, this.#who, memory);
+    return this.#member.kv.rangeStream(request, this.#getCaller, memory);
   }
 
-  put(request: PutRequest): Later<PutResponse> {
-    return this.#member.kv.put(request, this.#who);
+  put(request: PutRequest): AsyncResult<PutResponse> {
+    return this.#member.kv.put(request, this.#getCaller);
   }
 
-  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): Later<DeleteRangeResponse> {
-    return this.#member.kv.deleteRange(request, this.#who, memory);
+  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): AsyncResult<DeleteRangeResponse> {
+    return this.#member.kv.deleteRange(request, this.#getCaller, memory);
   }
 
-  txn(request: TxnRequest, memory?: ReadMemory): Later<TxnResponse> {
-    return this.#member.kv.txn(request, this.#who, memory);
+  txn(request: TxnRequest, memory?: ReadMemory): AsyncResult<TxnResponse> {
+    return this.#member.kv.txn(request, this.#getCaller, memory);
   }
 
   compact(request: CompactionRequest): Promise<CompactionResponse> {
-    return this.#member.kv.compact(request, this.#who);
+    return this.#member.kv.compact(request, this.#getCaller);
   }
 
-  leaseGrant(request: LeaseGrantRequest): Later<LeaseGrantResponse> {
-    return this.#member.leases.leaseGrant(request, this.#who);
+  leaseGrant(request: LeaseGrantRequest): AsyncResult<LeaseGrantResponse> {
+    return this.#member.leases.leaseGrant(request, this.#getCaller);
   }
 
-  leaseRevoke(request: LeaseRevokeRequest): Later<LeaseRevokeResponse> {
-    return this.#member.leases.leaseRevoke(request, this.#who);
+  leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse> {
+    return this.#member.leases.leaseRevoke(request, this.#getCaller);
   }
 
-  leaseRenew(id: bigint): Later<number> {
-    return this.#member.leases.leaseRenew(id, this.#who);
+  leaseRenew(id: bigint): AsyncResult<number> {
+    return this.#member.leases.leaseRenew(id, this.#getCaller);
   }
 
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
-    return this.#member.leases.leaseTimeToLive(request, this.#who);
+    return this.#member.leases.leaseTimeToLive(request, this.#getCaller);
   }
 
   leaseLeases(): Promise<LeaseLeasesResponse> {
-    return this.#member.leases.leaseLeases(this.#who);
+    return this.#member.leases.leaseLeases(this.#getCaller);
   }
 
   authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse> {
@@ -243,7 +243,7 @@ export class MemberApi implements MemberPort {
   }
 
   changeAuth<K extends AuthChangeKind>(kind: K, request: AuthChanges[K]["message"]): Promise<Done> {
-    return this.#member.auth.change(kind, request, this.#who);
+    return this.#member.auth.change(kind, request, this.#getCaller);
   }
 
   authStatus(): Promise<AuthStatusResponse> {
@@ -251,19 +251,19 @@ export class MemberApi implements MemberPort {
   }
 
   userGet(name: string): Promise<AuthUserGetResponse> {
-    return this.#member.auth.userGet(name, this.#who);
+    return this.#member.auth.userGet(name, this.#getCaller);
   }
 
   userList(): Promise<AuthUserListResponse> {
-    return this.#member.auth.userList(this.#who);
+    return this.#member.auth.userList(this.#getCaller);
   }
 
   roleGet(role: string): Promise<AuthRoleGetResponse> {
-    return this.#member.auth.roleGet(role, this.#who);
+    return this.#member.auth.roleGet(role, this.#getCaller);
   }
 
   roleList(): Promise<AuthRoleListResponse> {
-    return this.#member.auth.roleList(this.#who);
+    return this.#member.auth.roleList(this.#getCaller);
   }
 
   async memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember> {
@@ -298,7 +298,7 @@ export class MemberApi implements MemberPort {
 
   async alarm(request: AlarmRequest): Promise<AlarmResponse> {
     this.#checkUser();
-    return this.#member.maintenance.alarm(request, this.#who);
+    return this.#member.maintenance.alarm(request, this.#getCaller);
   }
 
   async hash(): Promise<HashResponse> {
@@ -329,11 +329,11 @@ export class MemberApi implements MemberPort {
   openWatchStream(sink: WatchSink): WatchStreamPort {
     const stream = this.#member.watches.openStream(sink);
     return new CheckedWatchStream(stream, (request) =>
-      this.#member.auth.checkRange(request, this.#who),
+      this.#member.auth.checkRange(request, this.#getCaller),
     );
   }
 
   #checkUser(): void {
-    this.#member.auth.checkUser(this.#who);
+    this.#member.auth.checkUser(this.#getCaller);
   }
 }

@@ -21,7 +21,7 @@ import { timed } from "./measurements.ts";
 import {
   electionTimeoutMs,
   type MemberSettings,
-  type MemberWorld,
+  type MemberDeps,
   requestTimeoutMs,
 } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
@@ -33,7 +33,7 @@ const SLOW_APPLY_MS = 100;
 
 export interface MemberContext {
   readonly settings: MemberSettings;
-  readonly world: MemberWorld;
+  readonly deps: MemberDeps;
   readonly opened: OpenedMember;
   /** Handles incoming peer traffic. */
   readonly host: PeerHost;
@@ -43,7 +43,7 @@ export interface MemberContext {
    * Transfers leadership so that another member sends snapshots instead. Returns false if there is no
    * eligible transferee.
    */
-  readonly leaveSnapshots: () => boolean;
+  readonly delegateSnapshots: () => boolean;
   readonly onRemoved: () => void;
   /** Must become false by the next checkpoint, after which applying resumes. */
   readonly isApplyThrottled: () => boolean;
@@ -66,9 +66,9 @@ export class MemberCore {
 
   constructor(context: MemberContext) {
     this.#context = context;
-    const { settings, world, opened } = context;
+    const { settings, deps, opened } = context;
     const { state, stableLog, identity } = opened;
-    const { clock, log } = world.env;
+    const { clock, log } = deps.env;
     const id = identity.memberId;
     this.ids = new RequestIds(id, clock.wallMs());
     this.proposals = this.#createProposals();
@@ -86,15 +86,15 @@ export class MemberCore {
       stableLog,
       applied: state.applied.index,
       campaignTermMin: campaignTermMin(stableLog, clock.wallMs()),
-      env: world.env,
+      env: deps.env,
     });
-    this.transport = world.connect(identity, context.host);
+    this.transport = deps.connect(identity, context.host);
     this.snapshots = new SnapshotTransfer({
       state,
       transport: this.transport,
       clock,
       stageStore: () => opened.store.stageStore(),
-      leaveToAnother: context.leaveSnapshots,
+      delegateSnapshots: context.delegateSnapshots,
       log,
     });
     this.#applier = new EntryApplier({
@@ -118,9 +118,9 @@ export class MemberCore {
   }
 
   #createProposals(): Proposals {
-    const { settings, world, opened } = this.#context;
+    const { settings, deps, opened } = this.#context;
     return new Proposals({
-      clock: world.env.clock,
+      clock: deps.env.clock,
       foreground: opened.state.foreground,
       ids: this.ids,
       timeoutMs: requestTimeoutMs(settings),
@@ -131,8 +131,8 @@ export class MemberCore {
   }
 
   #createApplyQueue(): ApplyQueue {
-    const { settings, world, onFatal } = this.#context;
-    const { clock, log } = world.env;
+    const { settings, deps, onFatal } = this.#context;
+    const { clock, log } = deps.env;
     const slowMs = settings.slowApplyMs ?? SLOW_APPLY_MS;
     return new ApplyQueue({
       clock,
@@ -153,9 +153,9 @@ export class MemberCore {
   }
 
   #createCheckpointer(): Checkpointer {
-    const { settings, world, opened, onFatal } = this.#context;
+    const { settings, deps, opened, onFatal } = this.#context;
     const { measurements, state, stableLog, wal } = opened;
-    const { clock } = world.env;
+    const { clock } = deps.env;
     return new Checkpointer({
       clock,
       backend: () => state.backend,
@@ -165,14 +165,14 @@ export class MemberCore {
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
       logBytesMax: settings.logBytesMax,
-      onRelieved: () => this.applyQueue.resume(),
+      onCaughtUp: () => this.applyQueue.resume(),
       onFatal,
     });
   }
 
   #createDriver(): RaftDriver {
-    const { settings, world, opened, onFatal, onTick } = this.#context;
-    const { clock, log } = world.env;
+    const { settings, deps, opened, onFatal, onTick } = this.#context;
+    const { clock, log } = deps.env;
     return new RaftDriver({
       id: opened.identity.memberId,
       node: this.node,
@@ -195,7 +195,7 @@ export class MemberCore {
   }
 
   #apply(entry: Entry): LongApply | undefined {
-    const { observer } = this.#context.world;
+    const { observer } = this.#context.deps;
     this.#lost.applied(entry.term);
     const long = this.#applier.apply(entry);
     if (long !== undefined) return thenFinish(long, () => observer?.applied(entry));
@@ -205,10 +205,10 @@ export class MemberCore {
 
   /** A new leader refreshes every lease, because only the previous leader knew when each was last renewed. */
   #leaderChanged(leader: bigint, isLeader: boolean): void {
-    const { settings, world, opened } = this.#context;
+    const { settings, deps, opened } = this.#context;
     const { lessor } = opened.state;
     const { term } = this.driver.basicStatus();
-    world.env.log.info("leader changed", {
+    deps.env.log.info("leader changed", {
       leader: leader.toString(16),
       term,
       "is-leader": isLeader,
@@ -218,11 +218,11 @@ export class MemberCore {
       return;
     }
     lessor.promote(electionTimeoutMs(settings));
-    world.observer?.leads(term);
+    deps.observer?.becameLeader(term);
   }
 
   #sendSnapshot(message: Message): void {
-    const { log } = this.#context.world.env;
+    const { log } = this.#context.deps.env;
     const report = (status: "SnapshotFinish" | "SnapshotFailure"): void => {
       this.driver.run((node) => node.reportSnapshot(message.to, status));
     };
@@ -242,14 +242,14 @@ export class MemberCore {
   }
 
   async #install(message: Message): Promise<void> {
-    const { opened, world } = this.#context;
-    const { log } = world.env;
+    const { opened, deps } = this.#context;
+    const { log } = deps.env;
     this.applyQueue.skipAll();
     this.checkpointer.suspend();
     await this.applyQueue.longApplied();
     const { state, stableLog } = opened;
-    const waiting = stableLog.entries(state.applied.index + 1, stableLog.lastIndex() + 1, Infinity);
-    this.#lost.replaced(waiting, message.snapshot?.metadata.index ?? 0);
+    const unapplied = stableLog.entries(state.applied.index + 1, stableLog.lastIndex() + 1, Infinity);
+    this.#lost.replaced(unapplied, message.snapshot?.metadata.index ?? 0);
     const metadata = await installSnapshot(message, { ...opened, snapshots: this.snapshots });
     this.checkpointer.reset(metadata.index);
     this.#connectPeers();

@@ -13,18 +13,18 @@ import type { OpenedMember } from "./open-member.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
-import type { ShortDisk } from "./space/short-disk.ts";
+import type { LowDiskMonitor } from "./space/short-disk.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
-import type { Succession } from "./succession/succession.ts";
+import type { LeaderTransfer } from "./succession/succession.ts";
 
 export interface MeteredMember {
   readonly opened: OpenedMember;
   readonly core: MemberCore;
   readonly watches: WatchableStore;
   readonly space: SpaceGuard;
-  readonly disk: ShortDisk;
+  readonly disk: LowDiskMonitor;
   readonly leaseExpiry: LeaseExpiry;
-  readonly succession: Pick<Succession, "counts">;
+  readonly leaderTransfer: Pick<LeaderTransfer, "counts">;
   readonly membership: MembershipService;
   readonly maintenance: MaintenanceService;
 }
@@ -78,7 +78,7 @@ function identityMetrics({ opened, membership }: MeteredMember): Family[] {
   ];
 }
 
-function raftMetrics({ opened, core, succession }: MeteredMember): Family[] {
+function raftMetrics({ opened, core, leaderTransfer }: MeteredMember): Family[] {
   const { state, identity } = opened;
   const { driver } = core;
   const isLearner = state.cluster.member(identity.memberId)?.isLearner ?? false;
@@ -106,7 +106,7 @@ function raftMetrics({ opened, core, succession }: MeteredMember): Family[] {
     counter(
       "kvorum_leader_handovers_total",
       "Leader transfers initiated by this member, by reason.",
-      Object.entries(succession.counts).map(([reason, count]) => [labels({ reason }), count]),
+      Object.entries(leaderTransfer.counts).map(([reason, count]) => [labels({ reason }), count]),
     ),
     counter(
       "etcd_server_heartbeat_send_failures_total",
@@ -202,7 +202,7 @@ function storeMetrics({ opened }: MeteredMember): Family[] {
     gauge(
       "kvorum_damaged_records",
       "Corrupt records that have been detected and not yet compacted away.",
-      store.damaged.size,
+      store.corruptRecords.size,
     ),
     counter(
       "etcd_debugging_mvcc_db_compaction_keys_total",
@@ -291,7 +291,7 @@ function diskMetrics(member: MeteredMember): Family[] {
     gauge(
       "kvorum_disk_short",
       "1 while this member is too low on disk space to accept new data.",
-      Number(disk.isShort),
+      Number(disk.isLow),
     ),
     gauge(
       "etcd_disk_wal_write_bytes_total",

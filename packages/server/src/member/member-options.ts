@@ -2,13 +2,13 @@
 import type { PasswordHashing } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
-import type { DiskRoom } from "../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../env/disk-room.ts";
 import type { Env } from "../env/env.ts";
-import type { VersionName } from "../mvcc/damaged-records.ts";
+import type { VersionId } from "../mvcc/damaged-records.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
-import type { FoundingOptions } from "./founding/founding.ts";
+import type { BootstrapOptions } from "./founding/founding.ts";
 import type { PeerHost, Transport } from "./ports.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 
@@ -77,21 +77,21 @@ export interface MemberStore {
   /** Creates an empty staging store next to the live one. */
   stageStore(): Promise<StagedStore>;
   /** See `StoreDir`. */
-  removeEarlier(isInUse: () => boolean): Promise<string[]>;
+  removeOlderStores(isInUse: () => boolean): Promise<string[]>;
   /** Call once all startup data has been read and verified. Nothing may be written before this. */
   accept(): Promise<void>;
   /**
    * Call instead of `accept` when startup fails. Closes the store, leaves the data directory unchanged, and
    * returns the error to report.
    */
-  refuse(reason: unknown): Promise<Error>;
+  reject(reason: unknown): Promise<Error>;
   close(): Promise<void>;
 }
 
 /** Hooks for the simulator's invariant checks. */
 export interface MemberObserver {
   applied(entry: Entry): void;
-  leads(term: number): void;
+  becameLeader(term: number): void;
 }
 
 export interface Identity {
@@ -102,25 +102,25 @@ export interface Identity {
 /** A backup that is being written. */
 export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
   /** Corrupt records omitted from the backup. Empty unless a partial backup was requested. */
-  readonly leftOut: readonly VersionName[];
+  readonly omitted: readonly VersionId[];
   /** Must be called when done with the backup, whether or not it completed. */
   close(): Promise<void>;
 }
 
 /** Both fields are the same object if the WAL is in the data directory. */
 export interface MemberDisks {
-  readonly data: DiskRoom;
-  readonly log: DiskRoom;
+  readonly data: DiskSpaceMonitor;
+  readonly log: DiskSpaceMonitor;
 }
 
-export interface MemberWorld {
+export interface MemberDeps {
   readonly env: Env;
   readonly openStore: () => Promise<MemberStore>;
   /** The disks that the member writes to. If unset, ENOSPC is fatal. */
   readonly disks?: MemberDisks;
   /** Called once, before any message is sent. */
   readonly connect: (identity: Identity, host: PeerHost) => Transport;
-  readonly founding: FoundingOptions;
+  readonly bootstrap: BootstrapOptions;
   readonly passwordHashing: PasswordHashing;
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
@@ -133,7 +133,7 @@ export interface MemberWorld {
   readonly openSnapshotFile?: (
     directory: string,
     checkpoint: () => Promise<unknown>,
-    answers: Int32Array,
+    responseCount: Int32Array,
     isPartial: boolean,
   ) => Promise<SnapshotFile> | undefined;
   readonly observer?: MemberObserver;

@@ -2,7 +2,7 @@
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import type { MemberCore } from "./member-core.ts";
-import { type MemberSettings, type MemberWorld, requestTimeoutMs } from "./member-options.ts";
+import { type MemberSettings, type MemberDeps, requestTimeoutMs } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
 import { AuthService } from "./services/auth-service.ts";
 import { ErasureService } from "./services/erasure-service.ts";
@@ -17,17 +17,17 @@ import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import { flagsOf } from "./settings/flags-of.ts";
 import { Eraser } from "./space/eraser.ts";
-import type { ShortDisk } from "./space/short-disk.ts";
+import type { LowDiskMonitor } from "./space/short-disk.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
 /** The components of a member that are created before its services. */
 export interface MemberParts {
   readonly settings: MemberSettings;
-  readonly world: MemberWorld;
+  readonly deps: MemberDeps;
   readonly opened: OpenedMember;
   readonly core: MemberCore;
   readonly space: SpaceGuard;
-  readonly disk: ShortDisk;
+  readonly disk: LowDiskMonitor;
 }
 
 export function createKv({ settings, opened, core, space }: MemberParts): KvService {
@@ -43,9 +43,9 @@ export function createKv({ settings, opened, core, space }: MemberParts): KvServ
   });
 }
 
-export function createLeases({ settings, world, opened, core, space }: MemberParts): LeaseService {
+export function createLeases({ settings, deps, opened, core, space }: MemberParts): LeaseService {
   const { driver, proposals, reads, transport } = core;
-  const { random, clock } = world.env;
+  const { random, clock } = deps.env;
   return new LeaseService({
     state: opened.state,
     driver,
@@ -59,9 +59,9 @@ export function createLeases({ settings, world, opened, core, space }: MemberPar
   });
 }
 
-export function createAuth({ settings, world, opened, core }: MemberParts): AuthService {
+export function createAuth({ settings, deps, opened, core }: MemberParts): AuthService {
   const { proposals, reads } = core;
-  const { env, passwordHashing, tokenSigner } = world;
+  const { env, passwordHashing, tokenSigner } = deps;
   const { state } = opened;
   const passwords = new Passwords(passwordHashing);
   const { usesCertificates = false } = settings;
@@ -78,24 +78,24 @@ export function createHistory({ opened, core }: MemberParts): HistoryService {
 }
 
 export function createErasure(
-  { world, opened, core }: MemberParts,
+  { deps, opened, core }: MemberParts,
   maintenance: MaintenanceService,
 ): ErasureService {
   const { proposals, reads, transport } = core;
   const { state, identity } = opened;
   const eraser = new Eraser({ opened, core, maintenance });
   const parts = { state, proposals, reads, transport, eraser };
-  return new ErasureService({ ...parts, memberId: identity.memberId, log: world.env.log });
+  return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
 
 export function createMembership({
   settings,
-  world,
+  deps,
   opened,
   core,
 }: MemberParts): MembershipService {
   const { ids, driver, proposals, reads, transport } = core;
-  const { clock } = world.env;
+  const { clock } = deps.env;
   const { learnersMax, strictReconfigCheck: strict } = settings;
   const localId = opened.identity.memberId;
   const cluster = () => opened.state.cluster;
@@ -105,12 +105,12 @@ export function createMembership({
 }
 
 export function createInvitations(
-  { world, opened, core }: MemberParts,
+  { deps, opened, core }: MemberParts,
   membership: MembershipService,
 ): InvitationService {
   const { state, identity } = opened;
   const { proposals, reads } = core;
-  return new InvitationService({ identity, state, proposals, reads, membership, env: world.env });
+  return new InvitationService({ identity, state, proposals, reads, membership, env: deps.env });
 }
 
 export function createSettings({ settings, opened, core }: MemberParts): SettingsService {
@@ -119,7 +119,7 @@ export function createSettings({ settings, opened, core }: MemberParts): Setting
 }
 
 export function createMaintenance(parts: MemberParts): MaintenanceService {
-  const { settings, world, opened, core, space, disk } = parts;
+  const { settings, deps, opened, core, space, disk } = parts;
   const { state, store, measurements } = opened;
   return new MaintenanceService({
     state,
@@ -129,9 +129,9 @@ export function createMaintenance(parts: MemberParts): MaintenanceService {
     reads: core.reads,
     space,
     disk,
-    clock: world.env.clock,
+    clock: deps.env.clock,
     transferTimeoutMs: requestTimeoutMs(settings),
     openSnapshotFile: (checkpoint, isPartial) =>
-      world.openSnapshotFile?.(store.directory, checkpoint, state.foreground.answers, isPartial),
+      deps.openSnapshotFile?.(store.directory, checkpoint, state.foreground.completed, isPartial),
   });
 }

@@ -3,7 +3,7 @@
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
 import { EtcdErrors } from "@kvorum/proto";
-import { isLackOfRoom } from "../env/lack-of-room.ts";
+import { isOutOfSpace } from "../env/lack-of-room.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
 import type { Family } from "../metrics/family.ts";
@@ -19,7 +19,7 @@ import {
   electionTimeoutMs,
   type Identity,
   type MemberSettings,
-  type MemberWorld,
+  type MemberDeps,
 } from "./member-options.ts";
 import {
   createAuth,
@@ -36,14 +36,14 @@ import { type OpenedMember, openMember } from "./open-member.ts";
 import type { HeaderFields } from "./ports.ts";
 import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
-import { defragmentForGain } from "./routines/defragment-for-gain.ts";
+import { maybeDefragment } from "./routines/defragment-for-gain.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
 import { LeaderLoss } from "./routines/leader-loss.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
 import { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { Publisher } from "./routines/publisher.ts";
-import { Releases } from "./routines/releases.ts";
+import { ReleaseTracker } from "./routines/releases.ts";
 import type { AuthService } from "./services/auth-service.ts";
 import type { ErasureService } from "./services/erasure-service.ts";
 import type { HistoryService } from "./services/history-service.ts";
@@ -54,11 +54,11 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
 import type { SettingsService } from "./services/settings-service.ts";
-import { flagsOf, tellOverruled } from "./settings/flags-of.ts";
+import { flagsOf, logOverriddenFlags } from "./settings/flags-of.ts";
 import { SpaceReclaimer } from "./space/reclaim-space.ts";
-import { ShortDisk } from "./space/short-disk.ts";
+import { LowDiskMonitor } from "./space/short-disk.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
-import { Succession } from "./succession/succession.ts";
+import { LeaderTransfer } from "./succession/succession.ts";
 
 export class Member {
   readonly identity: Identity;
@@ -74,11 +74,11 @@ export class Member {
   readonly maintenance: MaintenanceService;
   readonly watches: WatchableStore;
   readonly leaderLoss: LeaderLoss;
-  readonly succession: Succession;
-  readonly disk: ShortDisk;
-  readonly releases: Releases;
+  readonly leaderTransfer: LeaderTransfer;
+  readonly disk: LowDiskMonitor;
+  readonly releases: ReleaseTracker;
   readonly #settings: MemberSettings;
-  readonly #world: MemberWorld;
+  readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
   readonly #core: MemberCore;
   readonly #space: SpaceGuard;
@@ -97,17 +97,17 @@ export class Member {
    * Loads or bootstraps the member and starts it. Rejects with StartError for problems that need operator
    * action, and with CorruptionError or an engine error if the data directory is unusable.
    */
-  static async start(settings: MemberSettings, world: MemberWorld): Promise<Member> {
+  static async start(settings: MemberSettings, deps: MemberDeps): Promise<Member> {
     const started: { member?: Member } = {};
     const onFatal = (error: unknown): void => {
-      if (started.member === undefined) world.onStopped(toError(error));
+      if (started.member === undefined) deps.onStopped(toError(error));
       else started.member.#fail(error);
     };
-    const opened = await openMember(settings, world, onFatal);
-    const member = new Member(settings, world, opened, onFatal);
+    const opened = await openMember(settings, deps, onFatal);
+    const member = new Member(settings, deps, opened, onFatal);
     started.member = member;
     opened.state.startHistory();
-    tellOverruled(flagsOf(settings), opened.state.settings.texts, world.env.log);
+    logOverriddenFlags(flagsOf(settings), opened.state.settings.texts, deps.env.log);
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
     member.#core.connect();
@@ -116,37 +116,37 @@ export class Member {
     member.#publisher.start();
     void member.#defragment(settings.defragmentGainBytesMin ?? 0);
     // The previous run may have applied this member's removal and stopped before acting on it.
-    if (opened.state.cluster.isRemoved(member.identity.memberId)) member.#removed();
+    if (opened.state.cluster.isRemoved(member.identity.memberId)) member.#onRemoved();
     return member;
   }
 
   private constructor(
     settings: MemberSettings,
-    world: MemberWorld,
+    deps: MemberDeps,
     opened: OpenedMember,
     onFatal: (error: unknown) => void,
   ) {
     this.identity = opened.identity;
     this.#settings = settings;
-    this.#world = world;
+    this.#deps = deps;
     this.#opened = opened;
     const { state } = opened;
     this.#core = new MemberCore({
       settings,
-      world,
+      deps,
       opened,
       host: this.#createPeerService(),
       onTick: (nowMs) => this.#tick(nowMs),
       isApplyThrottled: () => this.#space.throttlesApply,
       onSnapshotApplied: () => this.#publisher.snapshotApplied(),
-      leaveSnapshots: () => !this.#failed && this.succession.leaveSnapshots(),
-      onRemoved: () => this.#removed(),
+      delegateSnapshots: () => !this.#failed && this.leaderTransfer.delegateSnapshots(),
+      onRemoved: () => this.#onRemoved(),
       onFatal,
     });
     this.disk = this.#createDisk();
     this.#space = this.#createSpace();
-    const own = { core: this.#core, space: this.#space, disk: this.disk };
-    const parts = { settings, world, opened, ...own };
+    const components = { core: this.#core, space: this.#space, disk: this.disk };
+    const parts = { settings, deps, opened, ...components };
     this.kv = createKv(parts);
     this.leases = createLeases(parts);
     this.auth = createAuth(parts);
@@ -157,13 +157,13 @@ export class Member {
     this.maintenance = createMaintenance(parts);
     this.erasure = createErasure(parts, this.maintenance);
     const { transport } = this.#core;
-    this.backfill = new HistoryBackfill({ state, transport, log: world.env.log });
+    this.backfill = new HistoryBackfill({ state, transport, log: deps.env.log });
     this.#reclaimer = new SpaceReclaimer({
       state,
       space: this.#space,
       disk: this.disk,
       maintenance: this.maintenance,
-      log: world.env.log,
+      log: deps.env.log,
     });
     this.watches = this.#createWatches(onFatal);
     this.leaderLoss = new LeaderLoss({
@@ -171,7 +171,7 @@ export class Member {
       hasLeader: () => this.leaderId !== NONE,
     });
     this.#leaseExpiry = this.#createLeaseExpiry();
-    this.succession = this.#createSuccession();
+    this.leaderTransfer = this.#createLeaderTransfer();
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();
     this.#compactor = new AutoCompactor({
@@ -179,7 +179,7 @@ export class Member {
       isLeader: () => this.isLeader,
       currentRevision: () => state.store.currentRevision,
       proposals: this.#core.proposals,
-      log: world.env.log,
+      log: deps.env.log,
     });
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
@@ -189,10 +189,10 @@ export class Member {
   async #defragment(gainBytesMin: number): Promise<void> {
     await this.#space.live.refresh();
     if (gainBytesMin === 0) return;
-    await defragmentForGain(gainBytesMin, {
+    await maybeDefragment(gainBytesMin, {
       space: this.#space,
       defragment: () => this.maintenance.defragment(),
-      log: this.#world.env.log,
+      log: this.#deps.env.log,
     });
   }
 
@@ -232,7 +232,7 @@ export class Member {
 
   /** When the latest revision was written, in ms since the Unix epoch, or undefined if unknown. */
   get lastWriteMs(): number | undefined {
-    return this.#opened.state.origins.lastWriteMs;
+    return this.#opened.state.revisionMeta.lastWriteMs;
   }
 
   get core(): MemberCore {
@@ -257,21 +257,21 @@ export class Member {
       space: this.#space,
       disk: this.disk,
       leaseExpiry: this.#leaseExpiry,
-      succession: this.succession,
+      leaderTransfer: this.leaderTransfer,
       membership: this.membership,
       maintenance: this.maintenance,
     });
   }
 
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
-  async handOver(): Promise<void> {
-    if (!this.#failed) await this.succession.handOver();
+  async transferLeadership(): Promise<void> {
+    if (!this.#failed) await this.leaderTransfer.transferLeadership();
   }
 
   /** The reason, if any is known, why this member cannot currently serve linearizable requests. */
-  get hindrance(): string | undefined {
+  get unavailableReason(): string | undefined {
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
-    return this.succession.isDiskHanging
+    return this.leaderTransfer.isDiskStalled
       ? "disk stall: the write-ahead log is not syncing"
       : undefined;
   }
@@ -287,7 +287,7 @@ export class Member {
 
   async #shutDown(): Promise<void> {
     const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.#core;
-    this.disk.giveUp();
+    this.disk.stopWaiting();
     this.#publisher.stop();
     this.backfill.stop();
     driver.stop();
@@ -299,12 +299,12 @@ export class Member {
     await checkpointer.stop();
     await snapshots.close();
     this.#opened.state.store.close();
-    if (!this.#failed) await unlessFull(this.#leaveState());
-    await unlessFull(this.#opened.wal.close());
+    if (!this.#failed) await ignoreNoSpace(this.#persistState());
+    await ignoreNoSpace(this.#opened.wal.close());
     await this.#opened.store.close();
   }
 
-  async #leaveState(): Promise<void> {
+  async #persistState(): Promise<void> {
     const { state } = this.#opened;
     await state.checkpoint();
     await state.store.saveImage();
@@ -317,7 +317,7 @@ export class Member {
     this.#reclaimer.tick(nowMs);
     this.#core.checkpointer.tick();
     this.#leaseExpiry.tick(nowMs);
-    this.succession.tick(nowMs);
+    this.leaderTransfer.tick(nowMs);
     this.#publisher.tick();
     this.releases.tick(nowMs);
     this.leaderLoss.tick(nowMs);
@@ -333,8 +333,8 @@ export class Member {
    * Waits one election timeout before stopping so that, if this member is the leader, it can tell the others
    * about the removal.
    */
-  #removed(): void {
-    const { clock, log } = this.#world.env;
+  #onRemoved(): void {
+    const { clock, log } = this.#deps.env;
     if (this.#stopping !== undefined || this.#isRemoved) return;
     this.#isRemoved = true;
     log.warn("this member was removed from the cluster; stopping", {
@@ -344,20 +344,20 @@ export class Member {
         "delete the obsolete data directory; to rejoin, " +
         'run the command that "kvorumctl member invite" prints',
     });
-    clock.setTimer(electionTimeoutMs(this.#settings), () => this.#endWith(undefined));
+    clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
   }
 
   #fail(error: unknown): void {
     if (this.#failed) return;
     this.#failed = true;
     // Shutdown does not wait for free disk space.
-    if (this.#stopping !== undefined && isLackOfRoom(error)) return;
-    this.#endWith(error instanceof LostEntriesError ? this.#lostEntries(error) : toError(error));
+    if (this.#stopping !== undefined && isOutOfSpace(error)) return;
+    this.#stopWith(error instanceof LostEntriesError ? this.#lostEntriesError(error) : toError(error));
   }
 
-  #lostEntries({ message }: LostEntriesError): StartError {
+  #lostEntriesError({ message }: LostEntriesError): StartError {
     const { name } = this.#settings;
-    const { advertisePeerURLs: peerURLs } = this.#world.founding;
+    const { advertisePeerURLs: peerURLs } = this.#deps.bootstrap;
     const id = this.identity.memberId;
     return new StartError(
       `member ${formatId(id)} has lost data that it had acknowledged (${message}): its data directory ` +
@@ -366,28 +366,28 @@ export class Member {
     );
   }
 
-  #endWith(failure: Error | undefined): void {
+  #stopWith(failure: Error | undefined): void {
     this.#stopping ??= this.#shutDown();
     this.#stopping.then(
-      () => this.#world.onStopped(failure),
-      (error: unknown) => this.#world.onStopped(failure ?? toError(error)),
+      () => this.#deps.onStopped(failure),
+      (error: unknown) => this.#deps.onStopped(failure ?? toError(error)),
     );
   }
 
   #createPeerService(): PeerService {
-    const { env, founding } = this.#world;
+    const { env, bootstrap } = this.#deps;
     return new PeerService({
       ...this.#opened,
       member: () => this,
-      fetchMembership: founding.fetchMembership,
+      fetchMembership: bootstrap.fetchMembership,
       clock: env.clock,
       log: env.log,
-      onRemoved: () => this.#removed(),
+      onRemoved: () => this.#onRemoved(),
     });
   }
 
   #createWatches(onFatal: (error: unknown) => void): WatchableStore {
-    const { clock, random } = this.#world.env;
+    const { clock, random } = this.#deps.env;
     return new WatchableStore({
       store: this.#opened.state.store,
       clock,
@@ -407,18 +407,18 @@ export class Member {
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.#core.proposals,
       disk: this.disk,
-      log: this.#world.env.log,
+      log: this.#deps.env.log,
     });
   }
 
-  #createDisk(): ShortDisk {
-    const { disks, env } = this.#world;
-    return new ShortDisk({
+  #createDisk(): LowDiskMonitor {
+    const { disks, env } = this.#deps;
+    return new LowDiskMonitor({
       memberId: this.identity.memberId,
-      rooms: disks === undefined ? [] : [...new Set([disks.data, disks.log])],
+      disks: disks === undefined ? [] : [...new Set([disks.data, disks.log])],
       state: this.#opened.state,
       transport: this.#core.transport,
-      handOver: (heirs) => this.succession.handOver(heirs),
+      transferLeadership: (transferees) => this.leaderTransfer.transferLeadership(transferees),
       log: env.log,
     });
   }
@@ -432,15 +432,15 @@ export class Member {
       isLeader: () => this.isLeader,
       whenConfirmed: (action) => reads.after(action),
       proposals,
-      log: this.#world.env.log,
+      log: this.#deps.env.log,
     });
   }
 
-  #createSuccession(): Succession {
+  #createLeaderTransfer(): LeaderTransfer {
     const { driver, transport } = this.#core;
     const { state, wal } = this.#opened;
     const { electionTicks, tickMs, leaderPriority = 0 } = this.#settings;
-    return new Succession({
+    return new LeaderTransfer({
       memberId: this.identity.memberId,
       voters: () => state.cluster.voters(),
       driver,
@@ -450,24 +450,24 @@ export class Member {
       electionTicks,
       tickMs,
       priority: leaderPriority,
-      log: this.#world.env.log,
+      log: this.#deps.env.log,
     });
   }
 
-  #createReleases(): Releases {
+  #createReleases(): ReleaseTracker {
     const { proposals, transport } = this.#core;
-    return new Releases({
+    return new ReleaseTracker({
       memberId: this.identity.memberId,
       state: this.#opened.state,
       transport,
       proposals,
       hasLeader: () => this.leaderId !== NONE,
-      log: this.#world.env.log,
+      log: this.#deps.env.log,
     });
   }
 
   #createPublisher(): Publisher {
-    const { clock, log } = this.#world.env;
+    const { clock, log } = this.#deps.env;
     return new Publisher({
       memberId: this.identity.memberId,
       name: this.#settings.name,
@@ -482,11 +482,11 @@ export class Member {
 }
 
 /** Ignores ENOSPC during shutdown. The unwritten data is either in the WAL or not needed. */
-async function unlessFull(work: Promise<void>): Promise<void> {
+async function ignoreNoSpace(work: Promise<void>): Promise<void> {
   try {
     await work;
   } catch (error) {
-    if (!isLackOfRoom(error)) throw error;
+    if (!isOutOfSpace(error)) throw error;
   }
 }
 

@@ -13,14 +13,14 @@ import { createWal, hasWal, type OpenedWal, openWal, type WalOptions } from "../
 import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "./apply/state-machine.ts";
-import { continueLog, refuseOlder } from "./continue-log.ts";
+import { continueLog, checkStoreNotStale } from "./continue-log.ts";
 import { forceNewCluster } from "./founding/force-new-cluster.ts";
 import { forceOnce, type ForceOptions } from "./founding/force-once.ts";
-import { found, StartError } from "./founding/founding.ts";
-import { refuseLeftBehind } from "./founding/left-behind.ts";
-import { isUnusedRestore, refuseEarlierRestore } from "./founding/repeated-restore.ts";
+import { bootstrap, StartError } from "./founding/founding.ts";
+import { checkNotFenced } from "./founding/left-behind.ts";
+import { isUnusedRestore, checkNoEarlierRestore } from "./founding/repeated-restore.ts";
 import { checkRestoredMembership } from "./founding/restored-membership.ts";
-import { refuseUnfinishedRestore } from "./founding/unfinished-restore.ts";
+import { checkNoUnfinishedRestore } from "./founding/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
 import { flagsOf } from "./settings/flags-of.ts";
@@ -29,7 +29,7 @@ import {
   leaseTtlSecondsMin,
   type MemberSettings,
   type MemberStore,
-  type MemberWorld,
+  type MemberDeps,
 } from "./member-options.ts";
 
 export interface OpenedMember {
@@ -49,37 +49,37 @@ const WAL_QUEUE_BYTES_MAX = 1024 * 1024 * 1024;
 /** Rejects with StartError for problems that need operator action, and with CorruptionError for corrupt files. */
 export async function openMember(
   settings: MemberSettings,
-  world: MemberWorld,
+  deps: MemberDeps,
   onFatal: (error: unknown) => void,
 ): Promise<OpenedMember> {
-  const { dataDirectory } = world.founding;
-  if (dataDirectory !== undefined) await refuseUnfinishedRestore(world.env.fs, dataDirectory);
+  const { dataDirectory } = deps.bootstrap;
+  if (dataDirectory !== undefined) await checkNoUnfinishedRestore(deps.env.fs, dataDirectory);
   // Open the store first, because that acquires the data directory lock.
-  const store = await world.openStore();
+  const store = await deps.openStore();
   const measurements = new Measurements();
-  let isRefused = false;
+  let isAborted = false;
   // Load the store and the WAL concurrently, to overlap disk I/O with CPU work.
-  const loading = loadState(settings, world, store, (error) => {
+  const loading = loadState(settings, deps, store, (error) => {
     // An aborted start closes the store, which makes a resumed compaction fail.
-    if (!isRefused) onFatal(error);
+    if (!isAborted) onFatal(error);
   });
-  const opening = openLog(settings, world, { measurements, store, loading });
+  const opening = openLog(settings, deps, { measurements, store, loading });
   try {
     const [state, log] = await Promise.all([loading, opening]);
     return log === undefined
-      ? await start(settings, world, { measurements, store, state })
-      : await restart(settings, world, { measurements, store, state }, log);
+      ? await start(settings, deps, { measurements, store, state })
+      : await restart(settings, deps, { measurements, store, state }, log);
   } catch (error) {
-    isRefused = true;
+    isAborted = true;
     const [loaded] = await Promise.allSettled([loading, opening]);
     if (loaded.status === "fulfilled") loaded.value.store.close();
-    throw await store.refuse(error);
+    throw await store.reject(error);
   }
 }
 
 function loadState(
   settings: MemberSettings,
-  { env }: MemberWorld,
+  { env }: MemberDeps,
   store: MemberStore,
   onFatal: (error: unknown) => void,
 ): Promise<StateMachine> {
@@ -119,15 +119,15 @@ interface Loading {
  */
 async function openLog(
   settings: MemberSettings,
-  world: MemberWorld,
+  deps: MemberDeps,
   { measurements, store, loading }: Loading,
 ): Promise<OpenedWal | undefined> {
   const { walDirectory } = settings;
-  const env = logEnv(world);
+  const env = logEnv(deps);
   if (await hasWal(env.fs, walDirectory)) {
     const beforeWriting = async (content: WalContent): Promise<void> => {
-      await refuseLeftBehind(env.fs, store.dataDirectory);
-      refuseOlder((await loading).applied, content, { store, walDirectory });
+      await checkNotFenced(env.fs, store.dataDirectory);
+      checkStoreNotStale((await loading).applied, content, { store, walDirectory });
       await store.accept();
     };
     return openWal(env, walDirectory, { ...walOptions(settings, measurements), beforeWriting });
@@ -149,7 +149,7 @@ interface Loaded {
 }
 
 /** Returns an environment in which WAL writes wait for free space when the disk is full. */
-function logEnv({ disks, env }: MemberWorld): Env {
+function logEnv({ disks, env }: MemberDeps): Env {
   return disks === undefined ? env : { ...env, fs: disks.log.files };
 }
 
@@ -167,14 +167,14 @@ function walOptions(settings: MemberSettings, measurements: Measurements): WalOp
 
 async function start(
   settings: MemberSettings,
-  world: MemberWorld,
+  deps: MemberDeps,
   loaded: Loaded,
 ): Promise<OpenedMember> {
-  const founding = await found(world.founding);
-  const { memberId, clusterId, entries, hardState, remotes } = founding;
+  const initial = await bootstrap(deps.bootstrap);
+  const { memberId, clusterId, entries, hardState, remotes } = initial;
   const metadata = { nodeId: memberId, clusterId };
   const options = walOptions(settings, loaded.measurements);
-  const wal = await createWal(logEnv(world), settings.walDirectory, metadata, options);
+  const wal = await createWal(logEnv(deps), settings.walDirectory, metadata, options);
   if (entries.length > 0) await wal.append({ entries, hardState }, { sync: true });
   const stableLog = new StableLog({
     previous: { index: 0, term: 0 },
@@ -183,37 +183,37 @@ async function start(
     checkpoint: loaded.state.applied,
   });
   // A new cluster has no members to remove. Record the flag anyway, so that the next start ignores it.
-  await forceOnce({ ...forceOptions(settings, world, loaded), force: async () => undefined });
+  await forceOnce({ ...forceOptions(settings, deps, loaded), force: async () => undefined });
   return { identity: { memberId, clusterId }, ...loaded, wal, stableLog, remotes };
 }
 
 async function restart(
   settings: MemberSettings,
-  world: MemberWorld,
+  deps: MemberDeps,
   loaded: Loaded,
   { wal, ...content }: OpenedWal,
 ): Promise<OpenedMember> {
   const { nodeId: memberId, clusterId } = content.metadata;
   const stableLog = await continueLog(wal, content, loaded.state.applied);
   const identity = { memberId, clusterId };
-  const { fetchMembership } = world.founding;
+  const { fetchMembership } = deps.bootstrap;
   if (isUnusedRestore(stableLog)) {
     const members = loaded.state.cluster.members();
-    await refuseEarlierRestore(identity, members, fetchMembership);
-    await checkRestoredMembership({ clusterId, members }, world.founding, world.env.log);
+    await checkNoEarlierRestore(identity, members, fetchMembership);
+    await checkRestoredMembership({ clusterId, members }, deps.bootstrap, deps.env.log);
   }
-  const unfounded = stableLog.lastIndex() === 0;
-  const remotes = unfounded ? await foundAgain(world, identity, { wal, stableLog }) : [];
+  const isLogEmpty = stableLog.lastIndex() === 0;
+  const remotes = isLogEmpty ? await retryBootstrap(deps, identity, { wal, stableLog }) : [];
   await forceOnce({
-    ...forceOptions(settings, world, loaded),
+    ...forceOptions(settings, deps, loaded),
     force: async () => {
-      if (unfounded) return;
+      if (isLogEmpty) return;
       const log = { wal, stableLog };
       await forceNewCluster({
         identity,
         state: loaded.state,
         log,
-        env: world.env,
+        env: deps.env,
         fetchMembership,
       });
     },
@@ -223,31 +223,31 @@ async function restart(
 
 function forceOptions(
   settings: MemberSettings,
-  { env }: MemberWorld,
+  { env }: MemberDeps,
   { store }: Loaded,
 ): Omit<ForceOptions, "force"> {
   const directory = `${store.dataDirectory}/member`;
-  return { env, isAsked: settings.forceNewCluster === true, directory };
+  return { env, isRequested: settings.forceNewCluster === true, directory };
 }
 
 /**
  * Repeats the bootstrap when the log is empty: either the first start was interrupted, or the member joined
  * but has not received any entries yet.
  */
-async function foundAgain(
-  world: MemberWorld,
+async function retryBootstrap(
+  deps: MemberDeps,
   identity: Identity,
   log: { wal: Wal; stableLog: StableLog },
 ): Promise<readonly Member[]> {
-  const founding = await found(world.founding, true);
-  if (founding.memberId !== identity.memberId || founding.clusterId !== identity.clusterId) {
+  const initial = await bootstrap(deps.bootstrap, true);
+  if (initial.memberId !== identity.memberId || initial.clusterId !== identity.clusterId) {
     throw new StartError(
       `the data directory belongs to member ${formatId(identity.memberId)} of cluster ` +
-        `${formatId(identity.clusterId)}, not to member ${formatId(founding.memberId)} of cluster ` +
-        formatId(founding.clusterId),
+        `${formatId(identity.clusterId)}, not to member ${formatId(initial.memberId)} of cluster ` +
+        formatId(initial.clusterId),
     );
   }
-  const { entries, hardState, remotes } = founding;
+  const { entries, hardState, remotes } = initial;
   if (entries.length > 0) {
     await log.wal.append({ entries, hardState }, { sync: true });
     log.stableLog.append(entries);

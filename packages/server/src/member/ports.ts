@@ -63,7 +63,7 @@ import type { OfferedSegment } from "../history/archive/backfill.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
@@ -72,7 +72,7 @@ import type { AuthChangeKind, AuthChanges, Done } from "./raft-request.ts";
 
 export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
-export { KNOWN_SINCE, type NewRequestKind } from "./known-since.ts";
+export { SUPPORTED_SINCE, type NewRequestKind } from "./known-since.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
 /** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
@@ -83,20 +83,20 @@ export interface LongRange extends RangeResponse {
 
 export interface KvPort {
   /** A large result may be a `LongRange`. */
-  range(request: RangeRequest, memory?: ReadMemory): Later<RangeResponse> | RangeResponse;
+  range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse;
   /** Streams a range at a single revision. Only the last chunk carries `header`, `more` and `count`. */
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse>;
-  put(request: PutRequest): Later<PutResponse>;
-  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): Later<DeleteRangeResponse>;
-  txn(request: TxnRequest, memory?: ReadMemory): Later<TxnResponse>;
+  put(request: PutRequest): AsyncResult<PutResponse>;
+  deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): AsyncResult<DeleteRangeResponse>;
+  txn(request: TxnRequest, memory?: ReadMemory): AsyncResult<TxnResponse>;
   compact(request: CompactionRequest): Promise<CompactionResponse>;
 }
 
 export interface LeasePort {
-  leaseGrant(request: LeaseGrantRequest): Later<LeaseGrantResponse>;
-  leaseRevoke(request: LeaseRevokeRequest): Later<LeaseRevokeResponse>;
+  leaseGrant(request: LeaseGrantRequest): AsyncResult<LeaseGrantResponse>;
+  leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse>;
   /** Returns the new TTL in seconds. Rejects with `requested lease not found` for an unknown lease. */
-  leaseRenew(id: bigint): Later<number>;
+  leaseRenew(id: bigint): AsyncResult<number>;
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
   leaseLeases(): Promise<LeaseLeasesResponse>;
 }
@@ -132,7 +132,7 @@ export interface BackupStream {
   /** Storage version, e.g. `3.7.0`. */
   readonly version: string;
   /** Lists the corrupt records omitted from the backup. Empty if there are none. */
-  readonly leftOut: string;
+  readonly omitted: string;
   /** Chunks of any size; `return()` releases the frozen view. */
   readonly chunks: AsyncIterable<Buffer>;
   /** Releases a chunk so that its memory can be reused. The next chunk may be withheld until then. */
@@ -189,14 +189,14 @@ export interface HistoryPort {
 }
 
 /** See `JoinToken`. */
-export type IssuePass = (
+export type IssueCredentials = (
   expiresMs: number,
-) => Promise<Pick<JoinToken, "secret" | "authority" | "certificate">>;
+) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
 
 /** Joining members: the `kvorumpb.Invitations` service. */
 export interface InvitationPort {
   /** `issue` creates the token's credentials, with which the joining member authenticates until they expire. */
-  create(request: InvitationCreateRequest, issue: IssuePass): Promise<InvitationCreateResponse>;
+  create(request: InvitationCreateRequest, issue: IssueCredentials): Promise<InvitationCreateResponse>;
   /** `isOpen` means clients need no certificate. If auth is also disabled, joining needs no invitation. */
   join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse>;
 }
@@ -257,7 +257,7 @@ export interface MemberPort
    * Must be awaited before each client request, because the client may have just authenticated with another
    * member and this one may not know the token yet. Returns undefined if no wait is needed.
    */
-  recognized(): Later<void> | undefined;
+  verifyCredentials(): AsyncResult<void> | undefined;
   headerFields(): HeaderFields;
   /** This member's own id. */
   readonly id: bigint;
@@ -265,7 +265,7 @@ export interface MemberPort
   readonly leaderId: bigint;
   readonly isLearner: boolean;
   /** The reason, if any is known, why the member cannot currently serve linearizable requests. */
-  readonly hindrance: string | undefined;
+  readonly unavailableReason: string | undefined;
   /**
    * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
    * removes the listener.
@@ -298,7 +298,7 @@ export interface PeerRequests {
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
-  hasRoom(): Promise<boolean>;
+  hasFreeSpace(): Promise<boolean>;
   /**
    * Starts the step unless it is already running. Resolves to false if it does not finish within one request,
    * in which case the caller should poll again. Members before 0.3.0 reject this request and the next two
@@ -324,7 +324,7 @@ export interface PeerHost extends PeerRequests, TransportReceiver {
   /** Called when peer `by` reports that this member was removed from the cluster. */
   removedFromCluster(by: bigint): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
-  foreignPeer(id: bigint, clusterId: bigint): void;
+  reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }
 
 /** Handles incoming peer traffic. */

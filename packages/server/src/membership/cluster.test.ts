@@ -39,29 +39,29 @@ async function setUp(): Promise<{ cluster: Cluster; backend: Backend }> {
 
 test("invalid changes are rejected", async () => {
   const { cluster } = await setUp();
-  const refused = (kind: MemberChangeKind, asked: MemberChange, why: (error: unknown) => boolean) =>
-    assert.throws(() => cluster.validate(kind, asked, LEARNERS_MAX), why);
-  refused("add", change(memberOf(2n)), is(EtcdErrors.memberExists));
-  refused(
+  const rejected = (kind: MemberChangeKind, requested: MemberChange, why: (error: unknown) => boolean) =>
+    assert.throws(() => cluster.validate(kind, requested, LEARNERS_MAX), why);
+  rejected("add", change(memberOf(2n)), is(EtcdErrors.memberExists));
+  rejected(
     "add",
     change({ ...memberOf(3n), peerURLs: ["http://m1:2380"] }),
     is(EtcdErrors.peerUrlExists),
   );
-  refused(
+  rejected(
     "update",
     change({ ...memberOf(2n), peerURLs: ["http://m1:2380"] }),
     is(EtcdErrors.peerUrlExists),
   );
   cluster.validate("update", change(memberOf(2n)), LEARNERS_MAX);
-  refused("remove", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
-  refused("update", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
-  refused("add", change(memberOf(3n), true), is(EtcdErrors.memberNotFound));
-  refused("add", change(memberOf(2n), true), is(EtcdErrors.memberNotLearner));
+  rejected("remove", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
+  rejected("update", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
+  rejected("add", change(memberOf(3n), true), is(EtcdErrors.memberNotFound));
+  rejected("add", change(memberOf(2n), true), is(EtcdErrors.memberNotLearner));
   cluster.apply("add", change(memberOf(3n, true)));
-  refused("add", change(memberOf(4n, true)), is(EtcdErrors.tooManyLearners));
+  rejected("add", change(memberOf(4n, true)), is(EtcdErrors.tooManyLearners));
   cluster.validate("add", change(memberOf(3n, true), true), LEARNERS_MAX);
   cluster.apply("remove", change(memberOf(3n)));
-  refused("add", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
+  rejected("add", change(memberOf(3n)), is(EtcdErrors.memberNotFound));
 });
 
 test("changes, names, removed IDs and the version survive a restart", async () => {
@@ -76,16 +76,16 @@ test("changes, names, removed IDs and the version survive a restart", async () =
   cluster.apply("remove", change(memberOf(1n)));
   cluster.setVersion("3.7.0");
   await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
-  const again = await Cluster.load(backend);
-  assert.deepEqual(again.members(), cluster.members());
-  assert.deepEqual(again.member(5n), { ...memberOf(5n), ...five });
-  assert.equal(again.member(2n)?.release, "0.3.0");
-  again.setAttributes(5n, { ...five, release: "" });
-  assert.equal(again.member(5n)?.release, undefined);
-  assert.deepEqual(again.member(2n)?.peerURLs, ["http://b:1"]);
-  assert.equal(again.member(2n)?.name, "");
+  const reloaded = await Cluster.load(backend);
+  assert.deepEqual(reloaded.members(), cluster.members());
+  assert.deepEqual(reloaded.member(5n), { ...memberOf(5n), ...five });
+  assert.equal(reloaded.member(2n)?.release, "0.3.0");
+  reloaded.setAttributes(5n, { ...five, release: "" });
+  assert.equal(reloaded.member(5n)?.release, undefined);
+  assert.deepEqual(reloaded.member(2n)?.peerURLs, ["http://b:1"]);
+  assert.equal(reloaded.member(2n)?.name, "");
   assert.deepEqual(
-    [again.isRemoved(1n), again.isRemoved(2n), again.version],
+    [reloaded.isRemoved(1n), reloaded.isRemoved(2n), reloaded.version],
     [true, false, "3.7.0"],
   );
   await backend.close();

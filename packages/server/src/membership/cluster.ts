@@ -106,7 +106,7 @@ export class Cluster {
   }
 
   /** Call before setting the version, with the ID of the request that sets it. Request IDs are unique. */
-  noteOrigin(requestId: bigint): void {
+  initOriginId(requestId: bigint): void {
     if (this.#version !== undefined) return;
     const value = Buffer.alloc(8);
     value.writeBigUInt64BE(requestId);
@@ -120,7 +120,7 @@ export class Cluster {
   }
 
   /** Raises the minimum release. Call for each request, with the first release that supports it. */
-  needRelease(release: string): void {
+  requireRelease(release: string): void {
     if (!isReleaseBefore(this.#neededRelease, release)) return;
     this.#neededRelease = release;
     this.#backend.put(buckets.meta, NEEDED_RELEASE_KEY, Buffer.from(release));
@@ -139,11 +139,11 @@ export class Cluster {
   validate(kind: MemberChangeKind, change: MemberChange, learnersMax: number): void {
     const { member } = change;
     if (this.#removed.has(member.id)) throw EtcdError.from(EtcdErrors.memberNotFound);
-    const known = this.#members.get(member.id);
-    if (kind === "add" && change.isPromote) return validatePromote(known);
-    if (kind !== "add" && known === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+    const existing = this.#members.get(member.id);
+    if (kind === "add" && change.isPromote) return validatePromote(existing);
+    if (kind !== "add" && existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     if (kind === "remove") return;
-    if (kind === "add" && known !== undefined) throw EtcdError.from(EtcdErrors.memberExists);
+    if (kind === "add" && existing !== undefined) throw EtcdError.from(EtcdErrors.memberExists);
     this.#validateUrls(member);
     if (kind === "add" && member.isLearner) this.#validateLearners(learnersMax);
   }
@@ -151,15 +151,15 @@ export class Cluster {
   /** Applies a change that has passed `validate`. */
   apply(kind: MemberChangeKind, change: MemberChange): void {
     const { member } = change;
-    const known = this.#members.get(member.id);
+    const existing = this.#members.get(member.id);
     if (kind === "remove") return this.#remove(member.id);
     if (kind === "update") {
-      assert(known !== undefined, `update of unknown member ${formatId(member.id)}`);
-      return this.#put({ ...known, peerURLs: member.peerURLs });
+      assert(existing !== undefined, `update of unknown member ${formatId(member.id)}`);
+      return this.#put({ ...existing, peerURLs: member.peerURLs });
     }
     if (!change.isPromote) return this.#put(member);
-    assert(known !== undefined, `promotion of unknown member ${formatId(member.id)}`);
-    this.#put({ ...known, isLearner: false });
+    assert(existing !== undefined, `promotion of unknown member ${formatId(member.id)}`);
+    this.#put({ ...existing, isLearner: false });
   }
 
   /**
@@ -167,17 +167,17 @@ export class Cluster {
    * replaces any previously recorded one. A no-op for a removed member.
    */
   setAttributes(id: bigint, { name, clientURLs, release }: Attributes): void {
-    const known = this.#members.get(id);
-    if (known === undefined) return;
-    const { peerURLs, isLearner } = known;
-    const own = { id, name, peerURLs, clientURLs, isLearner };
-    this.#put(release === "" ? own : { ...own, release });
+    const existing = this.#members.get(id);
+    if (existing === undefined) return;
+    const { peerURLs, isLearner } = existing;
+    const updated = { id, name, peerURLs, clientURLs, isLearner };
+    this.#put(release === "" ? updated : { ...updated, release });
   }
 
   /** Stores the release that a member reported to a peer. A no-op for a removed member. */
   setRelease(id: bigint, release: string): void {
-    const known = this.#members.get(id);
-    if (known !== undefined) this.#put({ ...known, release });
+    const existing = this.#members.get(id);
+    if (existing !== undefined) this.#put({ ...existing, release });
   }
 
   #validateLearners(learnersMax: number): void {
@@ -207,9 +207,9 @@ export class Cluster {
   }
 }
 
-function validatePromote(known: Member | undefined): void {
-  if (known === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
-  if (!known.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
+function validatePromote(existing: Member | undefined): void {
+  if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+  if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
 }
 
 async function eachRecord(

@@ -17,20 +17,20 @@ export class Histogram {
 
   observe(value: number): void {
     const { bounds } = this;
-    let place = 0;
-    while (place < bounds.length && value > bounds[place]!) place += 1;
-    this.#counts[place]! += 1;
+    let index = 0;
+    while (index < bounds.length && value > bounds[index]!) index += 1;
+    this.#counts[index]! += 1;
     this.#sum += value;
   }
 
   /** Returns the cumulative count for each bound, followed by the total count. */
-  totals(): number[] {
+  cumulativeCounts(): number[] {
     let total = 0;
     return this.#counts.map((count) => (total += count));
   }
 }
 
 /** Returns `count` exponential bucket bounds, each twice the previous one. */
-export function doublingBounds(first: number, count: number): number[] {
-  return Array.from({ length: count }, (_none, place) => first * 2 ** place);
+export function exponentialBounds(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_none, index) => first * 2 ** index);
 }

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { counter, gauge, histogram, labels } from "./family.ts";
-import { doublingBounds, Histogram } from "./histogram.ts";
+import { exponentialBounds, Histogram } from "./histogram.ts";
 import { formatFamilies } from "./text-format.ts";
 
 test("histogram bounds are inclusive, and values above all bounds go to the last bucket", () => {
-  const seconds = new Histogram(doublingBounds(0.5, 3));
+  const seconds = new Histogram(exponentialBounds(0.5, 3));
   for (const value of [0, 0.5, 0.51, 2, 7]) seconds.observe(value);
   assert.deepEqual(seconds.bounds, [0.5, 1, 2]);
-  assert.deepEqual(seconds.totals(), [2, 3, 4, 5]);
+  assert.deepEqual(seconds.cumulativeCounts(), [2, 3, 4, 5]);
   assert.equal(seconds.sum, 10.01);
 });
 
 test("millisecond bounds are written without floating-point noise", () => {
-  const bounds = doublingBounds(0.0001, 16).map(String);
+  const bounds = exponentialBounds(0.0001, 16).map(String);
   assert.deepEqual(bounds.slice(0, 5), ["0.0001", "0.0002", "0.0004", "0.0008", "0.0016"]);
   assert.equal(bounds.at(-1), "3.2768");
 });

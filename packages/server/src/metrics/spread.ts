@@ -1,5 +1,5 @@
 /** Running statistics over a stream of values, without storing the values. */
-export class Spread {
+export class RunningStats {
   count = 0;
   last = 0;
   average = 0;
@@ -15,9 +15,9 @@ export class Spread {
   observe(value: number): void {
     this.count += 1;
     this.last = value;
-    const distance = value - this.average;
-    this.average += distance / this.count;
-    this.#squares += distance * (value - this.average);
+    const deviation = value - this.average;
+    this.average += deviation / this.count;
+    this.#squares += deviation * (value - this.average);
     this.minimum = Math.min(this.minimum, value);
     this.maximum = Math.max(this.maximum, value);
   }

@@ -26,11 +26,11 @@ function formatFamily(family: Family): string {
 }
 
 function formatHistogram(name: string, labels: Labels, value: Histogram): string {
-  const totals = value.totals();
+  const totals = value.cumulativeCounts();
   const others = labels === "" ? "" : `${labels},`;
   let text = "";
-  for (const [place, total] of totals.entries()) {
-    const bound = formatNumber(value.bounds[place] ?? Infinity);
+  for (const [index, total] of totals.entries()) {
+    const bound = formatNumber(value.bounds[index] ?? Infinity);
     text += `${name}_bucket{${others}le="${bound}"} ${total}\n`;
   }
   text += formatSample(`${name}_sum`, labels, value.sum);

@@ -28,14 +28,14 @@ export function applyPut(store: Store, request: PutRequest, leases: LeaseTable):
   const txn = store.beginWrite();
   const response = putInTxn(txn, request);
   txn.end();
-  return txn.answer(response);
+  return txn.checkResponse(response);
 }
 
 export function applyDeleteRange(store: Store, request: DeleteRangeRequest): DeleteRangeResponse {
   const txn = store.beginWrite();
   const response = deleteRangeInTxn(txn, request);
   txn.end();
-  return txn.answer(response);
+  return txn.checkResponse(response);
 }
 
 /**

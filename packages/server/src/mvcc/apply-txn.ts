@@ -45,19 +45,19 @@ export function applyTxn(store: Store, request: TxnRequest, options: TxnOptions)
   const response = executeBranch(txn, branch, options.skipRanges ?? false);
   txn.end();
   response.header = ResponseHeader.create({ revision: txn.revision });
-  return txn.answer(response);
+  return txn.checkResponse(response);
 }
 
 /** Throws `CorruptRecordError` if the transaction's outcome depends on a corrupt record. */
 export function checkTxnReadable(store: Store, request: TxnRequest): void {
-  checkValuesKept(store, chooseBranch(store, request));
+  checkIgnoreValuePuts(store, chooseBranch(store, request));
 }
 
-function checkValuesKept(store: Store, { ops, nested }: Branch): void {
+function checkIgnoreValuePuts(store: Store, { ops, nested }: Branch): void {
   for (const { requestPut } of ops) {
     if (requestPut?.ignoreValue === true) store.newestRecord(bytesToKey(requestPut.key));
   }
-  for (const branch of nested) checkValuesKept(store, branch);
+  for (const branch of nested) checkIgnoreValuePuts(store, branch);
 }
 
 /** The operations that will run, and the selected branches of nested transactions, in order. */
@@ -68,7 +68,7 @@ interface Branch {
 }
 
 function chooseBranch(store: Store, request: TxnRequest): Branch {
-  const succeeded = request.compare.every((compare) => holds(store, compare));
+  const succeeded = request.compare.every((compare) => applyCompare(store, compare));
   const ops = succeeded ? request.success : request.failure;
   const nested: Branch[] = [];
   for (const { requestTxn } of ops) {
@@ -137,15 +137,15 @@ function executeOp(txn: WriteTxn, op: RequestOp, skipRanges: boolean): ResponseO
  * Every existing key in the range must satisfy the comparison. If there are none, it is evaluated against a
  * missing key, whose numeric fields are all 0 and for which value comparisons always fail.
  */
-function holds(store: Store, compare: Compare): boolean {
+function applyCompare(store: Store, compare: Compare): boolean {
   let found = 0;
-  let allHold = true;
+  let allSatisfied = true;
   store.visitLive(toKeyRange(compare.key, compare.rangeEnd), (keyIndex, key) => {
     found++;
-    allHold = satisfies(compare.result, compareKey(store, compare, key, keyIndex));
-    return allHold;
+    allSatisfied = satisfies(compare.result, compareKey(store, compare, key, keyIndex));
+    return allSatisfied;
   });
-  if (found > 0) return allHold;
+  if (found > 0) return allSatisfied;
   const isValue = compare.target === Compare_CompareTarget.VALUE;
   return !isValue && satisfies(compare.result, compareKey(store, compare, "", undefined));
 }

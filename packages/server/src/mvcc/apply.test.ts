@@ -51,7 +51,7 @@ function txn(t: TestStore, request: Partial<TxnRequest>, leases = anyLease): Txn
   return applyTxn(t.store, TxnRequest.create(request), { leases });
 }
 
-function holds(t: TestStore, compare: Partial<Compare>): boolean {
+function succeeds(t: TestStore, compare: Partial<Compare>): boolean {
   return txn(t, { compare: [Compare.create({ key: Buffer.from("k"), ...compare })] }).succeeded;
 }
 
@@ -114,17 +114,17 @@ test("comparisons against an existing key", async () => {
     [{ target: 9, result: NOT_EQUAL }, false],
   ];
   for (const [compare, expected] of cases) {
-    assert.equal(holds(t, compare), expected, JSON.stringify(Object.entries(compare).map(String)));
+    assert.equal(succeeds(t, compare), expected, JSON.stringify(Object.entries(compare).map(String)));
   }
 });
 
 test("a missing key compares as zero, but value comparisons always fail", async () => {
   const t = await TestStore.open();
-  assert.equal(holds(t, { target: VERSION, version: 0 }), true);
-  assert.equal(holds(t, { target: CREATE, result: GREATER, createRevision: 0 }), false);
-  assert.equal(holds(t, { target: LEASE, lease: 0n }), true);
+  assert.equal(succeeds(t, { target: VERSION, version: 0 }), true);
+  assert.equal(succeeds(t, { target: CREATE, result: GREATER, createRevision: 0 }), false);
+  assert.equal(succeeds(t, { target: LEASE, lease: 0n }), true);
   for (const result of [EQUAL, NOT_EQUAL, GREATER, LESS]) {
-    assert.equal(holds(t, { target: VALUE, result, value: Buffer.from("") }), false);
+    assert.equal(succeeds(t, { target: VALUE, result, value: Buffer.from("") }), false);
   }
 });
 
@@ -133,10 +133,10 @@ test("a range comparison succeeds only if every key satisfies it", async () => {
   t.put("k1", "a");
   t.put("k2", "a");
   const all = { rangeEnd: Buffer.from("l"), target: VALUE, value: Buffer.from("a") };
-  assert.equal(holds(t, all), true);
+  assert.equal(succeeds(t, all), true);
   t.put("k3", "b");
-  assert.equal(holds(t, all), false);
-  assert.equal(holds(t, { ...all, key: Buffer.from("x"), rangeEnd: Buffer.from("y") }), false);
+  assert.equal(succeeds(t, all), false);
+  assert.equal(succeeds(t, { ...all, key: Buffer.from("x"), rangeEnd: Buffer.from("y") }), false);
 });
 
 test("operations run in order, share the main revision and see earlier writes", async () => {
@@ -187,7 +187,7 @@ test("a transaction with an invalid operation changes nothing on any member", as
     t.put("a", "1");
     t.put("a", "2");
     await t.store.compact(3);
-    const impossible: [RequestOp, EtcdStatus][] = [
+    const invalid: [RequestOp, EtcdStatus][] = [
       [get("a", "", 9), EtcdErrors.futureRevision],
       [get("a", "", 2), EtcdErrors.compacted],
       [get("a", "", -5), EtcdErrors.compacted],
@@ -195,7 +195,7 @@ test("a transaction with an invalid operation changes nothing on any member", as
       [put("x", "", { ignoreValue: true }), EtcdErrors.keyNotFound],
       [nested({ success: [get("a", "", 9)] }), EtcdErrors.futureRevision],
     ];
-    for (const [op, status] of impossible) {
+    for (const [op, status] of invalid) {
       const request = TxnRequest.create({ success: [put("b", "1"), op] });
       const run = (): unknown => applyTxn(t.store, request, { leases: noLease, skipRanges });
       assert.throws(run, isStatus(status));

@@ -4,7 +4,7 @@
  */
 import { Event, Event_EventType, KeyValue, varintLength, writeVarint } from "@kvorum/proto";
 import { keyToBytes } from "../lib/bytes.ts";
-import type { DamagedRecordError } from "./damaged-records.ts";
+import type { CorruptRecordError } from "./damaged-records.ts";
 
 export type ChangeType = "put" | "delete";
 
@@ -16,9 +16,9 @@ export class Change {
   /** True if the put created the key, so there is no previous version. */
   readonly isCreate: boolean;
   /** Set if the record is corrupt, in which case the change cannot be sent to any watcher. */
-  damage: DamagedRecordError | undefined = undefined;
+  corruption: CorruptRecordError | undefined = undefined;
   /** Set if the previous version is corrupt, in which case the change cannot be sent to prevKv watchers. */
-  previousDamage: DamagedRecordError | undefined = undefined;
+  previousCorruption: CorruptRecordError | undefined = undefined;
   readonly #stored: Uint8Array | undefined;
   #record: Uint8Array | undefined = undefined;
   #previous: Uint8Array | undefined | null = null;
@@ -53,7 +53,7 @@ export class Change {
   }
 
   /** True once `setPrevious` has been called. */
-  get knowsPrevious(): boolean {
+  get isPreviousLoaded(): boolean {
     return this.#previous !== null;
   }
 
@@ -63,8 +63,8 @@ export class Change {
   }
 
   /** Returns the corruption error, if any, that prevents sending the change to a watcher. */
-  damageFor(withPrevious: boolean): DamagedRecordError | undefined {
-    return this.damage ?? (withPrevious ? this.previousDamage : undefined);
+  corruptionFor(withPrevious: boolean): CorruptRecordError | undefined {
+    return this.corruption ?? (withPrevious ? this.previousCorruption : undefined);
   }
 
   /** Returns the size of the change encoded as an `mvccpb.Event`. */

@@ -5,7 +5,7 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { KeyMetaReader } from "./key-meta.ts";
 import { revisionMain, revisionSub } from "./revision.ts";
-import { describe, hastyClock, TestStore } from "./testing/test-store.ts";
+import { describe, alwaysYieldClock, TestStore } from "./testing/test-store.ts";
 
 interface Stored {
   /** Number of entries in each page, in order. */
@@ -110,17 +110,17 @@ test("a page that loses only tombstones is rewritten too", async () => {
 });
 
 test("a compaction that drops almost everything removes only a few thousand records per event-loop iteration", async () => {
-  const clock = hastyClock();
+  const clock = alwaysYieldClock();
   const t = await TestStore.open({ clock });
   const pending: number[] = [];
   for (let i = 0; i < 10_000; i++) t.put("key", "v");
   await t.checkpoint();
   const compacted = t.store.compact(t.store.currentRevision);
-  let isOver = false;
-  void compacted.then(() => (isOver = true));
-  while (!isOver) {
+  let isDone = false;
+  void compacted.then(() => (isDone = true));
+  while (!isDone) {
     pending.push(t.backend.pendingBytes);
-    await turns(1);
+    await runEventLoop(1);
   }
   const growth = pending.map((bytes, at) => bytes - (pending[at - 1] ?? 0));
   assert.ok(pending.at(-1)! > 10_000 * 17, "all are removed");
@@ -149,14 +149,14 @@ const stepArb = fc.oneof(
 );
 
 /** Lets background work run for `count` event-loop iterations. */
-async function turns(count: number): Promise<void> {
+async function runEventLoop(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
 test("pages, records and index stay consistent when crashes interrupt compactions", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(stepArb, { maxLength: 60 }), async (steps) => {
-      const t = await TestStore.open({ clock: hastyClock() });
+      const t = await TestStore.open({ clock: alwaysYieldClock() });
       for (const { op, key } of steps) {
         if (op === "put") t.put(`k${key}`, "v".repeat(key));
         else if (op === "delete") t.delete(`k${key}`);
@@ -165,7 +165,7 @@ test("pages, records and index stay consistent when crashes interrupt compaction
           const revision = t.store.currentRevision - key;
           if (revision > t.store.compactRevision && revision > 0) void t.store.compact(revision);
         } else {
-          await turns(key);
+          await runEventLoop(key);
           await t.restart();
         }
       }

@@ -11,11 +11,11 @@
 import { sleep } from "../env/sleep.ts";
 import type { FrozenView } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
-import type { CompactionTools } from "./compaction.ts";
+import type { CompactionContext } from "./compaction.ts";
 import { KeyMetaReader } from "./key-meta.ts";
 import { encodeRevision } from "./revision.ts";
 import type { StoreState } from "./store-state.ts";
-import { TurnSlicer } from "./turn.ts";
+import { TimeSlicer } from "./turn.ts";
 
 const READ_PAGES = 16;
 /** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
@@ -33,11 +33,11 @@ const PENDING_RETRY_MS = 10;
 export async function compactPages(
   state: StoreState,
   revision: number,
-  tools: CompactionTools,
+  ctx: CompactionContext,
 ): Promise<void> {
-  const view = await tools.freeze();
+  const view = await ctx.freeze();
   try {
-    await walk(state, { view, revision }, tools);
+    await walk(state, { view, revision }, ctx);
   } finally {
     await view.close();
   }
@@ -46,40 +46,40 @@ export async function compactPages(
 async function walk(
   state: StoreState,
   { view, revision }: { readonly view: FrozenView; readonly revision: number },
-  tools: CompactionTools,
+  ctx: CompactionContext,
 ): Promise<void> {
-  const slicer = new TurnSlicer(tools.clock, tools.foreground);
-  const rewrite = new Rewrite(state, revision);
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const merger = new PageMerger(state, revision);
   const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
   try {
     for (
       let pages = await iterator.next(READ_PAGES);
-      pages.length > 0 && !tools.isAbandoned();
+      pages.length > 0 && !ctx.isCanceled();
       pages = await iterator.next(READ_PAGES)
     ) {
       for (const [key, page] of pages) {
-        await relieved(state, tools);
-        rewrite.add(key, page);
+        await waitForCheckpoint(state, ctx);
+        merger.add(key, page);
         await slicer.pause();
       }
     }
   } finally {
     await iterator.close();
   }
-  if (!tools.isAbandoned()) rewrite.finish();
+  if (!ctx.isCanceled()) merger.finish();
 }
 
 /** Applies backpressure while the backend has too many pending bytes. */
-async function relieved({ backend }: StoreState, tools: CompactionTools): Promise<void> {
-  while (backend.pendingBytes > PENDING_BYTES_MAX && !tools.isAbandoned()) {
-    await sleep(tools.clock, PENDING_RETRY_MS);
+async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
+  while (backend.pendingBytes > PENDING_BYTES_MAX && !ctx.isCanceled()) {
+    await sleep(ctx.clock, PENDING_RETRY_MS);
   }
 }
 
 /** The result of compacting one page. */
-interface PageRest {
+interface FilteredPage {
   /** The surviving entries. Adjacent entries share a chunk. */
-  readonly pieces: readonly Uint8Array[];
+  readonly chunks: readonly Uint8Array[];
   readonly bytes: number;
   /** Revision key of the first surviving entry, if any. */
   readonly firstKey: Uint8Array | undefined;
@@ -89,13 +89,13 @@ interface PageRest {
 }
 
 /** Collects the entries of adjacent pages and writes them as one page. */
-class Rewrite {
+class PageMerger {
   readonly #state: StoreState;
   readonly #revision: number;
   readonly #meta = new KeyMetaReader();
   /** Keys of the pages being replaced. */
   #replaced: Uint8Array[] = [];
-  #rests: PageRest[] = [];
+  #pages: FilteredPage[] = [];
   #bytes = 0;
   /** Number of records to delete along with those pages. */
   #dropped = 0;
@@ -106,52 +106,52 @@ class Rewrite {
   }
 
   add(key: Uint8Array, page: Uint8Array): void {
-    const rest = this.#sift(page);
-    const canStay = !rest.isChanged && rest.bytes > PAGE_BYTES_MAX / 2;
-    const isFull = this.#bytes + rest.bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
-    if (canStay || isFull) this.finish();
-    if (!canStay) {
+    const filtered = this.#filter(page);
+    const isLeftAsIs = !filtered.isChanged && filtered.bytes > PAGE_BYTES_MAX / 2;
+    const isFull = this.#bytes + filtered.bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
+    if (isLeftAsIs || isFull) this.finish();
+    if (!isLeftAsIs) {
       this.#replaced.push(key);
-      this.#rests.push(rest);
-      this.#bytes += rest.bytes;
-      this.#dropped += rest.dropped.length;
+      this.#pages.push(filtered);
+      this.#bytes += filtered.bytes;
+      this.#dropped += filtered.dropped.length;
     }
   }
 
   /** Writes the collected entries. */
   finish(): void {
-    const rests = this.#rests;
-    if (rests.length > 1 || rests.some(({ isChanged }) => isChanged)) this.#write(rests);
+    const pages = this.#pages;
+    if (pages.length > 1 || pages.some(({ isChanged }) => isChanged)) this.#write(pages);
     this.#replaced = [];
-    this.#rests = [];
+    this.#pages = [];
     this.#bytes = 0;
     this.#dropped = 0;
   }
 
-  #write(rests: readonly PageRest[]): void {
+  #write(pages: readonly FilteredPage[]): void {
     const { backend } = this.#state;
     for (const key of this.#replaced) {
       backend.delete(buckets.keyMeta, key);
     }
-    for (const key of rests.flatMap(({ dropped }) => dropped)) {
+    for (const key of pages.flatMap(({ dropped }) => dropped)) {
       backend.delete(buckets.keyValue, key);
     }
-    const firstKey = rests.find((rest) => rest.firstKey !== undefined)?.firstKey;
+    const firstKey = pages.find((filtered) => filtered.firstKey !== undefined)?.firstKey;
     if (firstKey !== undefined) {
-      const page = Buffer.concat(rests.flatMap(({ pieces }) => pieces));
+      const page = Buffer.concat(pages.flatMap(({ chunks }) => chunks));
       backend.put(buckets.keyMeta, firstKey, page);
     }
   }
 
-  #sift(page: Uint8Array): PageRest {
+  #filter(page: Uint8Array): FilteredPage {
     const meta = this.#meta;
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     const dropped: Uint8Array[] = [];
     let firstKey: Uint8Array | undefined;
-    let pieceStart = 0;
+    let chunkStart = 0;
     let isChanged = false;
-    const endPiece = (end: number): void => {
-      if (end > pieceStart) pieces.push(page.subarray(pieceStart, end));
+    const endChunk = (end: number): void => {
+      if (end > chunkStart) chunks.push(page.subarray(chunkStart, end));
     };
     meta.open(page);
     while (meta.next()) {
@@ -159,17 +159,17 @@ class Rewrite {
         firstKey ??= encodeRevision(meta.main, meta.sub);
         continue;
       }
-      endPiece(meta.start);
-      pieceStart = meta.end;
+      endChunk(meta.start);
+      chunkStart = meta.end;
       isChanged = true;
       if (!meta.isTombstone) {
-        this.#state.damaged.forget(meta.main, meta.sub);
+        this.#state.corruptRecords.remove(meta.main, meta.sub);
         dropped.push(encodeRevision(meta.main, meta.sub));
       }
     }
-    endPiece(page.length);
-    const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    return { pieces, bytes, firstKey, isChanged, dropped };
+    endChunk(page.length);
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    return { chunks, bytes, firstKey, isChanged, dropped };
   }
 
   #isKept(): boolean {

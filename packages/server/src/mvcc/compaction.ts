@@ -16,12 +16,12 @@ import type { Clock } from "../env/env.ts";
 import type { FrozenView } from "../storage/backend.ts";
 import { compactPages } from "./compact-pages.ts";
 import { finishedCompactKey, writeCompactRevision } from "./compact-marks.ts";
-import { DamagedRecordError } from "./damaged-records.ts";
+import { CorruptRecordError } from "./damaged-records.ts";
 import { type CompactionHash, hashForCompaction } from "./hash.ts";
-import { mendingPages } from "./mend-pages.ts";
+import { withPageRepair } from "./mend-pages.ts";
 import type { DropRevision, KeyIndex } from "./index/key-index.ts";
 import type { StoreState } from "./store-state.ts";
-import { type Foreground, TurnSlicer } from "./turn.ts";
+import { type Foreground, TimeSlicer } from "./turn.ts";
 
 const SLICE_KEYS = 256;
 
@@ -35,39 +35,39 @@ export interface CompactionJob {
 }
 
 /** Archives the versions that compactions drop. */
-export interface VersionKeeper {
+export interface VersionArchive {
   /** Must be called before a compaction modifies the index. */
-  begin(state: StoreState, job: CompactionJob, tools: CompactionTools): Promise<DroppedRevisions>;
+  begin(state: StoreState, job: CompactionJob, ctx: CompactionContext): Promise<DroppedRevisionSink>;
 }
 
 /** Receives the revisions that one compaction will drop from the index, ordered by key and revision. */
-export interface DroppedRevisions {
+export interface DroppedRevisionSink {
   /** False if the sink does not need any revisions. */
-  readonly isListening: boolean;
+  readonly needsRevisions: boolean;
   readonly add: DropRevision;
   /** Finishes a key. `nextMain` is its oldest surviving revision, if any. */
   endKey(key: string, nextMain: number | undefined): void;
   /** Call after all revisions have been added. Resolves when the index may drop them. Never rejects. */
-  keep(): Promise<void>;
+  persist(): Promise<void>;
   /** Call after the index has dropped them. Resolves when their records may be deleted. Never rejects. */
-  dropped(): Promise<void>;
+  commit(): Promise<void>;
   /** Must always be called, even after an error. */
   close(): Promise<void>;
 }
 
-export interface CompactionTools {
+export interface CompactionContext {
   readonly clock: Clock;
   /** The foreground requests that a compaction yields to. */
   readonly foreground?: Foreground | undefined;
   readonly freeze: () => Promise<FrozenView>;
-  readonly keeper?: VersionKeeper | undefined;
+  readonly archive?: VersionArchive | undefined;
   /** True once the store is closed or its state is replaced. The job then exits early. */
-  readonly isAbandoned: () => boolean;
+  readonly isCanceled: () => boolean;
   /**
    * Called before the first stored version is removed. `maxRemovedKeyRevision` is the highest revision of any
    * key that was removed entirely, or 0 if there is none.
    */
-  readonly beforeRemoval?: (revision: number, newestGone: number) => Promise<void>;
+  readonly beforeRemoval?: (revision: number, maxRemovedKeyRevision: number) => Promise<void>;
 }
 
 export interface CompactionResult {
@@ -80,38 +80,38 @@ export interface CompactionResult {
 export async function runCompaction(
   state: StoreState,
   job: CompactionJob,
-  tools: CompactionTools,
+  ctx: CompactionContext,
 ): Promise<CompactionResult> {
-  await state.pins.clearBelow(job.revision);
+  await state.pins.waitForUnpinnedBelow(job.revision);
   const hash =
-    job.isHashed && !tools.isAbandoned()
-      ? await mendingPages(state, tools, () => hashBefore(state, job, tools))
+    job.isHashed && !ctx.isCanceled()
+      ? await withPageRepair(state, ctx, () => hashBefore(state, job, ctx))
       : undefined;
-  const { removed, newestGone } = await drop(state, job, tools);
-  if (!tools.isAbandoned()) await tools.beforeRemoval?.(job.revision, newestGone);
-  if ((removed > 0 || job.isResumed === true) && !tools.isAbandoned()) {
-    await mendingPages(state, tools, () => compactPages(state, job.revision, tools));
+  const { removed, maxRemovedKeyRevision } = await archiveAndCompactIndex(state, job, ctx);
+  if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
+  if ((removed > 0 || job.isResumed === true) && !ctx.isCanceled()) {
+    await withPageRepair(state, ctx, () => compactPages(state, job.revision, ctx));
   }
-  if (!tools.isAbandoned()) writeCompactRevision(state.backend, finishedCompactKey, job.revision);
+  if (!ctx.isCanceled()) writeCompactRevision(state.backend, finishedCompactKey, job.revision);
   return { hash, removed };
 }
 
 async function hashBefore(
   state: StoreState,
   job: CompactionJob,
-  tools: CompactionTools,
+  ctx: CompactionContext,
 ): Promise<CompactionHash | undefined> {
-  const view = await tools.freeze();
+  const view = await ctx.freeze();
   try {
     const scope = {
       revision: job.revision,
       compactRevision: job.previousRevision,
       tombstonesAt: job.revision,
     };
-    return await hashForCompaction(state, view, scope, tools);
+    return await hashForCompaction(state, view, scope, ctx);
   } catch (error) {
     // This compaction produces no hash for members to compare. The corruption has already been logged.
-    if (error instanceof DamagedRecordError) return undefined;
+    if (error instanceof CorruptRecordError) return undefined;
     throw error;
   } finally {
     await view.close();
@@ -122,23 +122,23 @@ interface IndexCompaction {
   /** Number of removed revisions. */
   readonly removed: number;
   /** The highest revision of any key that was removed entirely. */
-  readonly newestGone: number;
+  readonly maxRemovedKeyRevision: number;
 }
 
-async function drop(
+async function archiveAndCompactIndex(
   state: StoreState,
   job: CompactionJob,
-  tools: CompactionTools,
+  ctx: CompactionContext,
 ): Promise<IndexCompaction> {
-  const kept = await tools.keeper?.begin(state, job, tools);
+  const sink = await ctx.archive?.begin(state, job, ctx);
   try {
-    if (kept?.isListening === true) await tellDropped(state, job.revision, tools, kept);
-    if (!tools.isAbandoned()) await kept?.keep();
-    const compaction = await compactIndex(state, job.revision, tools);
-    if (!tools.isAbandoned()) await kept?.dropped();
+    if (sink?.needsRevisions === true) await reportDropped(state, job.revision, ctx, sink);
+    if (!ctx.isCanceled()) await sink?.persist();
+    const compaction = await compactIndex(state, job.revision, ctx);
+    if (!ctx.isCanceled()) await sink?.commit();
     return compaction;
   } finally {
-    await kept?.close();
+    await sink?.close();
   }
 }
 
@@ -146,18 +146,18 @@ async function drop(
  * Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the
  * result.
  */
-async function tellDropped(
+async function reportDropped(
   state: StoreState,
   revision: number,
-  { clock, foreground, isAbandoned }: CompactionTools,
-  kept: DroppedRevisions,
+  { clock, foreground, isCanceled }: CompactionContext,
+  sink: DroppedRevisionSink,
 ): Promise<void> {
-  const slicer = new TurnSlicer(clock, foreground);
+  const slicer = new TimeSlicer(clock, foreground);
   let next: string | undefined = "";
-  while (next !== undefined && !isAbandoned()) {
+  while (next !== undefined && !isCanceled()) {
     next = state.index.visitSlice(next, undefined, SLICE_KEYS, (key, keyIndex) => {
       if (!keyIndex.isCompactedBy(revision)) return;
-      kept.endKey(key, keyIndex.previewCompaction(revision, kept.add));
+      sink.endKey(key, keyIndex.previewCompaction(revision, sink.add));
     });
     await slicer.pause();
   }
@@ -167,28 +167,28 @@ async function tellDropped(
 export async function compactIndex(
   state: StoreState,
   revision: number,
-  tools: Pick<CompactionTools, "clock" | "foreground" | "isAbandoned">,
+  ctx: Pick<CompactionContext, "clock" | "foreground" | "isCanceled">,
 ): Promise<IndexCompaction> {
-  const slicer = new TurnSlicer(tools.clock, tools.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
   let removed = 0;
-  let newestGone = 0;
+  let maxRemovedKeyRevision = 0;
   const onDrop = (): void => void removed++;
   let next: string | undefined = "";
-  while (next !== undefined && !tools.isAbandoned()) {
+  while (next !== undefined && !ctx.isCanceled()) {
     const changed: string[] = [];
     const start: string = next;
     next = state.index.visitSlice(start, undefined, SLICE_KEYS, (key, keyIndex) => {
       if (keyIndex.isCompactedBy(revision)) changed.push(key);
     });
-    const gone: string[] = [];
+    const removedKeys: string[] = [];
     const compact = (key: string, keyIndex: KeyIndex): void => {
       if (keyIndex.compact(revision, onDrop)) return;
-      newestGone = Math.max(newestGone, keyIndex.main);
-      gone.push(key);
+      maxRemovedKeyRevision = Math.max(maxRemovedKeyRevision, keyIndex.main);
+      removedKeys.push(key);
     };
-    for (const key of changed) state.index.change(key, compact);
-    for (const key of gone) state.index.delete(key);
+    for (const key of changed) state.index.update(key, compact);
+    for (const key of removedKeys) state.index.delete(key);
     await slicer.pause();
   }
-  return { removed, newestGone };
+  return { removed, maxRemovedKeyRevision };
 }

@@ -12,32 +12,32 @@ import {
 import { nodeClock } from "../env/node-env.ts";
 import { applyDeleteRange, applyPut } from "./apply-kv.ts";
 import { applyTxn } from "./apply-txn.ts";
-import { nameVersions } from "./damaged-records.ts";
-import { LongDelete } from "./long-delete.ts";
+import { formatVersions } from "./damaged-records.ts";
+import { IncrementalDelete } from "./long-delete.ts";
 import { describe, putRequest, rangeRequest, TestStore } from "./testing/test-store.ts";
 import { TestWatch } from "./testing/test-watch.ts";
 
 const leases = { has: () => true };
 const range = (t: TestStore, key: string, end = "", more = {}): Promise<string[]> =>
   Promise.resolve(t.store.range(rangeRequest(key, end, more))).then(({ kvs }) => describe(kvs));
-const damaged = (names: string) => ({
+const corrupt = (names: string) => ({
   name: "DamagedRecordError",
   code: 15,
   message: `kvorum: damaged on this member: ${names}`,
 });
 
 /** Keys a to e at revisions 2 to 6. The record of c is corrupt. */
-async function damagedStore(): Promise<TestStore> {
+async function corruptStore(): Promise<TestStore> {
   const t = await TestStore.open();
   for (const key of "abcde") t.put(key, `${key}1`);
   await t.checkpoint();
-  await t.damage(4);
+  await t.corrupt(4);
   return t;
 }
 
 test("reading a corrupt record fails with an error that identifies it; other reads succeed", async () => {
-  const t = await damagedStore();
-  const lost = damaged('key "c" at revision 4');
+  const t = await corruptStore();
+  const lost = corrupt('key "c" at revision 4');
   await assert.rejects(range(t, "c"), lost);
   assert.throws(() => t.range("c"), lost);
   await assert.rejects(range(t, "a", "z"), lost);
@@ -45,7 +45,7 @@ test("reading a corrupt record fails with an error that identifies it; other rea
   assert.deepEqual(await range(t, "d", "z"), ["d=d1@5,5,1", "e=e1@6,6,1"]);
   assert.equal(t.range("a", "z", { countOnly: true }).count, 5);
   assert.equal(t.range("a", "z", { keysOnly: true }).kvs.length, 5);
-  assert.equal(t.store.damaged.size, 1);
+  assert.equal(t.store.corruptRecords.size, 1);
   t.put("c", "c2");
   assert.deepEqual(await range(t, "c"), ["c=c2@4,7,2"]);
   await assert.rejects(range(t, "c", "", { revision: 6 }), lost);
@@ -56,8 +56,8 @@ test("a large range with a corrupt record also reports its key", async () => {
   const t = await TestStore.open();
   for (let i = 0; i < 2000; i++) t.put(`k${i}`, "v");
   await t.checkpoint();
-  await t.damage(1234);
-  await assert.rejects(range(t, "k", "l"), damaged('key "k1232" at revision 1234'));
+  await t.corrupt(1234);
+  await assert.rejects(range(t, "k", "l"), corrupt('key "k1232" at revision 1234'));
   await t.close();
 });
 
@@ -66,17 +66,17 @@ test("a compaction removes an obsolete corrupt record and keeps a live one", asy
   for (const key of "aabbc") t.put(key, `${key} at ${t.store.currentRevision + 1}`);
   await t.checkpoint();
   // Corrupt the old version of a and the live version of b.
-  await t.damage(2, 5);
-  await assert.rejects(t.store.hashByRevision(0), damaged('key "a" at revision 2'));
+  await t.corrupt(2, 5);
+  await assert.rejects(t.store.hashByRevision(0), corrupt('key "a" at revision 2'));
   await t.store.compact(6);
   await t.checkpoint();
   await t.killAndRestart();
-  await assert.rejects(t.store.hashByRevision(0), damaged('key "b" at revision 5'));
+  await assert.rejects(t.store.hashByRevision(0), corrupt('key "b" at revision 5'));
   assert.deepEqual(await range(t, "a"), ["a=a at 3@2,3,2"]);
-  await assert.rejects(range(t, "b"), damaged('key "b" at revision 5'));
+  await assert.rejects(range(t, "b"), corrupt('key "b" at revision 5'));
   t.delete("b");
   await t.store.compact(t.store.currentRevision);
-  assert.equal(t.store.damaged.size, 0);
+  assert.equal(t.store.corruptRecords.size, 0);
   await t.checkpoint();
   await t.killAndRestart();
   assert.equal((await t.store.hashByRevision(0)).revision, 7);
@@ -86,8 +86,8 @@ test("a compaction removes an obsolete corrupt record and keeps a live one", asy
 });
 
 test("a transaction whose outcome depends on a corrupt record changes nothing", async () => {
-  const t = await damagedStore();
-  const lost = damaged('key "c" at revision 4');
+  const t = await corruptStore();
+  const lost = corrupt('key "c" at revision 4');
   const compare = Compare.create({
     key: Buffer.from("c"),
     rangeEnd: Buffer.alloc(0),
@@ -138,14 +138,14 @@ test("a write is applied even if its response needs a corrupt record, and the er
           rangeEnd: Buffer.from("z"),
           prevKv: true,
         });
-        const work = LongDelete.tryBegin(t.store, request, { clock: nodeClock, keysMin: 3 });
+        const work = IncrementalDelete.tryBegin(t.store, request, { clock: nodeClock, keysMin: 3 });
         await work!.run();
         return work!.finish();
       },
     ],
   ];
   for (const [name, change] of changes) {
-    const t = await damagedStore();
+    const t = await corruptStore();
     await assert.rejects(
       async () => change(t),
       {
@@ -163,26 +163,26 @@ test("a write is applied even if its response needs a corrupt record, and the er
 });
 
 test("a read-only transaction fails without blocking the next one", async () => {
-  const t = await damagedStore();
+  const t = await corruptStore();
   const request = TxnRequest.create({
     success: [RequestOp.create({ requestRange: rangeRequest("c") })],
   });
-  assert.throws(() => applyTxn(t.store, request, { leases }), damaged('key "c" at revision 4'));
+  assert.throws(() => applyTxn(t.store, request, { leases }), corrupt('key "c" at revision 4'));
   assert.equal(t.put("a", "a2"), 7);
   await t.close();
 });
 
 test("a watcher that reaches a corrupt change is canceled with that reason, and other watchers continue", async () => {
-  const t = await damagedStore();
+  const t = await corruptStore();
   t.delete("c");
-  const w = TestWatch.over(t);
+  const w = TestWatch.wrap(t);
   const client = w.client();
   const watch = (more: Partial<WatchCreateRequest>): number => {
     const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z"), startRevision: 2 };
     return client.stream.create(WatchCreateRequest.create({ ...all, ...more }), () => undefined);
   };
   const whole = watch({});
-  const behind = watch({ startRevision: 5 });
+  const lagging = watch({ startRevision: 5 });
   const others = watch({ rangeEnd: Buffer.from("c") });
   const previous = watch({ startRevision: 7, prevKv: true });
   await w.settle();
@@ -194,17 +194,17 @@ test("a watcher that reaches a corrupt change is canceled with that reason, and 
     return [events, own.filter(({ canceled }) => canceled).map(({ cancelReason }) => cancelReason)];
   };
   assert.deepEqual(seen(whole), [[2, 3], [reason]]);
-  assert.deepEqual(seen(behind), [[5, 6, 7], []]);
+  assert.deepEqual(seen(lagging), [[5, 6, 7], []]);
   assert.deepEqual(seen(others), [[2, 3], []]);
   assert.deepEqual(seen(previous), [[], [reason]]);
   assert.equal(client.stream.cancel(whole), false);
-  assert.equal(client.stream.cancel(behind), true);
+  assert.equal(client.stream.cancel(lagging), true);
   await t.close();
 });
 
 test("a prevKv watcher is canceled at the change that overwrites a corrupt version", async () => {
-  const t = await damagedStore();
-  const w = TestWatch.over(t);
+  const t = await corruptStore();
+  const w = TestWatch.wrap(t);
   const client = w.client();
   const all = { key: Buffer.from("a"), rangeEnd: Buffer.from("z") };
   const plain = client.stream.create(WatchCreateRequest.create(all), () => undefined);
@@ -229,7 +229,7 @@ test("the error for many corrupt records or long keys fits in a gRPC status", ()
     main: i + 2,
     sub: 0,
   }));
-  const names = nameVersions(versions);
+  const names = formatVersions(versions);
   assert.ok(names.length < 4000);
   assert.match(names, /^key "k{200}"… at revision 2, key "kkk" at revision 3, .*, and \d+ more$/);
 });

@@ -9,7 +9,7 @@ import { quoteBytes } from "../lib/quote-bytes.ts";
 import { bucketName, buckets } from "../storage/buckets.ts";
 
 /** Identifies a version of a key. */
-export interface VersionName {
+export interface VersionId {
   readonly key: string;
   readonly main: number;
   readonly sub: number;
@@ -20,17 +20,17 @@ const NAMES_CHARACTERS_MAX = 3000;
 const KEY_BYTES_MAX = 200;
 
 /** Formats each version as `key "k" at revision 5`. A long list is truncated. */
-export function nameVersions(versions: readonly VersionName[]): string {
+export function formatVersions(versions: readonly VersionId[]): string {
   let names = "";
   for (const [at, { key, main }] of versions.entries()) {
     if (names.length > NAMES_CHARACTERS_MAX) return `${names}, and ${versions.length - at} more`;
-    names += `${at > 0 ? ", " : ""}key ${nameKey(key)} at revision ${main}`;
+    names += `${at > 0 ? ", " : ""}key ${formatKey(key)} at revision ${main}`;
   }
   return names;
 }
 
 /** Quotes the key and truncates it if it is long. */
-function nameKey(key: string): string {
+function formatKey(key: string): string {
   const isLong = key.length > KEY_BYTES_MAX;
   return `${quoteBytes(keyToBytes(key.slice(0, KEY_BYTES_MAX)))}${isLong ? "…" : ""}`;
 }
@@ -39,22 +39,22 @@ function nameKey(key: string): string {
  * A read needed corrupt records. The error is returned to the client. Apply must not treat it as a
  * deterministic rejection, because other members can read these records.
  */
-export class DamagedRecordError extends EtcdError {
+export class CorruptRecordError extends EtcdError {
   override readonly name = "DamagedRecordError";
-  readonly versions: readonly VersionName[];
+  readonly versions: readonly VersionId[];
 
-  constructor(versions: readonly VersionName[]) {
-    super(GrpcCode.DataLoss, `kvorum: corrupt on this member: ${nameVersions(versions)}`);
+  constructor(versions: readonly VersionId[]) {
+    super(GrpcCode.DataLoss, `kvorum: corrupt on this member: ${formatVersions(versions)}`);
     this.versions = versions;
   }
 }
 
 /** The write took effect, as on every other member, but its response could not be built. */
-export class UnansweredError extends EtcdError {
+export class ResponseUnavailableError extends EtcdError {
   override readonly name = "UnansweredError";
 
-  constructor(revision: number, { versions }: DamagedRecordError) {
-    const reason = `its response needs records that are corrupt on this member: ${nameVersions(versions)}`;
+  constructor(revision: number, { versions }: CorruptRecordError) {
+    const reason = `its response needs records that are corrupt on this member: ${formatVersions(versions)}`;
     super(
       GrpcCode.DataLoss,
       `kvorum: the write was applied at revision ${revision}, but ${reason}`,
@@ -63,7 +63,7 @@ export class UnansweredError extends EtcdError {
 }
 
 /** Tracks the corrupt records found so far. */
-export class DamagedRecords {
+export class CorruptRecords {
   readonly #log: Log | undefined;
   readonly #known = new Set<string>();
 
@@ -76,31 +76,31 @@ export class DamagedRecords {
   }
 
   /** Tracks the versions and logs each one once. */
-  note(versions: readonly VersionName[]): void {
+  add(versions: readonly VersionId[]): void {
     for (const { key, main, sub } of versions) {
-      const name = nameOf(main, sub);
+      const name = formatRevision(main, sub);
       if (this.#known.has(name)) continue;
       this.#known.add(name);
       this.#log?.error("a stored record is corrupt; reads that need it will fail", {
         bucket: bucketName(buckets.keyValue),
-        key: nameKey(key),
+        key: formatKey(key),
         revision: name,
       });
     }
   }
 
   /** Tracks the version and returns the error to throw to its reader. */
-  met(version: VersionName): DamagedRecordError {
-    this.note([version]);
-    return new DamagedRecordError([version]);
+  report(version: VersionId): CorruptRecordError {
+    this.add([version]);
+    return new CorruptRecordError([version]);
   }
 
   /** Call this when a compaction removes the record. */
-  forget(main: number, sub: number): void {
-    if (this.#known.size > 0) this.#known.delete(nameOf(main, sub));
+  remove(main: number, sub: number): void {
+    if (this.#known.size > 0) this.#known.delete(formatRevision(main, sub));
   }
 }
 
-function nameOf(main: number, sub: number): string {
+function formatRevision(main: number, sub: number): string {
   return `${main}.${sub}`;
 }

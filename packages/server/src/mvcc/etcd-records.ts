@@ -11,7 +11,7 @@ import { buckets } from "../storage/buckets.ts";
 import type { EngineEntry } from "../storage/engine.ts";
 import { lengthDelimitedBytes, writeLengthDelimited } from "./change.ts";
 import { readCompactRevision, skippedToKey } from "./compact-marks.ts";
-import { DamagedRecordError, type VersionName } from "./damaged-records.ts";
+import { CorruptRecordError, type VersionId } from "./damaged-records.ts";
 import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
 import { OrderedRecords } from "./ordered-records.ts";
 import { RecordHead } from "./record-head.ts";
@@ -53,7 +53,7 @@ export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<numbe
 }
 
 /** A record and its metadata from the key-meta bucket. */
-export interface KeyedRecord extends VersionName {
+export interface KeyedRecord extends VersionId {
   /** Undefined if the record is corrupt. */
   readonly entry: EntrySlice | undefined;
   readonly isTombstone: boolean;
@@ -70,28 +70,28 @@ export interface KeyedRecord extends VersionName {
  * that lists all corrupt records.
  */
 export async function* etcdRecords(view: FrozenView): AsyncGenerator<EntrySlice[]> {
-  const damaged: VersionName[] = [];
-  const note = (meta: RecordMeta): undefined => {
-    damaged.push(versionOf(meta));
+  const corrupt: VersionId[] = [];
+  const addCorrupt = (meta: RecordMeta): undefined => {
+    corrupt.push(versionOf(meta));
   };
-  const make: MakeRecord<EntrySlice | undefined> = (record, meta) =>
-    meta.isTombstone ? tombstoneEntry(meta) : (record ?? note(meta));
-  for await (const records of walkRecords(view, Infinity, make)) {
-    if (damaged.length === 0) yield records as EntrySlice[];
+  const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) =>
+    meta.isTombstone ? tombstoneEntry(meta) : (record ?? addCorrupt(meta));
+  for await (const records of walkRecords(view, Infinity, mapRecord)) {
+    if (corrupt.length === 0) yield records as EntrySlice[];
   }
-  if (damaged.length > 0) throw new DamagedRecordError(damaged);
+  if (corrupt.length > 0) throw new CorruptRecordError(corrupt);
 }
 
 /**
  * Like `etcdRecords`, but replaces each corrupt record with a tombstone and reports it to `onCorrupt`.
  * Without the tombstone, an older version would appear to be current.
  */
-export function soundRecords(
+export function salvagedRecords(
   view: FrozenView,
-  onDamaged: (version: VersionName) => void,
+  onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<EntrySlice[]> {
   return walkRecords(view, Infinity, (record, meta) => {
-    if (record === undefined && !meta.isTombstone) onDamaged(versionOf(meta));
+    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
     return record ?? tombstoneEntry(meta);
   });
 }
@@ -102,14 +102,14 @@ export function soundRecords(
  */
 export async function* storedRecords(
   view: FrozenView,
-  onDamaged: (version: VersionName) => void,
+  onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<EntrySlice[]> {
-  const make: MakeRecord<EntrySlice | undefined> = (record, meta) => {
-    if (record === undefined && !meta.isTombstone) onDamaged(versionOf(meta));
+  const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) => {
+    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
     // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
-  for await (const records of walkRecords(view, Infinity, make)) {
+  for await (const records of walkRecords(view, Infinity, mapRecord)) {
     yield records.filter((record) => record !== undefined);
   }
 }
@@ -129,22 +129,22 @@ export function keyedRecords(
 
 type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLength" | "key">;
 /** `record` is undefined for a tombstone, which has no record, and for a corrupt record. */
-type MakeRecord<R> = (record: EntrySlice | undefined, meta: RecordMeta) => R;
+type RecordMapper<R> = (record: EntrySlice | undefined, meta: RecordMeta) => R;
 
-function versionOf({ key, main, sub }: RecordMeta): VersionName {
+function versionOf({ key, main, sub }: RecordMeta): VersionId {
   return { key, main, sub };
 }
 
 /** Synthesizes the record that etcd stores at a bumped revision. */
-function skippedRecord<R>(main: number, make: MakeRecord<R>): R {
+function skippedRecord<R>(main: number, mapRecord: RecordMapper<R>): R {
   const entry = EntrySlice.of(encodeRevision(main, 0), new Uint8Array(0));
-  return make(entry, { main, sub: 0, isTombstone: false, keyLength: 0, key: "" });
+  return mapRecord(entry, { main, sub: 0, isTombstone: false, keyLength: 0, key: "" });
 }
 
 async function* walkRecords<R>(
   view: FrozenView,
   belowMain: number,
-  make: MakeRecord<R>,
+  mapRecord: RecordMapper<R>,
 ): AsyncGenerator<R[]> {
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
   const records = new OrderedRecords(view.records(below));
@@ -155,19 +155,19 @@ async function* walkRecords<R>(
     for await (const pages of batches(view.iterate(buckets.keyMeta, range))) {
       for (const [, page] of pages) {
         meta.open(page);
-        const made: R[] = [];
+        const mapped: R[] = [];
         while (meta.next() && meta.main < belowMain) {
           if (meta.main > skippedTo) {
-            made.push(skippedRecord(skippedTo, make));
+            mapped.push(skippedRecord(skippedTo, mapRecord));
             skippedTo = Infinity;
           }
           const found = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
-          made.push(make(found instanceof Promise ? await found : found, meta));
+          mapped.push(mapRecord(found instanceof Promise ? await found : found, meta));
         }
-        yield made;
+        yield mapped;
       }
     }
-    if (skippedTo < belowMain) yield [skippedRecord(skippedTo, make)];
+    if (skippedTo < belowMain) yield [skippedRecord(skippedTo, mapRecord)];
   } finally {
     await records.close();
   }

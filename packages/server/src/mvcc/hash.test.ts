@@ -11,7 +11,7 @@ import type { Clock } from "../env/env.ts";
 import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./etcd-records.ts";
 import { toKeyRange } from "./key-range.ts";
 import { historyTarget } from "./testing/history-target.ts";
-import { hastyClock, TestStore } from "./testing/test-store.ts";
+import { alwaysYieldClock, TestStore } from "./testing/test-store.ts";
 
 type TxnOp = { delete: string } | { put: string; value: string };
 type Step =
@@ -105,8 +105,8 @@ for (const name of ["hashkv-etcd-1.json", "hashkv-etcd-2.json"]) {
 }
 
 test("hashes are comparable between a member that is about to compact and one that has compacted", async () => {
-  const [behind, ahead] = [await TestStore.open(), await TestStore.open()];
-  for (const t of [behind, ahead]) {
+  const [lagging, ahead] = [await TestStore.open(), await TestStore.open()];
+  for (const t of [lagging, ahead]) {
     t.put("a", "1");
     t.put("a", "2");
     await t.store.compact(3);
@@ -116,7 +116,7 @@ test("hashes are comparable between a member that is about to compact and one th
   await ahead.store.compact(4);
   const hash = await ahead.store.hashByRevision(4, true);
   assert.equal(hash.compactRevision, 3);
-  assert.deepEqual(await behind.store.hashByRevision(4, true), hash);
+  assert.deepEqual(await lagging.store.hashByRevision(4, true), hash);
 });
 
 test("a revision below all others has the empty hash", async () => {
@@ -163,18 +163,18 @@ test("the etcd format round-trips through export and import, and lengths are com
 
 test("hashing yields to requests even while it skips versions", async () => {
   const keys = 400;
-  const clock = hastyClock();
-  let turns = 0;
+  const clock = alwaysYieldClock();
+  let iterations = 0;
   const defer: Clock["defer"] = (callback) => {
-    turns++;
+    iterations++;
     return clock.defer(callback);
   };
   const t = await TestStore.open({ clock: { ...clock, defer } });
   for (let i = 0; i < keys; i++) t.put(`k${i}`, "older");
   await t.store.compact(t.store.currentRevision);
   for (let i = 0; i < keys; i++) t.put(`k${i}`, "newer");
-  turns = 0;
+  iterations = 0;
   await t.store.hashByRevision(0);
-  assert.ok(turns >= 2 * keys, `${turns} turns`);
+  assert.ok(iterations >= 2 * keys, `${iterations} turns`);
   await t.close();
 });

@@ -12,7 +12,7 @@ import type { FrozenView } from "../storage/backend.ts";
 import { readCompactRevision, skippedToKey } from "./compact-marks.ts";
 import { type KeyedRecord, keyedRecords } from "./etcd-records.ts";
 import type { StoreState } from "./store-state.ts";
-import { type Foreground, TurnSlicer } from "./turn.ts";
+import { type Foreground, TimeSlicer } from "./turn.ts";
 
 const KEY_BUCKET_CRC = crc32c(Buffer.from("key"));
 const SCAN_KEYS = 1000;
@@ -25,7 +25,7 @@ export interface KeyValueHash {
 }
 
 /** Returns the hash of an empty store, which is also the hash at a revision below all others. */
-export function hashOfNothing(revision: number, compactRevision: number): KeyValueHash {
+export function emptyHash(revision: number, compactRevision: number): KeyValueHash {
   return { hash: KEY_BUCKET_CRC, compactRevision, revision };
 }
 
@@ -39,13 +39,13 @@ export interface HashScope {
    * True for the hash that members compare with each other. It excludes the record at a bumped revision,
    * which the first release does not have.
    */
-  readonly isAmongMembers: boolean;
+  readonly isPeerHash: boolean;
 }
 
 /** The hashes computed by a compaction. */
 export interface CompactionHash extends KeyValueHash {
   /** The hash that members compare (see `HashScope.isPeerHash`). */
-  readonly amongMembers: number;
+  readonly peerHash: number;
 }
 
 /**
@@ -56,11 +56,11 @@ export async function hashKeyValues(
   state: StoreState,
   view: FrozenView,
   scope: HashScope,
-  tools: { readonly clock: Clock; readonly foreground?: Foreground | undefined },
+  ctx: { readonly clock: Clock; readonly foreground?: Foreground | undefined },
 ): Promise<KeyValueHash> {
-  const slicer = new TurnSlicer(tools.clock, tools.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
   const skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
-  const countsSkipped = !scope.isAmongMembers && skippedTo <= scope.revision;
+  const countsSkipped = !scope.isPeerHash && skippedTo <= scope.revision;
   const isKept =
     countsSkipped || (await keepsAny(state, scope, slicer))
       ? (record: KeyedRecord): boolean =>
@@ -71,14 +71,14 @@ export async function hashKeyValues(
   for await (const records of keyedRecords(view, range)) {
     for (const record of records) {
       // Yield before skipped records too, because looking up their keys may decode frozen index blocks.
-      if (slicer.isOver) await slicer.pause();
+      if (slicer.shouldYield) await slicer.pause();
       const { entry, main, sub, key, isTombstone } = record;
       if (main === skippedTo && !countsSkipped) continue;
       if (main <= scope.compactRevision) {
         const isOldTombstone = main === scope.compactRevision && isTombstone;
         if (isOldTombstone || !isKept(record)) continue;
       }
-      if (entry === undefined) throw state.damaged.met({ key, main, sub });
+      if (entry === undefined) throw state.corruptRecords.report({ key, main, sub });
       crc = crc32c(entry.bytes, crc, entry.start, entry.end);
     }
   }
@@ -89,15 +89,15 @@ export async function hashKeyValues(
 export async function hashForCompaction(
   state: StoreState,
   view: FrozenView,
-  scope: Omit<HashScope, "isAmongMembers">,
-  tools: Parameters<typeof hashKeyValues>[3],
+  scope: Omit<HashScope, "isPeerHash">,
+  ctx: Parameters<typeof hashKeyValues>[3],
 ): Promise<CompactionHash> {
-  const own = await hashKeyValues(state, view, { ...scope, isAmongMembers: false }, tools);
+  const own = await hashKeyValues(state, view, { ...scope, isPeerHash: false }, ctx);
   if (readCompactRevision(view, skippedToKey) === undefined) {
-    return { ...own, amongMembers: own.hash };
+    return { ...own, peerHash: own.hash };
   }
-  const { hash } = await hashKeyValues(state, view, { ...scope, isAmongMembers: true }, tools);
-  return { ...own, amongMembers: hash };
+  const { hash } = await hashKeyValues(state, view, { ...scope, isPeerHash: true }, ctx);
+  return { ...own, peerHash: hash };
 }
 
 function isKeptAt(
@@ -112,7 +112,7 @@ function isKeptAt(
 }
 
 /** True if the scope's keep set is not empty. etcd filters nothing if the set is empty. */
-async function keepsAny(state: StoreState, scope: HashScope, slicer: TurnSlicer): Promise<boolean> {
+async function keepsAny(state: StoreState, scope: HashScope, slicer: TimeSlicer): Promise<boolean> {
   let next: string | undefined = "";
   let found = false;
   while (next !== undefined && !found) {

@@ -3,17 +3,17 @@ import { test } from "node:test";
 import { DeleteRangeRequest, type RangeRequest } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import { FaultFileSystem } from "../env/testing/fault-file-system.ts";
-import { LongDelete } from "./long-delete.ts";
-import { describe, DIRECTORY, hastyClock, rangeRequest, TestStore } from "./testing/test-store.ts";
-import { nextTurn } from "./turn.ts";
+import { IncrementalDelete } from "./long-delete.ts";
+import { describe, DIRECTORY, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { yieldToEventLoop } from "./turn.ts";
 
 const NAME = "index-image";
 const path = `${DIRECTORY}/${NAME}`;
-const TAKEN = "took the index from its image";
-const REFUSED = "the index image cannot be used; reading all keys instead";
+const ACCEPTED = "took the index from its image";
+const REJECTED = "the index image cannot be used; reading all keys instead";
 
 /** Opens a store with some versions, tombstones and leases, all checkpointed. */
-async function openFilled(options: { clock?: ReturnType<typeof hastyClock> } = {}) {
+async function openFilled(options: { clock?: ReturnType<typeof alwaysYieldClock> } = {}) {
   const t = await TestStore.open({ images: true, ...options });
   for (let i = 0; i < 300; i++) {
     t.put(`k${i % 200}`, `v${i}`, i % 7 === 0 ? 77n : 0n);
@@ -34,7 +34,7 @@ test("startup loads the image of a clean shutdown and removes it", async () => {
   const t = await openFilled();
   const before = everything(t);
   await t.restart();
-  assert.deepEqual(t.logged, [TAKEN]);
+  assert.deepEqual(t.logged, [ACCEPTED]);
   assert.equal(await tryStat(t.fs, path), undefined);
   assert.deepEqual(everything(t), before);
 });
@@ -46,7 +46,7 @@ test("count-only ranges return the correct count", async () => {
   const revision = t.store.currentRevision;
   for (let i = 0; i < 100; i++) t.put(`k2${i}`, "v");
   await t.checkpoint();
-  const wanted: [string, string, Partial<RangeRequest>][] = [
+  const requested: [string, string, Partial<RangeRequest>][] = [
     ["\0", "\0", { limit: 5 }],
     ["\0", "\0", { countOnly: true }],
     ["k15", "k4", { limit: 5 }],
@@ -54,9 +54,9 @@ test("count-only ranges return the correct count", async () => {
     ["k15", "k4", { limit: 5, revision }],
     ["k15", "k4", { countOnly: true, revision }],
   ];
-  const expected = wanted.map((range) => t.range(...range));
+  const expected = requested.map((range) => t.range(...range));
   await t.restart();
-  for (const [at, [key, end, options]] of wanted.entries()) {
+  for (const [at, [key, end, options]] of requested.entries()) {
     assert.deepEqual(t.range(key, end, options), expected[at]);
     assert.deepEqual(await t.store.range(rangeRequest(key, end, options)), expected[at]);
   }
@@ -72,12 +72,12 @@ test("after a crash the index is rebuilt, even if a stale image exists", async (
   await t.checkpoint();
   const before = everything(t);
   await t.killAndRestart();
-  assert.deepEqual(t.logged, [TAKEN]);
+  assert.deepEqual(t.logged, [ACCEPTED]);
   assert.deepEqual(everything(t), before);
 
   await replaceFile(t.fs, DIRECTORY, NAME, image);
   await t.killAndRestart();
-  assert.deepEqual(t.logged, [TAKEN, REFUSED]);
+  assert.deepEqual(t.logged, [ACCEPTED, REJECTED]);
   assert.equal(await tryStat(t.fs, path), undefined);
   assert.deepEqual(everything(t), before);
 });
@@ -91,7 +91,7 @@ test("a corrupt image only causes a full index rebuild", async () => {
   image[image.length - 9]! ^= 1;
   await replaceFile(t.fs, DIRECTORY, NAME, image);
   await t.killAndRestart();
-  assert.deepEqual(t.logged, [REFUSED]);
+  assert.deepEqual(t.logged, [REJECTED]);
   assert.deepEqual(everything(t), before);
 });
 
@@ -105,7 +105,7 @@ test("no image is written if the store is not fully checkpointed", async () => {
 
 test("no image is written during an incremental write", async () => {
   const t = await openFilled();
-  t.store.beginLongWrite().deleteSome("k1", undefined, 10);
+  t.store.beginIncrementalWrite().deleteSlice("k1", undefined, 10);
   await t.restart();
   assert.deepEqual(t.logged, []);
   assert.equal(t.store.currentRevision, 302);
@@ -116,22 +116,22 @@ test("the image includes keys whose deletion was in progress when the store clos
   const before = everything(t);
   const key = Buffer.from("k");
   const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
-  const long = LongDelete.tryBegin(t.store, request, { clock: hastyClock(), keysMin: 100 });
+  const long = IncrementalDelete.tryBegin(t.store, request, { clock: alwaysYieldClock(), keysMin: 100 });
   // Apply has stopped, but the deletion is still reading the previous values for its response.
   const run = long!.run();
   t.store.close();
   await assert.rejects(run, /the store is closed/);
   await t.restart();
-  assert.deepEqual(t.logged, [TAKEN]);
+  assert.deepEqual(t.logged, [ACCEPTED]);
   assert.deepEqual(everything(t), before);
 });
 
 test("no image is written while a compaction is unfinished", async () => {
-  const clock = hastyClock();
+  const clock = alwaysYieldClock();
   const t = await openFilled({ clock });
   const compaction = t.store.compact(200);
   await t.checkpoint();
-  await nextTurn(clock);
+  await yieldToEventLoop(clock);
   await t.restart();
   await compaction;
   assert.deepEqual(t.logged, []);
@@ -139,7 +139,7 @@ test("no image is written while a compaction is unfinished", async () => {
   await t.store.compact(201);
   await t.checkpoint();
   await t.restart();
-  assert.deepEqual(t.logged, [TAKEN]);
+  assert.deepEqual(t.logged, [ACCEPTED]);
   assert.equal(t.store.compactRevision, 201);
 });
 

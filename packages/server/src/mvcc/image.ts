@@ -16,7 +16,7 @@ import { finishedCompactKey, readCompactRevision, scheduledCompactKey } from "./
 import { ImageError } from "./index/image-error.ts";
 import { IMAGE_HEADER_BYTES, type ImageHeader, type ImageOrigin } from "./index/image-header.ts";
 import {
-  type ImagePlace,
+  type ImageLocation,
   type LoadedImage,
   readIndexImage,
   removeIndexImage,
@@ -24,10 +24,10 @@ import {
   writeIndexImage,
 } from "./index/index-image.ts";
 import type { StoreState } from "./store-state.ts";
-import { TurnSlicer } from "./turn.ts";
+import { TimeSlicer } from "./turn.ts";
 
 /** Configures where the index image is stored and how often it is written. */
-export interface IndexImages {
+export interface IndexImageOptions {
   readonly env: Pick<Env, "fs" | "log">;
   /** The directory of the live store. It changes when the store is replaced. */
   readonly directory: () => string;
@@ -36,24 +36,24 @@ export interface IndexImages {
 }
 
 /** The key in the backend bucket that holds the concatenated headers of the referenced images. */
-const namedKey: Uint8Array = Buffer.from("image");
+const imageRefsKey: Uint8Array = Buffer.from("image");
 
 /** Makes the store reference the images, in the same checkpoint as all changes so far. */
-export function nameImages(backend: Backend, ids: readonly Uint8Array[]): void {
-  backend.put(buckets.backend, namedKey, Buffer.concat(ids));
+export function setImageRefs(backend: Backend, ids: readonly Uint8Array[]): void {
+  backend.put(buckets.backend, imageRefsKey, Buffer.concat(ids));
 }
 
 /** Removes all image references, effective at the next checkpoint. */
-export function forgetImages(backend: Backend): void {
-  if (backend.get(buckets.backend, namedKey) !== undefined) {
-    backend.delete(buckets.backend, namedKey);
+export function clearImageRefs(backend: Backend): void {
+  if (backend.get(buckets.backend, imageRefsKey) !== undefined) {
+    backend.delete(buckets.backend, imageRefsKey);
   }
 }
 
-function isNamed(backend: Backend, id: Uint8Array): boolean {
-  const named = backend.get(buckets.backend, namedKey) ?? Buffer.alloc(0);
-  for (let at = 0; at < named.length; at += IMAGE_HEADER_BYTES) {
-    if (Buffer.compare(named.subarray(at, at + IMAGE_HEADER_BYTES), id) === 0) return true;
+function isReferenced(backend: Backend, id: Uint8Array): boolean {
+  const refs = backend.get(buckets.backend, imageRefsKey) ?? Buffer.alloc(0);
+  for (let at = 0; at < refs.length; at += IMAGE_HEADER_BYTES) {
+    if (Buffer.compare(refs.subarray(at, at + IMAGE_HEADER_BYTES), id) === 0) return true;
   }
   return false;
 }
@@ -61,18 +61,18 @@ function isNamed(backend: Backend, id: Uint8Array): boolean {
 /** Reads the store's image without removing it. Resolves to undefined if there is no valid image. */
 export async function findImage(
   backend: Backend,
-  images: IndexImages,
+  images: IndexImageOptions,
   pause: Pause,
 ): Promise<LoadedImage | undefined> {
   const { env } = images;
-  const judge = (header: ImageHeader, id: Uint8Array): void => {
-    if (isNamed(backend, id)) return;
+  const validate = (header: ImageHeader, id: Uint8Array): void => {
+    if (isReferenced(backend, id)) return;
     const origin = originOf(backend);
     if (origin === undefined) throw new ImageError("the store is not quiescent");
     requireOrigin(header, origin);
   };
   try {
-    return await readIndexImage(placeOf(images), judge, pause);
+    return await readIndexImage(imageLocation(images), validate, pause);
   } catch (error) {
     env.log.warn("the index image cannot be used; reading all keys instead", { error });
     return undefined;
@@ -85,30 +85,30 @@ export async function findImage(
  */
 export async function saveImage(
   state: StoreState,
-  images: IndexImages,
+  images: IndexImageOptions,
   clock: Clock,
 ): Promise<void> {
   const { backend, currentRevision, keysTotal } = state;
-  const slicer = new TurnSlicer(clock);
+  const slicer = new TimeSlicer(clock);
   try {
     const origin = originOf(backend);
     if (origin !== undefined && backend.pendingBytes === 0) {
-      const facts = { ...origin, currentRevision, keysTotal };
-      await writeIndexImage(placeOf(images), state.index, facts, () => slicer.pause());
+      const header = { ...origin, currentRevision, keysTotal };
+      await writeIndexImage(imageLocation(images), state.index, header, () => slicer.pause());
     }
   } catch (error) {
-    warnOfFailure(images.env.log, error);
+    logImageFailure(images.env.log, error);
   }
 }
 
-export function warnOfFailure(log: Log, error: unknown): void {
+export function logImageFailure(log: Log, error: unknown): void {
   const reason = error instanceof ImageError ? "was skipped" : "could not be written";
   log.warn(`the index image ${reason}; the next startup will read all keys instead`, { error });
 }
 
 /** Removes the image. Never rejects, because a leftover stale image is ignored. */
-export async function dropImage(images: IndexImages): Promise<void> {
-  await removeIndexImage(placeOf(images)).catch((error: unknown) => {
+export async function dropImage(images: IndexImageOptions): Promise<void> {
+  await removeIndexImage(imageLocation(images)).catch((error: unknown) => {
     images.env.log.warn("failed to remove a stale index image", { error });
   });
 }
@@ -131,6 +131,6 @@ function originOf(backend: Backend): ImageOrigin | undefined {
       };
 }
 
-export function placeOf({ env, directory }: IndexImages): ImagePlace {
+export function imageLocation({ env, directory }: IndexImageOptions): ImageLocation {
   return { fs: env.fs, directory: directory() };
 }

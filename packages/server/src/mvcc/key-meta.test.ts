@@ -56,7 +56,7 @@ test("a page round-trips its entries", () => {
 
 test("malformed metadata is reported as corruption", () => {
   const reader = new KeyMetaReader();
-  const damaged = [
+  const corrupt = [
     [1],
     [1, 0, 0, 1, 2, 1, 97],
     [1, 0, 1, 1, 3, 1, 97],
@@ -64,7 +64,7 @@ test("malformed metadata is reported as corruption", () => {
     [1, 1, 0],
     Array(30).fill(255),
   ];
-  for (const bytes of damaged) {
+  for (const bytes of corrupt) {
     reader.open(Uint8Array.from(bytes));
     assert.throws(() => reader.next(), CorruptionError);
   }

@@ -52,11 +52,11 @@ export class KeyMetaReader {
     if (this.#numbers.at === this.#page.length) return false;
     this.#start = this.#numbers.at;
     this.main = this.#varint();
-    const subAndMark = this.#varint();
-    this.sub = Math.floor(subAndMark / 2);
-    this.isTombstone = subAndMark % 2 === 1;
+    const subAndFlag = this.#varint();
+    this.sub = Math.floor(subAndFlag / 2);
+    this.isTombstone = subAndFlag % 2 === 1;
     if (this.isTombstone) {
-      this.#noPut();
+      this.#clearPutFields();
     } else {
       this.#readPut();
     }
@@ -79,7 +79,7 @@ export class KeyMetaReader {
     return this.#numbers.at;
   }
 
-  #noPut(): void {
+  #clearPutFields(): void {
     this.created = 0;
     this.version = 0;
     this.recordBytes = 0;
@@ -89,11 +89,11 @@ export class KeyMetaReader {
   #readPut(): void {
     this.created = this.#varint();
     this.version = this.#varint();
-    const recordAndMark = this.#varint();
-    this.recordBytes = Math.floor(recordAndMark / 2);
+    const recordAndFlag = this.#varint();
+    this.recordBytes = Math.floor(recordAndFlag / 2);
     this.lease = 0n;
     if (this.created === 0 || this.version === 0) this.#fail("zero field");
-    if (recordAndMark % 2 === 1) {
+    if (recordAndFlag % 2 === 1) {
       if (this.#numbers.at + LEASE_BYTES > this.#page.length) this.#fail("truncated entry");
       this.lease = BigInt.asIntN(64, getBigUint64(this.#page, this.#numbers.at));
       this.#numbers.at += LEASE_BYTES;

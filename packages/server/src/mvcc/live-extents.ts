@@ -66,7 +66,7 @@ export async function liveExtents(view: FrozenView, revision: number): Promise<L
   for (const bucket of Object.values(buckets)) {
     if (bucket === buckets.keyValue) continue;
     const builder = new ExtentBuilder(bucket);
-    for await (const entries of entryBatches(view.iterate(bucket, { damagedAsEmpty: true }))) {
+    for await (const entries of entryBatches(view.iterate(bucket, { corruptAsEmpty: true }))) {
       for (const [key, value] of entries) {
         if (builder.isFull) builder.cut(key);
         builder.add(key.length + value.length);

@@ -14,55 +14,55 @@ import {
 import type { Clock } from "../env/env.ts";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
 import { assert } from "../lib/assert.ts";
-import { DamagedRecordError, UnansweredError } from "./damaged-records.ts";
+import { CorruptRecordError, ResponseUnavailableError } from "./damaged-records.ts";
 import { type KeyInterval, toKeyRange } from "./key-range.ts";
 import type { Store } from "./store.ts";
-import { TurnSlicer } from "./turn.ts";
+import { TimeSlicer } from "./turn.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
 /** Deletes of fewer keys are applied synchronously, within a few milliseconds. */
-export const LONG_DELETE_KEYS_MIN = 2048;
+export const INCREMENTAL_DELETE_KEYS_MIN = 2048;
 /** Keys deleted between clock checks; fewer if `keysMin` is small. */
 const SLICE_KEYS = 128;
 /** Previous versions read per batch. */
 const READ_KEYS = 500;
 
-export interface LongBounds {
+export interface IncrementalDeleteOptions {
   readonly clock: Clock;
   /** The minimum number of keys for an incremental delete; usually `INCREMENTAL_DELETE_KEYS_MIN`. */
   readonly keysMin: number;
 }
 
 /** A delete that is applied over many event-loop iterations. */
-export class LongDelete {
+export class IncrementalDelete {
   readonly #store: Store;
   readonly #request: DeleteRangeRequest;
   readonly #range: KeyInterval;
-  readonly #slicer: TurnSlicer;
+  readonly #slicer: TimeSlicer;
   readonly #sliceKeys: number;
   readonly #previous: KeyValue[] = [];
   #txn: WriteTxn | undefined;
-  #damage: DamagedRecordError | undefined;
+  #corruption: CorruptRecordError | undefined;
 
-  private constructor(store: Store, request: DeleteRangeRequest, { clock, keysMin }: LongBounds) {
+  private constructor(store: Store, request: DeleteRangeRequest, { clock, keysMin }: IncrementalDeleteOptions) {
     this.#store = store;
     this.#sliceKeys = Math.min(SLICE_KEYS, Math.ceil(keysMin / 2));
     this.#request = request;
     this.#range = toKeyRange(request.key, request.rangeEnd);
-    this.#slicer = new TurnSlicer(clock);
+    this.#slicer = new TimeSlicer(clock);
   }
 
   /** Returns undefined if the range is small enough to delete synchronously. */
   static tryBegin(
     store: Store,
     request: DeleteRangeRequest,
-    bounds: LongBounds,
-  ): LongDelete | undefined {
+    options: IncrementalDeleteOptions,
+  ): IncrementalDelete | undefined {
     if (request.rangeEnd.length === 0) return undefined;
     const { start, end } = toKeyRange(request.key, request.rangeEnd);
     const { index } = store.state;
-    const isLong = index.visitSlice(start, end, bounds.keysMin, () => undefined) !== undefined;
-    return isLong ? new LongDelete(store, request, bounds) : undefined;
+    const isLarge = index.visitSlice(start, end, options.keysMin, () => undefined) !== undefined;
+    return isLarge ? new IncrementalDelete(store, request, options) : undefined;
   }
 
   /**
@@ -71,13 +71,13 @@ export class LongDelete {
    */
   async run(): Promise<void> {
     if (this.#request.prevKv) {
-      await this.#readPrevious().catch((error: unknown) => this.#noteDamage(error));
+      await this.#readPrevious().catch((error: unknown) => this.#recordCorruption(error));
     }
-    const txn = this.#store.beginLongWrite();
+    const txn = this.#store.beginIncrementalWrite();
     this.#txn = txn;
     let next: string | undefined = this.#range.start;
     while (next !== undefined) {
-      next = txn.deleteSome(next, this.#range.end, this.#sliceKeys);
+      next = txn.deleteSlice(next, this.#range.end, this.#sliceKeys);
       await this.#slicer.pause();
     }
   }
@@ -90,7 +90,7 @@ export class LongDelete {
     const txn = this.#txn;
     assert(txn !== undefined, "an incremental delete was finished before it ran");
     txn.end();
-    if (this.#damage !== undefined) throw new UnansweredError(txn.revision, this.#damage);
+    if (this.#corruption !== undefined) throw new ResponseUnavailableError(txn.revision, this.#corruption);
     return DeleteRangeResponse.create({
       header: ResponseHeader.create({ revision: txn.revision }),
       deleted: txn.changes.length,
@@ -99,9 +99,9 @@ export class LongDelete {
   }
 
   /** The delete proceeds despite local corruption, because the other members delete the keys too. */
-  #noteDamage(error: unknown): void {
-    if (!(error instanceof DamagedRecordError)) throw error;
-    this.#damage = error;
+  #recordCorruption(error: unknown): void {
+    if (!(error instanceof CorruptRecordError)) throw error;
+    this.#corruption = error;
   }
 
   async #readPrevious(): Promise<void> {

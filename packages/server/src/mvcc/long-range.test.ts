@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeRequest_SortOrder, RangeResponse } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
-import { LongRangeResponse } from "./long-range.ts";
+import { LargeRangeResponse } from "./long-range.ts";
 import { rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const KEYS = 1500;
 
 /** Some records are in the cache; most are read from the engine. */
-async function filled(): Promise<TestStore> {
+async function populatedStore(): Promise<TestStore> {
   const t = await TestStore.open({ cacheBytesMax: 20_000 });
   for (let i = 0; i < KEYS; i++) t.put(`k${i}`, `v${i}`.repeat(i % 40), BigInt(i % 3));
   await t.checkpoint();
@@ -16,7 +16,7 @@ async function filled(): Promise<TestStore> {
 }
 
 /** Reads the whole message in chunks with arbitrary boundaries. */
-function whole(message: LongMessage): Buffer {
+function readAll(message: LongMessage): Buffer {
   const bytes = Buffer.alloc(message.length);
   for (let start = 0, step = 1; start < bytes.length; step = (step * 7) % 1009) {
     const end = Math.min(start + step, bytes.length);
@@ -27,25 +27,25 @@ function whole(message: LongMessage): Buffer {
 }
 
 test("a large range is pre-encoded and equals the plain response", async () => {
-  const t = await filled();
+  const t = await populatedStore();
   for (const limit of [0, 1000, KEYS, KEYS + 1]) {
     const request = rangeRequest("", "\0", { limit });
-    const long = await t.store.range(request);
+    const large = await t.store.range(request);
     const expected = t.store.rangeSync(request);
-    assert.ok(long instanceof LongRangeResponse);
-    const { header, more, count, kvs } = long;
+    assert.ok(large instanceof LargeRangeResponse);
+    const { header, more, count, kvs } = large;
     assert.deepEqual({ header, more, count, kvs }, expected);
-    assert.deepEqual(RangeResponse.decode(whole(long.encode())), expected);
+    assert.deepEqual(RangeResponse.decode(readAll(large.encode())), expected);
   }
   await t.close();
 });
 
 test("a large range of small records retains little memory and reports the amount", async () => {
-  const t = await filled();
-  const long = await t.store.range(rangeRequest("", "\0", { limit: 513 }));
-  assert.ok(long instanceof LongRangeResponse);
-  const { length, keptBytes } = long.encode();
-  assert.ok(length < keptBytes && keptBytes < length + 50_000, `${keptBytes} for ${length} bytes`);
+  const t = await populatedStore();
+  const large = await t.store.range(rangeRequest("", "\0", { limit: 513 }));
+  assert.ok(large instanceof LargeRangeResponse);
+  const { length, retainedBytes } = large.encode();
+  assert.ok(length < retainedBytes && retainedBytes < length + 50_000, `${retainedBytes} for ${length} bytes`);
   await t.close();
 });
 
@@ -65,7 +65,7 @@ test("widely scattered versions do not retain the memory between them", async ()
 });
 
 test("a large range that is sorted, filtered or keys-only is also pre-encoded", async () => {
-  const t = await filled();
+  const t = await populatedStore();
   const requests = [
     { sortOrder: RangeRequest_SortOrder.DESCEND },
     { minModRevision: 100 },
@@ -74,10 +74,10 @@ test("a large range that is sorted, filtered or keys-only is also pre-encoded", 
   ];
   for (const options of requests) {
     const request = rangeRequest("", "\0", options);
-    const long = await t.store.range(request);
-    assert.ok(long instanceof LongRangeResponse);
+    const large = await t.store.range(request);
+    assert.ok(large instanceof LargeRangeResponse);
     const expected = RangeResponse.encode(t.store.rangeSync(request));
-    assert.deepEqual(RangeResponse.decode(whole(long.encode())), RangeResponse.decode(expected));
+    assert.deepEqual(RangeResponse.decode(readAll(large.encode())), RangeResponse.decode(expected));
   }
   const request = rangeRequest("", "\0", { countOnly: true });
   assert.deepEqual(await t.store.range(request), t.store.rangeSync(request));

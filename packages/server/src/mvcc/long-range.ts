@@ -6,25 +6,25 @@
 import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
-import { LongRecords } from "./long-records.ts";
+import { RecordBuffer } from "./long-records.ts";
 import type { RangePlan, Selection } from "./range.ts";
 import { RangeMessage } from "./range-message.ts";
-import type { TurnSlicer } from "./turn.ts";
+import type { TimeSlicer } from "./turn.ts";
 
 /** Versions encoded between clock checks. */
 const SLICE_KEYS = 128;
 
-export class LongRangeResponse implements RangeResponse {
+export class LargeRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
   readonly more: boolean;
   readonly count: number;
-  readonly #records: LongRecords;
+  readonly #records: RecordBuffer;
   #kvs: KeyValue[] | undefined;
 
   constructor(
     header: ResponseHeader | undefined,
     { more, count }: { readonly more: boolean; readonly count: number },
-    records: LongRecords,
+    records: RecordBuffer,
   ) {
     this.header = header;
     this.more = more;
@@ -56,9 +56,9 @@ export class LongRangeResponse implements RangeResponse {
   }
 
   /** Returns a response with the same records and the given fields. It replaces this response. */
-  with(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LongRangeResponse {
+  with(fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>): LargeRangeResponse {
     const { header, more = false, count = 0 } = fields;
-    return new LongRangeResponse(header, { more, count }, this.#records);
+    return new LargeRangeResponse(header, { more, count }, this.#records);
   }
 
   /** Returns the message in wire format. Call it only once, because sending the message releases its records. */
@@ -71,28 +71,28 @@ export class LongRangeResponse implements RangeResponse {
 }
 
 /** Builds the response for an `isPassThrough` plan whose records have all been read. */
-export function finishLongRange(
+export function finishLargeRange(
   { currentRevision }: RangePlan,
   { total, hasMore }: Selection,
-  records: LongRecords,
-): LongRangeResponse {
+  records: RecordBuffer,
+): LargeRangeResponse {
   records.trim();
   const header = ResponseHeader.create({ revision: currentRevision });
-  return new LongRangeResponse(header, { more: hasMore, count: total }, records);
+  return new LargeRangeResponse(header, { more: hasMore, count: total }, records);
 }
 
 /** Encodes, in time slices, a response that was sorted, filtered or stripped of its values. */
-export async function encodeLongRange(
+export async function encodeLargeRange(
   response: RangeResponse,
   pool: SlabPool,
-  slicer: TurnSlicer,
-): Promise<LongRangeResponse> {
-  const records = new LongRecords(pool);
+  slicer: TimeSlicer,
+): Promise<LargeRangeResponse> {
+  const records = new RecordBuffer(pool);
   for (const [at, kv] of response.kvs.entries()) {
     records.push(KeyValue.encode(kv));
     if (at % SLICE_KEYS === 0) await slicer.pause();
   }
   records.trim();
   const header = response.header ?? ResponseHeader.create();
-  return new LongRangeResponse(header, response, records);
+  return new LargeRangeResponse(header, response, records);
 }

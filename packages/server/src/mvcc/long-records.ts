@@ -21,34 +21,34 @@ export function recordSlabs(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
 }
 
 /** Smaller in-memory records are copied rather than referenced. */
-const KEPT_RECORD_BYTES_MIN = 8 * 1024;
+const REFERENCE_BYTES_MIN = 8 * 1024;
 /** Smaller ranges of bytes are copied when sent. */
-const LENT_BYTES_MIN = 4 * 1024;
+const BORROW_BYTES_MIN = 4 * 1024;
 /** Records that fill less than this fraction of their arena are copied, so that the arena can be released. */
-const FILLED_MIN = 0.5;
+const FILL_RATIO_MIN = 0.5;
 
-const PLACES_MIN = 64;
+const INITIAL_CAPACITY = 64;
 const GROWTH = 4;
 const MISSING = -1;
 
-export class LongRecords {
+export class RecordBuffer {
   readonly #pool: SlabPool;
   /** Slabs and externally owned records. */
   readonly #slabs: Buffer[] = [];
   /** Indexes of the externally owned entries in `#slabs`. */
-  readonly #foreign = new Set<number>();
+  readonly #external = new Set<number>();
   /** Index of the slab that receives the next record; −1 if there is none. */
   #open = -1;
   /** Per record: slab index × SLAB_BYTES + offset in the slab, or `MISSING`. */
-  #starts = new Float64Array(PLACES_MIN);
-  #lengths = new Uint32Array(PLACES_MIN);
+  #starts = new Float64Array(INITIAL_CAPACITY);
+  #lengths = new Uint32Array(INITIAL_CAPACITY);
   #size = 0;
   /** Total size of the records encoded as protobuf fields. */
   fieldBytes = 0;
   /** Used bytes of the open slab. */
   #used = 0;
   /** True once a view of a slab has been borrowed. The slabs must then be retained until the view is sent. */
-  isLent = false;
+  isBorrowed = false;
 
   constructor(pool: SlabPool) {
     this.#pool = pool;
@@ -59,9 +59,9 @@ export class LongRecords {
   }
 
   /** Memory used by the slabs and offset tables. */
-  get keptBytes(): number {
-    const placeBytes = this.#starts.byteLength + this.#lengths.byteLength;
-    return this.#slabs.reduce((bytes, slab) => bytes + slab.length, placeBytes);
+  get retainedBytes(): number {
+    const tableBytes = this.#starts.byteLength + this.#lengths.byteLength;
+    return this.#slabs.reduce((bytes, slab) => bytes + slab.length, tableBytes);
   }
 
   /** Appends a record, which must be immutable. Pass undefined to provide it later with `set`. */
@@ -70,10 +70,10 @@ export class LongRecords {
     const at = this.#size++;
     this.#starts[at] = MISSING;
     if (record === undefined) return;
-    if (isLendable(record)) {
+    if (canReference(record)) {
       this.#starts[at] = this.#slabs.length * SLAB_BYTES;
-      this.#noteLength(at, record.length);
-      this.#foreign.add(this.#slabs.length);
+      this.#setLength(at, record.length);
+      this.#external.add(this.#slabs.length);
       this.#slabs.push(asBuffer(record));
     } else {
       this.set(at, record);
@@ -82,11 +82,11 @@ export class LongRecords {
 
   /** Returns the indexes that have no record yet. */
   missing(): number[] {
-    const places: number[] = [];
+    const indexes: number[] = [];
     for (let at = 0; at < this.#size; at++) {
-      if (this.#starts[at] === MISSING) places.push(at);
+      if (this.#starts[at] === MISSING) indexes.push(at);
     }
-    return places;
+    return indexes;
   }
 
   /** Copies the record to index `at`. */
@@ -94,12 +94,12 @@ export class LongRecords {
     const slab = this.#slabs[this.#open];
     // Not even an empty record may start at the end of a slab, because `at` would look for it in the next
     // slab.
-    const hasRoom = this.#used < SLAB_BYTES;
-    const fits = slab !== undefined && hasRoom && this.#used + record.length <= slab.length;
+    const hasSpace = this.#used < SLAB_BYTES;
+    const fits = slab !== undefined && hasSpace && this.#used + record.length <= slab.length;
     const target = fits ? slab : this.#addSlab(record.length);
     target.set(record, this.#used);
     this.#starts[at] = this.#open * SLAB_BYTES + this.#used;
-    this.#noteLength(at, record.length);
+    this.#setLength(at, record.length);
     this.#used += record.length;
   }
 
@@ -107,24 +107,24 @@ export class LongRecords {
    * Sets the records at `indexes`. If they fill at least half of `memory`, this object takes ownership of its
    * slabs instead of copying. Otherwise the caller can release `memory`.
    */
-  setAll(places: readonly number[], records: readonly Uint8Array[], memory: SlabArena): void {
+  setAll(indexes: readonly number[], records: readonly Uint8Array[], memory: SlabArena): void {
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
-    const slabs = bytes < memory.slabBytes * FILLED_MIN ? [] : memory.handOver();
+    const slabs = bytes < memory.slabBytes * FILL_RATIO_MIN ? [] : memory.detachSlabs();
     const numbers = new Map(slabs.map((slab, at) => [slab.buffer, this.#slabs.length + at]));
     this.#slabs.push(...slabs);
-    for (const [at, place] of places.entries()) {
+    for (const [at, position] of indexes.entries()) {
       const record = records[at]!;
       const number = numbers.get(record.buffer as ArrayBuffer);
       if (number === undefined || record.byteOffset >= SLAB_BYTES) {
-        this.set(place, record);
+        this.set(position, record);
       } else {
-        this.#starts[place] = number * SLAB_BYTES + record.byteOffset;
-        this.#noteLength(place, record.length);
+        this.#starts[position] = number * SLAB_BYTES + record.byteOffset;
+        this.#setLength(position, record.length);
       }
     }
   }
 
-  #noteLength(at: number, length: number): void {
+  #setLength(at: number, length: number): void {
     this.#lengths[at] = length;
     this.fieldBytes += lengthDelimitedBytes(length);
   }
@@ -144,9 +144,9 @@ export class LongRecords {
 
   /** Copies `count` bytes of a record, starting at `offset`, into `target` at `start`. */
   copy(at: number, offset: number, count: number, target: Uint8Array, start: number): void {
-    const place = this.#starts[at]!;
-    const slab = this.#slabs[Math.floor(place / SLAB_BYTES)]!;
-    const from = (place % SLAB_BYTES) + offset;
+    const position = this.#starts[at]!;
+    const slab = this.#slabs[Math.floor(position / SLAB_BYTES)]!;
+    const from = (position % SLAB_BYTES) + offset;
     target.set(slab.subarray(from, from + count), start);
   }
 
@@ -154,12 +154,12 @@ export class LongRecords {
    * Returns a view of `count` bytes of a record starting at `offset`, or undefined if copying is cheaper. The
    * view is valid until `release` if `isBorrowed` is true afterward, and indefinitely otherwise.
    */
-  lend(at: number, offset: number, count: number): Buffer | undefined {
-    if (count < LENT_BYTES_MIN) return undefined;
-    const place = this.#starts[at]!;
-    const number = Math.floor(place / SLAB_BYTES);
-    if (!this.#foreign.has(number)) this.isLent = true;
-    const start = (place % SLAB_BYTES) + offset;
+  borrow(at: number, offset: number, count: number): Buffer | undefined {
+    if (count < BORROW_BYTES_MIN) return undefined;
+    const position = this.#starts[at]!;
+    const number = Math.floor(position / SLAB_BYTES);
+    if (!this.#external.has(number)) this.isBorrowed = true;
+    const start = (position % SLAB_BYTES) + offset;
     return this.#slabs[number]!.subarray(start, start + count);
   }
 
@@ -170,21 +170,21 @@ export class LongRecords {
       const used = Buffer.allocUnsafe(this.#used);
       slab.copy(used, 0, 0, this.#used);
       this.#slabs[this.#open] = used;
-      this.#pool.give(slab);
+      this.#pool.release(slab);
     }
   }
 
   /** Returns the memory to the pool. No view returned by `at` may still be in use. */
   release(): void {
     for (const [number, slab] of this.#slabs.entries()) {
-      if (!this.#foreign.has(number)) this.#pool.give(slab);
+      if (!this.#external.has(number)) this.#pool.release(slab);
     }
     this.#slabs.length = 0;
     this.#open = -1;
   }
 
   #addSlab(bytes: number): Buffer {
-    const slab = this.#pool.take(bytes);
+    const slab = this.#pool.acquire(bytes);
     this.#open = this.#slabs.length;
     this.#slabs.push(slab);
     this.#used = 0;
@@ -192,17 +192,17 @@ export class LongRecords {
   }
 
   #grow(): void {
-    const places = this.#size * GROWTH;
-    const starts = new Float64Array(places);
+    const indexes = this.#size * GROWTH;
+    const starts = new Float64Array(indexes);
     starts.set(this.#starts);
     this.#starts = starts;
-    const lengths = new Uint32Array(places);
+    const lengths = new Uint32Array(indexes);
     lengths.set(this.#lengths);
     this.#lengths = lengths;
   }
 }
 
 /** True if the record is large and referencing it retains little additional memory. */
-function isLendable({ length, buffer }: Uint8Array): boolean {
-  return length >= KEPT_RECORD_BYTES_MIN && buffer.byteLength <= 2 * length;
+function canReference({ length, buffer }: Uint8Array): boolean {
+  return length >= REFERENCE_BYTES_MIN && buffer.byteLength <= 2 * length;
 }

@@ -21,28 +21,28 @@ async function openStore(): Promise<TestStore> {
 const all = (t: TestStore): string[] => describe(t.range("a", "z").kvs);
 
 test("a running store repairs corrupt metadata before it is read", async () => {
-  const [t, whole] = [await openStore(), await openStore()];
+  const [t, intact] = [await openStore(), await openStore()];
   for (const first of [2, 6]) {
-    await t.damagePage(first);
+    await t.corruptPage(first);
     const hash = await t.store.hashByRevision(0);
-    assert.equal(hash.hash, (await whole.store.hashByRevision(0)).hash);
-    await t.damagePage(first);
-    await t.store.mendPages();
+    assert.equal(hash.hash, (await intact.store.hashByRevision(0)).hash);
+    await t.corruptPage(first);
+    await t.store.repairPages();
     await t.checkpoint();
     await t.killAndRestart();
-    assert.deepEqual(all(t), all(whole));
+    assert.deepEqual(all(t), all(intact));
     assert.deepEqual(describe(t.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1#5"]);
     assert.deepEqual([...t.leases.keys], [["b", 6n]]);
   }
   await t.close();
-  await whole.close();
+  await intact.close();
 });
 
 test("a key whose value is also corrupt is still deleted with its lease", async () => {
   const t = await openStore();
-  await t.damage(4);
-  await t.damagePage(2);
-  await t.store.mendPages();
+  await t.corrupt(4);
+  await t.corruptPage(2);
+  await t.store.repairPages();
   await t.checkpoint();
   await t.killAndRestart();
   assert.deepEqual([...t.leases.keys], [["b", 6n]]);
@@ -51,19 +51,19 @@ test("a key whose value is also corrupt is still deleted with its lease", async 
 
 test("a compaction gives the same result with corrupt and intact metadata", async () => {
   for (const first of [2, 6]) {
-    const [t, whole] = [await openStore(), await openStore()];
-    await t.damagePage(first);
-    for (const store of [t, whole]) {
+    const [t, intact] = [await openStore(), await openStore()];
+    await t.corruptPage(first);
+    for (const store of [t, intact]) {
       await store.store.compact(8);
       await store.checkpoint();
       await store.killAndRestart();
     }
     assert.deepEqual(t.errors, []);
-    assert.deepEqual(all(t), all(whole));
-    const hashes = await Promise.all([t, whole].map((each) => each.store.hashByRevision(0)));
+    assert.deepEqual(all(t), all(intact));
+    const hashes = await Promise.all([t, intact].map((each) => each.store.hashByRevision(0)));
     assert.equal(hashes[0]!.hash, hashes[1]!.hash);
     await t.close();
-    await whole.close();
+    await intact.close();
   }
 });
 
@@ -78,9 +78,9 @@ test("startup rebuilds compacted metadata from the records, and fails if tombsto
   t.put("g", "g1");
   await t.checkpoint();
   const before = all(t);
-  await t.damagePage(4);
+  await t.corruptPage(4);
   await t.killAndRestart();
   assert.deepEqual(all(t), before);
-  await t.damagePage(12);
+  await t.corruptPage(12);
   await assert.rejects(t.killAndRestart(), { name: "CorruptionError" });
 });

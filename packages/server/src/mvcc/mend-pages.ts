@@ -10,19 +10,19 @@ import type { Backend, FrozenView } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { finishedCompactKey, readCompactRevision } from "./compact-marks.ts";
-import type { CompactionTools } from "./compaction.ts";
+import type { CompactionContext } from "./compaction.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "./key-meta.ts";
 import { encodeRevision, revisionMain, revisionSub } from "./revision.ts";
 import type { StoreState } from "./store-state.ts";
-import { TurnSlicer } from "./turn.ts";
+import { TimeSlicer } from "./turn.ts";
 
 const SLICE_KEYS = 256;
 const READ_RECORDS = 256;
 const PAGE_BYTES = 8 * 1024;
 
 /** A corrupt page. It held all revisions from its key up to the next page. */
-interface Gap {
+interface CorruptPage {
   readonly key: Uint8Array;
   readonly below: Uint8Array | undefined;
 }
@@ -47,24 +47,24 @@ interface Entry {
  * Runs `work`, which reads pages. If it fails on corrupt pages, repairs them and retries once. No compaction
  * may modify pages concurrently.
  */
-export async function mendingPages<T>(
+export async function withPageRepair<T>(
   state: StoreState,
-  tools: CompactionTools,
+  ctx: CompactionContext,
   work: () => Promise<T>,
 ): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof CorruptionError) || !(await mendPages(state, tools))) throw error;
+    if (!(error instanceof CorruptionError) || !(await repairPages(state, ctx))) throw error;
     return work();
   }
 }
 
 /** True if any page is corrupt. */
-export async function needsMending(tools: CompactionTools): Promise<boolean> {
-  const view = await tools.freeze();
+export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
+  const view = await ctx.freeze();
   try {
-    return (await findGaps(view, new TurnSlicer(tools.clock, tools.foreground))).length > 0;
+    return (await findCorruptPages(view, new TimeSlicer(ctx.clock, ctx.foreground))).length > 0;
   } finally {
     await view.close();
   }
@@ -74,16 +74,16 @@ export async function needsMending(tools: CompactionTools): Promise<boolean> {
  * Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages
  * concurrently.
  */
-export async function mendPages(state: StoreState, tools: CompactionTools): Promise<boolean> {
-  const slicer = new TurnSlicer(tools.clock, tools.foreground);
+export async function repairPages(state: StoreState, ctx: CompactionContext): Promise<boolean> {
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
   for (;;) {
     const { currentRevision } = state;
-    const view = await tools.freeze();
+    const view = await ctx.freeze();
     try {
       // A concurrently written version is either in the last page or in a page outside the view.
       const isExact = currentRevision === state.currentRevision;
-      const gaps = await findGaps(view, slicer);
-      if (gaps.length === 0 || tools.isAbandoned()) return false;
+      const gaps = await findCorruptPages(view, slicer);
+      if (gaps.length === 0 || ctx.isCanceled()) return false;
       if (!isExact && gaps.at(-1)!.below === undefined) continue;
       const end = encodeRevision(currentRevision + 1, 0);
       for (const { key, below = end } of gaps) {
@@ -109,17 +109,17 @@ export async function mendPages(state: StoreState, tools: CompactionTools): Prom
  * Repairs pages before the index is loaded. Resolves to false if the records are insufficient to rebuild
  * them.
  */
-export async function mendPagesFromRecords(backend: Backend): Promise<boolean> {
+export async function repairPagesFromRecords(backend: Backend): Promise<boolean> {
   const applied = backend.loadApplied();
   const compacted = readCompactRevision(backend, finishedCompactKey);
   if (applied === undefined || compacted === undefined) return false;
   const view = await backend.frozenView(() => applied);
   try {
     const end = encodeRevision(compacted, 0);
-    for (const { key, below } of await findGaps(view)) {
+    for (const { key, below } of await findCorruptPages(view)) {
       if (below === undefined || Buffer.compare(below, end) > 0) return false;
-      const { records, hasDamaged } = await recordsIn(view, { key, below });
-      if (hasDamaged) return false;
+      const { records, hasCorrupt } = await recordsIn(view, { key, below });
+      if (hasCorrupt) return false;
       writePages(backend, { key, below }, records.map(entryOfRecord));
     }
   } finally {
@@ -129,27 +129,27 @@ export async function mendPagesFromRecords(backend: Backend): Promise<boolean> {
   return true;
 }
 
-async function findGaps(view: FrozenView, slicer?: TurnSlicer): Promise<Gap[]> {
-  const gaps: Gap[] = [];
-  let damaged: Uint8Array | undefined;
-  for await (const pages of entryBatches(view.iterate(buckets.keyMeta, { damagedAsEmpty: true }))) {
+async function findCorruptPages(view: FrozenView, slicer?: TimeSlicer): Promise<CorruptPage[]> {
+  const gaps: CorruptPage[] = [];
+  let corruptKey: Uint8Array | undefined;
+  for await (const pages of entryBatches(view.iterate(buckets.keyMeta, { corruptAsEmpty: true }))) {
     for (const [key, page] of pages) {
-      if (damaged !== undefined) gaps.push({ key: damaged, below: key });
-      damaged = page.length === 0 ? key : undefined;
+      if (corruptKey !== undefined) gaps.push({ key: corruptKey, below: key });
+      corruptKey = page.length === 0 ? key : undefined;
     }
     await slicer?.pause();
   }
-  return damaged === undefined ? gaps : [...gaps, { key: damaged, below: undefined }];
+  return corruptKey === undefined ? gaps : [...gaps, { key: corruptKey, below: undefined }];
 }
 
-function isIn({ key, below }: Gap, revision: Uint8Array): boolean {
+function isIn({ key, below }: CorruptPage, revision: Uint8Array): boolean {
   return (
     Buffer.compare(revision, key) >= 0 &&
     (below === undefined || Buffer.compare(revision, below) < 0)
   );
 }
 
-async function versionsIn(state: StoreState, gap: Gap, slicer: TurnSlicer): Promise<Version[]> {
+async function versionsIn(state: StoreState, gap: CorruptPage, slicer: TimeSlicer): Promise<Version[]> {
   const found: Version[] = [];
   const first = revisionMain(gap.key);
   const visit = (key: string, keyIndex: KeyIndex): void => {
@@ -170,10 +170,10 @@ async function versionsIn(state: StoreState, gap: Gap, slicer: TurnSlicer): Prom
 async function entriesOf(state: StoreState, versions: readonly Version[]): Promise<Entry[]> {
   const entries: Entry[] = [];
   for (let start = 0; start < versions.length; start += READ_RECORDS) {
-    const some = versions.slice(start, start + READ_RECORDS);
-    const [mains, subs] = [some.map(({ main }) => main), some.map(({ sub }) => sub)];
+    const batch = versions.slice(start, start + READ_RECORDS);
+    const [mains, subs] = [batch.map(({ main }) => main), batch.map(({ sub }) => sub)];
     const records = await state.readRecords(mains, subs);
-    entries.push(...some.map((version, at) => entryOf(version, records[at])));
+    entries.push(...batch.map((version, at) => entryOf(version, records[at])));
   }
   return entries;
 }
@@ -202,26 +202,26 @@ function entryOfRecord([revision, record]: readonly [Uint8Array, Uint8Array]): E
 interface FoundRecords {
   readonly records: readonly (readonly [revision: Uint8Array, record: Uint8Array])[];
   /** True if any records may be missing. */
-  readonly hasDamaged: boolean;
+  readonly hasCorrupt: boolean;
 }
 
-async function recordsIn(view: FrozenView, gap: Gap): Promise<FoundRecords> {
+async function recordsIn(view: FrozenView, gap: CorruptPage): Promise<FoundRecords> {
   const records: [Uint8Array, Uint8Array][] = [];
-  const walk = view.records(gap.below);
+  const scan = view.records(gap.below);
   try {
-    while (await walk.read()) {
-      for (let record = walk.take(); record !== undefined; record = walk.take()) {
+    while (await scan.read()) {
+      for (let record = scan.take(); record !== undefined; record = scan.take()) {
         const { key, value } = record;
         if (isIn(gap, key)) records.push([Buffer.from(key), Buffer.from(value)]);
       }
     }
-    return { records, hasDamaged: walk.hasDamaged };
+    return { records, hasCorrupt: scan.hasCorrupt };
   } finally {
-    await walk.close();
+    await scan.close();
   }
 }
 
-function writePages(backend: Backend, gap: Gap, entries: readonly Entry[]): void {
+function writePages(backend: Backend, gap: CorruptPage, entries: readonly Entry[]): void {
   backend.delete(buckets.keyMeta, gap.key);
   let page: Entry[] = [];
   let bytes = 0;

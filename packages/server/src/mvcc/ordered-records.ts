@@ -1,16 +1,16 @@
 import type { EntrySlice } from "../lib/entry-slice.ts";
-import type { RecordWalk } from "../storage/backend.ts";
+import type { RecordScanner } from "../storage/backend.ts";
 import { isRevisionAt, revisionMain, revisionSub } from "./revision.ts";
 
 /** Scans the key-value bucket for a caller that looks up the expected records in order. */
 export class OrderedRecords {
-  readonly #walk: RecordWalk;
+  readonly #scan: RecordScanner;
   /** A record that has been read but not yet requested. */
   #next: EntrySlice | undefined = undefined;
-  #isOver = false;
+  #isExhausted = false;
 
-  constructor(walk: RecordWalk) {
-    this.#walk = walk;
+  constructor(scan: RecordScanner) {
+    this.#scan = scan;
   }
 
   /**
@@ -18,24 +18,24 @@ export class OrderedRecords {
    * order. Returns a promise if a read is needed.
    */
   find(main: number, sub: number): EntrySlice | undefined | Promise<EntrySlice | undefined> {
-    let next = this.#next ?? this.#walk.take();
+    let next = this.#next ?? this.#scan.take();
     while (next !== undefined && !isRevisionAt(next.bytes, next.start, main, sub)) {
       if (isAbove(next, main, sub)) {
         this.#next = next;
         return undefined;
       }
-      next = this.#walk.take();
+      next = this.#scan.take();
     }
     this.#next = undefined;
-    return next === undefined && !this.#isOver ? this.#readOn(main, sub) : next;
+    return next === undefined && !this.#isExhausted ? this.#readMore(main, sub) : next;
   }
 
   close(): Promise<void> {
-    return this.#walk.close();
+    return this.#scan.close();
   }
 
-  async #readOn(main: number, sub: number): Promise<EntrySlice | undefined> {
-    this.#isOver = !(await this.#walk.read());
+  async #readMore(main: number, sub: number): Promise<EntrySlice | undefined> {
+    this.#isExhausted = !(await this.#scan.read());
     return this.find(main, sub);
   }
 }

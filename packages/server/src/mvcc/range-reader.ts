@@ -6,14 +6,14 @@ import type { KeyValue, RangeRequest, RangeResponse } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { SlabArena } from "../lib/slab-arena.ts";
-import type { VersionName } from "./damaged-records.ts";
+import type { VersionId } from "./damaged-records.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyGroup } from "./index/packed-leaf.ts";
-import { encodeLongRange, finishLongRange } from "./long-range.ts";
+import { encodeLargeRange, finishLargeRange } from "./long-range.ts";
 import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
 import { readOrder } from "./read-order.ts";
 import type { StoreState } from "./store-state.ts";
-import { type Foreground, TurnSlicer } from "./turn.ts";
+import { type Foreground, TimeSlicer } from "./turn.ts";
 
 /** A read that visits more keys than this continues in time slices. */
 const SYNC_KEYS_MAX = 512;
@@ -23,7 +23,7 @@ const SLICE_KEYS = 512;
 const READ_BATCH = 256;
 const READ_BYTES = 2 * 1024 * 1024;
 /** The first batch is small, because the record size is still unknown. */
-const FIRST_BATCH = 2;
+const INITIAL_BATCH = 2;
 const BATCH_GROWTH = 16;
 /** The number of keys that an estimate selects, and the number of records that it samples. */
 const ESTIMATE_KEYS = 2048;
@@ -36,7 +36,7 @@ const CACHED_RECORDS_MAX = 16;
 /** Reads the whole range synchronously, including values that must come from the engine. */
 export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse {
   const selection = new Selection(plan, state.cache);
-  selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
   for (const i of selection.missingPositions()) {
     selection.records[i] = state.readRecord(
       selection.keys[i]!,
@@ -44,17 +44,17 @@ export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse
       selection.subs[i]!,
     );
   }
-  cacheSome(state, selection);
+  cacheSmallResult(state, selection);
   return finishRange(plan, selection, decodeAll(selection));
 }
 
 /** Estimates the memory needed by `readRangeSync` from the key count and a sample of the records. */
 export function estimateRange(state: StoreState, request: RangeRequest): number {
   const keysMax = request.limit > 0 ? request.limit : Infinity;
-  const whole = planRange(state, request, state.currentRevision, keysMax > ESTIMATE_KEYS);
-  const plan = { ...whole, limit: Math.min(keysMax, ESTIMATE_KEYS) };
+  const fullPlan = planRange(state, request, state.currentRevision, keysMax > ESTIMATE_KEYS);
+  const plan = { ...fullPlan, limit: Math.min(keysMax, ESTIMATE_KEYS) };
   const selection = new Selection(plan, state.cache);
-  selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
   const { keys, mains, subs, records, total } = selection;
   const samples = Math.min(records.length, ESTIMATE_RECORDS);
   let meanBytes = 0;
@@ -73,7 +73,7 @@ export function estimateRange(state: StoreState, request: RangeRequest): number 
 export function measureRange(state: StoreState, request: RangeRequest, bytesMax: number): number {
   const plan = planRange(state, request, state.currentRevision, false);
   const selection = new Selection(plan, state.cache);
-  selectSome(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
   const { keys, mains, subs, records } = selection;
   let bytes = decodedBytes(selection.size, 0);
   for (let i = 0; i < records.length && bytes <= bytesMax; i++) {
@@ -84,7 +84,7 @@ export function measureRange(state: StoreState, request: RangeRequest, bytesMax:
 }
 
 /** A read that did not finish in its first slice. */
-interface BegunRead {
+interface PendingRead {
   readonly selection: Selection;
   readonly next: string | undefined;
   readonly budget: ReadMemory | undefined;
@@ -98,37 +98,37 @@ export function readRange(
   budget?: ReadMemory,
 ): RangeResponse | Promise<RangeResponse> {
   const selection = new Selection(plan, state.cache, state.slabs);
-  const next = selectSome(state, plan, selection, plan.range.start, SYNC_KEYS_MAX);
+  const next = selectSlice(state, plan, selection, plan.range.start, SYNC_KEYS_MAX);
   reserve(budget, selection);
   if (next !== undefined || selection.missing > 0) {
-    return readSliced(state, plan, { selection, next, budget }, new TurnSlicer(clock, foreground));
+    return readSliced(state, plan, { selection, next, budget }, new TimeSlicer(clock, foreground));
   }
-  return selection.long === undefined
+  return selection.buffer === undefined
     ? finishRange(plan, selection, decodeAll(selection))
-    : finishLongRange(plan, selection, selection.long);
+    : finishLargeRange(plan, selection, selection.buffer);
 }
 
 async function readSliced(
   state: StoreState,
   plan: RangePlan,
-  begun: BegunRead,
-  slicer: TurnSlicer,
+  pending: PendingRead,
+  slicer: TimeSlicer,
 ): Promise<RangeResponse> {
-  const { selection, budget } = begun;
+  const { selection, budget } = pending;
   state.pins.pin(plan.atRevision);
   try {
-    let next = begun.next;
+    let next = pending.next;
     while (next !== undefined) {
       await slicer.pause();
-      next = selectSome(state, plan, selection, next, SLICE_KEYS);
+      next = selectSlice(state, plan, selection, next, SLICE_KEYS);
       reserve(budget, selection);
     }
-    await readMissing(state, plan, begun, slicer);
+    await readMissing(state, plan, pending, slicer);
   } finally {
     state.pins.unpin(plan.atRevision);
   }
-  if (selection.long !== undefined) return finishLongRange(plan, selection, selection.long);
-  cacheSome(state, selection);
+  if (selection.buffer !== undefined) return finishLargeRange(plan, selection, selection.buffer);
+  cacheSmallResult(state, selection);
   const found: KeyValue[] = [];
   for (let i = 0; i < selection.keys.length; i++) {
     if (i % DECODE_KEYS === 0) await slicer.pause();
@@ -136,7 +136,7 @@ async function readSliced(
   }
   const response = finishRange(plan, selection, found);
   return response.kvs.length > SYNC_KEYS_MAX
-    ? encodeLongRange(response, state.slabs, slicer)
+    ? encodeLargeRange(response, state.slabs, slicer)
     : response;
 }
 
@@ -144,7 +144,7 @@ function reserve(budget: ReadMemory | undefined, selection: Selection, unreadByt
   try {
     budget?.reserve(selection.memoryBytes(unreadBytes), selection.memoryBytes());
   } catch (error) {
-    selection.long?.release();
+    selection.buffer?.release();
     throw error;
   }
 }
@@ -154,7 +154,7 @@ function decodeAll(selection: Selection): KeyValue[] {
 }
 
 /** Returns the key to resume from, or undefined if the selection is complete. */
-function selectSome(
+function selectSlice(
   state: StoreState,
   plan: RangePlan,
   selection: Selection,
@@ -168,27 +168,27 @@ function selectSome(
     return undefined;
   }
   const { index } = state;
-  let left = keysMax;
+  let remaining = keysMax;
   let next: string | undefined;
   const visit = (key: string, keyIndex: KeyIndex): boolean => {
-    if (left <= 0) {
+    if (remaining <= 0) {
       next = key;
       return false;
     }
-    left -= keyIndex.weight;
+    remaining -= keyIndex.weight;
     return selection.visit(key, keyIndex);
   };
   // A slice can only end at a key, so the group in which it ends must be visited.
-  const passes = (keys: KeyGroup): boolean => left-- > 0 && selection.passes(keys);
-  index.visit(start, range.end, visit, passes);
+  const trySkip = (keys: KeyGroup): boolean => remaining-- > 0 && selection.trySkip(keys);
+  index.visit(start, range.end, visit, trySkip);
   return next;
 }
 
 async function readMissing(
   state: StoreState,
   plan: RangePlan,
-  { selection, budget }: BegunRead,
-  slicer: TurnSlicer,
+  { selection, budget }: PendingRead,
+  slicer: TimeSlicer,
 ): Promise<void> {
   const missing = new Uint32Array(selection.missingPositions());
   const positions =
@@ -200,10 +200,10 @@ async function readMissing(
         )
       : missing;
   // Memory that a large selection does not retain is released after each batch.
-  const memory = selection.long === undefined ? undefined : new SlabArena(state.slabs);
+  const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
   const read = state.repeatedReads.begin();
   try {
-    let count = FIRST_BATCH;
+    let count = INITIAL_BATCH;
     let readBytes = 0;
     for (let start = 0, end = 0; start < positions.length; start = end) {
       end = Math.min(start + count, positions.length);
@@ -211,12 +211,12 @@ async function readMissing(
       const mains = batch.map((i) => selection.mains[i]!);
       const subs = batch.map((i) => selection.subs[i]!);
       const found = await state.readRecords(mains, subs, memory);
-      const damaged = found.indexOf(undefined);
-      if (damaged >= 0) {
-        throw state.damaged.met(await versionAt(state, plan, selection, batch[damaged]!));
+      const corruptAt = found.indexOf(undefined);
+      if (corruptAt >= 0) {
+        throw state.corruptRecords.report(await versionAt(state, plan, selection, batch[corruptAt]!));
       }
       const records = found as Uint8Array[];
-      if (selection.long !== undefined) state.repeatedReads.note(read, mains, subs, records);
+      if (selection.buffer !== undefined) state.repeatedReads.observe(read, mains, subs, records);
       selection.setRecords(batch, records, memory);
       memory?.release();
       const bytes = records.reduce((sum, { length }) => sum + length, 0);
@@ -244,11 +244,11 @@ async function versionAt(
   state: StoreState,
   { range }: RangePlan,
   { keys, mains, subs }: Selection,
-  place: number,
-): Promise<VersionName> {
-  const main = mains[place]!;
-  const sub = subs[place]!;
-  let key = keys[place];
+  position: number,
+): Promise<VersionId> {
+  const main = mains[position]!;
+  const sub = subs[position]!;
+  let key = keys[position];
   let next: string | undefined = range.start;
   while (key === undefined && next !== undefined) {
     next = state.index.visitSlice(next, range.end, SLICE_KEYS, (name, keyIndex) => {
@@ -260,13 +260,13 @@ async function versionAt(
 }
 
 /** Caches the records of a small result that are still the newest version of their key. */
-function cacheSome(state: StoreState, selection: Selection): void {
+function cacheSmallResult(state: StoreState, selection: Selection): void {
   if (selection.missing === 0 || selection.records.length > CACHED_RECORDS_MAX) return;
   selection.keys.forEach((key, i) => {
     const keyIndex = state.index.get(key);
     const isNewest = keyIndex?.main === selection.mains[i] && keyIndex?.sub === selection.subs[i];
     if (keyIndex !== undefined && isNewest && state.cache.get(keyIndex) === undefined) {
-      state.cache.keep(keyIndex, selection.records[i]!);
+      state.cache.put(keyIndex, selection.records[i]!);
     }
   });
 }

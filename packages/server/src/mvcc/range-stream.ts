@@ -1,10 +1,10 @@
 import { type RangeRequest, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
 import { type ReadMemory, whenAdmitted } from "../lib/read-memory.ts";
-import { LongRangeResponse } from "./long-range.ts";
+import { LargeRangeResponse } from "./long-range.ts";
 import type { Store } from "./store.ts";
 
-const FIRST_CHUNK_KEYS = 10;
+const INITIAL_CHUNK_KEYS = 10;
 
 /**
  * Yields a range in chunks, all at one revision. The first chunk has ten keys, and the count then doubles or
@@ -28,14 +28,14 @@ export async function* rangeStream(
   let next: RangeRequest = {
     ...request,
     revision,
-    limit: Math.min(FIRST_CHUNK_KEYS, keysMax),
+    limit: Math.min(INITIAL_CHUNK_KEYS, keysMax),
   };
   const readNext = () => store.range(next, { withTotal: false, memory });
   let sent = 0;
   for (;;) {
     const chunk: RangeResponse = await whenAdmitted(readNext);
-    sent += chunk instanceof LongRangeResponse ? chunk.size : chunk.kvs.length;
-    const rest: RangeRequest | undefined = chunk.more ? restOf(next, chunk) : undefined;
+    sent += chunk instanceof LargeRangeResponse ? chunk.size : chunk.kvs.length;
+    const rest: RangeRequest | undefined = chunk.more ? remainderOf(next, chunk) : undefined;
     if (rest === undefined || sent === keysMax) {
       yield await lastChunk(store, chunk, rest, { headerRevision, sent });
       return;
@@ -65,18 +65,18 @@ function withFields(
   chunk: RangeResponse,
   fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>,
 ): RangeResponse {
-  if (chunk instanceof LongRangeResponse) return chunk.with(fields);
+  if (chunk instanceof LargeRangeResponse) return chunk.with(fields);
   return RangeResponse.create({ ...fields, kvs: chunk.kvs });
 }
 
 function bytesOf(chunk: RangeResponse): number {
-  if (chunk instanceof LongRangeResponse) return chunk.bytes;
+  if (chunk instanceof LargeRangeResponse) return chunk.bytes;
   return RangeResponse.encode(chunk).length;
 }
 
 /** Returns the request for the remainder of the range after `chunk`. */
-function restOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
-  const last = chunk instanceof LongRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
+function remainderOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
+  const last = chunk instanceof LargeRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
   return { ...request, key: keyToBytes(`${bytesToKey(last)}\0`) };
 }
 

@@ -23,7 +23,7 @@ import type { SlabPool } from "../lib/slab-pool.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyGroup } from "./index/packed-leaf.ts";
 import { type KeyInterval, toKeyRange } from "./key-range.ts";
-import { LongRecords } from "./long-records.ts";
+import { RecordBuffer } from "./long-records.ts";
 import type { RecordCache } from "./record-cache.ts";
 import type { StoreState } from "./store-state.ts";
 
@@ -37,7 +37,7 @@ export interface RangePlan {
   /** Maximum number of keys to select; 0 for no limit. */
   readonly limit: number;
   /** True if the result is the selected records, unchanged and in key order. */
-  readonly isAsStored: boolean;
+  readonly isPassThrough: boolean;
   /** True if `count` must include the keys beyond the limit. */
   readonly withTotal: boolean;
   readonly needsRecords: boolean;
@@ -62,13 +62,13 @@ export function planRange(
     atRevision,
     currentRevision,
     limit: selectLimit(request),
-    isAsStored: isAsStored(request),
+    isPassThrough: isPassThrough(request),
     withTotal,
     needsRecords: !request.countOnly && !isIndexOnly(request),
   };
 }
 
-function isAsStored(request: RangeRequest): boolean {
+function isPassThrough(request: RangeRequest): boolean {
   const { countOnly, keysOnly } = request;
   return !countOnly && !keysOnly && isByKey(request) && !hasRevisionFilters(request);
 }
@@ -103,8 +103,8 @@ function isIndexOnly(request: RangeRequest): boolean {
  * in key order.
  */
 function selectLimit(request: RangeRequest): number {
-  const isCutLate = !isDefaultOrder(request) || hasRevisionFilters(request);
-  if (request.limit <= 0 || isCutLate) return 0;
+  const isLimitDeferred = !isDefaultOrder(request) || hasRevisionFilters(request);
+  if (request.limit <= 0 || isLimitDeferred) return 0;
   return isByKey(request) ? request.limit : request.limit + 1;
 }
 
@@ -125,11 +125,11 @@ export class Selection {
   keys: string[] = [];
   readonly mains: number[] = [];
   readonly subs: number[] = [];
-  readonly createds: number[] = [];
+  readonly createRevisions: number[] = [];
   readonly versions: number[] = [];
   /** Cached records; undefined where the store must be read. Empty if `buffer` holds the records. */
   records: (Uint8Array | undefined)[] = [];
-  long: LongRecords | undefined = undefined;
+  buffer: RecordBuffer | undefined = undefined;
   readonly #plan: RangePlan;
   readonly #cache: RecordCache;
   /** The pool for the records of a large result. */
@@ -147,7 +147,7 @@ export class Selection {
   constructor(plan: RangePlan, cache: RecordCache, slabs?: SlabPool) {
     this.#plan = plan;
     this.#cache = cache;
-    this.#slabs = plan.isAsStored ? slabs : undefined;
+    this.#slabs = plan.isPassThrough ? slabs : undefined;
   }
 
   /** Number of selected keys. */
@@ -157,20 +157,20 @@ export class Selection {
 
   /** Returns the memory needed for the result, assuming that the unread records total `unreadBytes`. */
   memoryBytes(unreadBytes = 0): number {
-    if (this.long !== undefined) {
-      return Math.ceil(this.size * STORED_KEY_BYTES + this.long.fieldBytes + unreadBytes);
+    if (this.buffer !== undefined) {
+      return Math.ceil(this.size * STORED_KEY_BYTES + this.buffer.fieldBytes + unreadBytes);
     }
     const { limit, request } = this.#plan;
     // If the limit applies after sorting or filtering, the records are read but few are encoded.
-    const isCutLate = limit === 0 && request.limit > 0;
-    return decodedBytes(this.size, (this.#recordBytes + unreadBytes) / (isCutLate ? 2 : 1));
+    const isLimitDeferred = limit === 0 && request.limit > 0;
+    return decodedBytes(this.size, (this.#recordBytes + unreadBytes) / (isLimitDeferred ? 2 : 1));
   }
 
   /** Switches to storing records in pooled slabs, without keys. */
-  #becomeLong(pool: SlabPool): void {
-    this.long = new LongRecords(pool);
+  #switchToBuffer(pool: SlabPool): void {
+    this.buffer = new RecordBuffer(pool);
     for (const record of this.records) {
-      this.long.push(record);
+      this.buffer.push(record);
     }
     this.records = [];
     this.keys = [];
@@ -190,7 +190,7 @@ export class Selection {
   }
 
   /** Counts the keys of a group that is entirely in range. Returns false if they must be visited individually. */
-  passes({ live, newest }: KeyGroup): boolean {
+  trySkip({ live, newest }: KeyGroup): boolean {
     const { atRevision, limit, request, withTotal } = this.#plan;
     const isFull = withTotal && limit > 0 && this.size >= limit;
     if (atRevision < newest || !(isFull || request.countOnly)) return false;
@@ -203,17 +203,17 @@ export class Selection {
     this.mains.push(keyIndex.mainAt(position));
     this.subs.push(keyIndex.subAt(position));
     if (this.#slabs !== undefined && this.keys.length === DECODED_KEYS_MAX) {
-      this.#becomeLong(this.#slabs);
+      this.#switchToBuffer(this.#slabs);
     }
-    if (this.long !== undefined) {
+    if (this.buffer !== undefined) {
       const record = this.#cached(keyIndex, position);
-      this.long.push(record);
+      this.buffer.push(record);
       if (record === undefined) this.missing++;
       return;
     }
     this.keys.push(key);
     if (!this.#plan.needsRecords) {
-      this.createds.push(keyIndex.createdAt(position));
+      this.createRevisions.push(keyIndex.createdAt(position));
       this.versions.push(keyIndex.versionAt(position));
       return;
     }
@@ -230,7 +230,7 @@ export class Selection {
 
   /** Returns the positions whose records still have to be read. */
   missingPositions(): number[] {
-    if (this.long !== undefined) return this.long.missing();
+    if (this.buffer !== undefined) return this.buffer.missing();
     const positions: number[] = [];
     this.records.forEach((record, i) => {
       if (record === undefined) positions.push(i);
@@ -239,14 +239,14 @@ export class Selection {
   }
 
   /** Sets the records at `positions`. Only a large result may retain `memory`, into which they were read. */
-  setRecords(places: readonly number[], records: readonly Uint8Array[], memory?: SlabArena): void {
-    if (this.long !== undefined && memory !== undefined) {
-      this.long.setAll(places, records, memory);
+  setRecords(positions: readonly number[], records: readonly Uint8Array[], memory?: SlabArena): void {
+    if (this.buffer !== undefined && memory !== undefined) {
+      this.buffer.setAll(positions, records, memory);
       return;
     }
-    for (const [at, place] of places.entries()) {
+    for (const [at, position] of positions.entries()) {
       // Copy, because a view would retain its whole block for the lifetime of the result.
-      this.records[place] = copyBytes(records[at]!);
+      this.records[position] = copyBytes(records[at]!);
       this.#recordBytes += records[at]!.length;
     }
   }
@@ -255,7 +255,7 @@ export class Selection {
     if (this.#plan.needsRecords) return KeyValue.decode(this.records[i]!);
     return {
       key: keyToBytes(this.keys[i]!),
-      createRevision: this.createds[i]!,
+      createRevision: this.createRevisions[i]!,
       modRevision: this.mains[i]!,
       version: this.versions[i]!,
       value: EMPTY,
@@ -275,8 +275,8 @@ export function finishRange(
     ? found.filter((kv) => passesFilters(request, kv))
     : found;
   sortKeyValues(request, kvs);
-  const isCut = request.limit > 0 && kvs.length > request.limit;
-  if (isCut) kvs.length = request.limit;
+  const isTruncated = request.limit > 0 && kvs.length > request.limit;
+  if (isTruncated) kvs.length = request.limit;
   if (request.keysOnly) {
     for (const kv of kvs) {
       kv.value = EMPTY;
@@ -285,7 +285,7 @@ export function finishRange(
   return RangeResponse.create({
     header: ResponseHeader.create({ revision: plan.currentRevision }),
     kvs,
-    more: isCut || selection.hasMore,
+    more: isTruncated || selection.hasMore,
     count: selection.total,
   });
 }

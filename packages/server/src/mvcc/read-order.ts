@@ -5,24 +5,24 @@
  */
 import type { Pause } from "../lib/key-order.ts";
 
-const DIGITS = 2048;
+const RADIX = 2048;
 /** Positions processed between yields, which takes a fraction of a millisecond. */
-const PIECE = 4096;
+const YIELD_INTERVAL = 4096;
 
 /** Returns the non-negative sort key of a position. */
-type NumberAt = (position: number) => number;
+type SortKeyAt = (position: number) => number;
 
 /** Returns `positions` stably sorted by ascending main revision. */
 export async function readOrder(
   positions: Uint32Array,
-  mainAt: NumberAt,
+  mainAt: SortKeyAt,
   pause: Pause,
 ): Promise<Uint32Array> {
   let order = positions;
   const { lowest, highest } = await bounds(order, mainAt, pause);
-  for (let unit = 1; unit <= highest - lowest; unit *= DIGITS) {
+  for (let unit = 1; unit <= highest - lowest; unit *= RADIX) {
     const digitOf = (position: number): number =>
-      Math.floor((mainAt(position) - lowest) / unit) % DIGITS;
+      Math.floor((mainAt(position) - lowest) / unit) % RADIX;
     order = await sortedBy(order, digitOf, pause);
   }
   return order;
@@ -31,54 +31,54 @@ export async function readOrder(
 /** Like `readOrder`, for all positions below `length`. */
 export async function fullOrder(
   length: number,
-  numberAt: NumberAt,
+  sortKeyAt: SortKeyAt,
   pause: Pause,
 ): Promise<Uint32Array> {
   const positions = new Uint32Array(length);
   for (let at = 0; at < length; at++) {
     positions[at] = at;
   }
-  return readOrder(positions, numberAt, pause);
+  return readOrder(positions, sortKeyAt, pause);
 }
 
 async function bounds(
   order: Uint32Array,
-  numberAt: NumberAt,
+  sortKeyAt: SortKeyAt,
   pause: Pause,
 ): Promise<{ readonly lowest: number; readonly highest: number }> {
   let lowest = Infinity;
   let highest = 0;
-  await inPieces(order, pause, (position) => {
-    lowest = Math.min(lowest, numberAt(position));
-    highest = Math.max(highest, numberAt(position));
+  await forEachYielding(order, pause, (position) => {
+    lowest = Math.min(lowest, sortKeyAt(position));
+    highest = Math.max(highest, sortKeyAt(position));
   });
   return { lowest, highest };
 }
 
-async function sortedBy(order: Uint32Array, digitOf: NumberAt, pause: Pause): Promise<Uint32Array> {
+async function sortedBy(order: Uint32Array, digitOf: SortKeyAt, pause: Pause): Promise<Uint32Array> {
   // A counting sort. After the prefix sum, `offsets[digit]` is the output index of the next position with
   // that digit.
-  const places = new Uint32Array(DIGITS + 1);
-  await inPieces(order, pause, (position) => {
-    places[digitOf(position) + 1]!++;
+  const offsets = new Uint32Array(RADIX + 1);
+  await forEachYielding(order, pause, (position) => {
+    offsets[digitOf(position) + 1]!++;
   });
-  for (let digit = 1; digit < DIGITS; digit++) {
-    places[digit]! += places[digit - 1]!;
+  for (let digit = 1; digit < RADIX; digit++) {
+    offsets[digit]! += offsets[digit - 1]!;
   }
   const sorted = new Uint32Array(order.length);
-  await inPieces(order, pause, (position) => {
-    sorted[places[digitOf(position)]!++] = position;
+  await forEachYielding(order, pause, (position) => {
+    sorted[offsets[digitOf(position)]!++] = position;
   });
   return sorted;
 }
 
-async function inPieces(
+async function forEachYielding(
   order: Uint32Array,
   pause: Pause,
   visit: (position: number) => void,
 ): Promise<void> {
-  for (let start = 0; start < order.length; start += PIECE) {
-    const end = Math.min(start + PIECE, order.length);
+  for (let start = 0; start < order.length; start += YIELD_INTERVAL) {
+    const end = Math.min(start + YIELD_INTERVAL, order.length);
     for (let at = start; at < end; at++) {
       visit(order[at]!);
     }

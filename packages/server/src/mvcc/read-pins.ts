@@ -6,7 +6,7 @@ import { createDeferred, type Deferred } from "../lib/deferred.ts";
  */
 export class ReadPins {
   readonly #counts = new Map<number, number>();
-  #waiting: { readonly below: number; readonly done: Deferred<void> }[] = [];
+  #waiters: { readonly below: number; readonly done: Deferred<void> }[] = [];
 
   pin(revision: number): void {
     this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);
@@ -19,7 +19,7 @@ export class ReadPins {
       return;
     }
     this.#counts.delete(revision);
-    this.#waiting = this.#waiting.filter(({ below, done }) => {
+    this.#waiters = this.#waiters.filter(({ below, done }) => {
       const isPinned = this.#isPinnedBelow(below);
       if (!isPinned) done.resolve();
       return isPinned;
@@ -27,10 +27,10 @@ export class ReadPins {
   }
 
   /** Resolves once no pin is below `revision`. */
-  async clearBelow(revision: number): Promise<void> {
+  async waitForUnpinnedBelow(revision: number): Promise<void> {
     if (this.#isPinnedBelow(revision)) {
       const done = createDeferred<void>();
-      this.#waiting.push({ below: revision, done });
+      this.#waiters.push({ below: revision, done });
       await done.promise;
     }
   }

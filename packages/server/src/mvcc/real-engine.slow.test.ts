@@ -20,7 +20,7 @@ const WRITES = 5_000;
 const KEYS = 3_000;
 const VALUE_BYTES_MAX = 600;
 /** Maximum number of revisions that stay readable after a compaction. */
-const KEPT = 4_000;
+const RETAINED = 4_000;
 
 /** Runs one round of writes, determined entirely by `random`. */
 function write(store: TestStore, random: Prng): void {
@@ -54,15 +54,15 @@ test("LevelDB and the in-memory engine hold the same data across compactions and
     await TestStore.open(),
   ];
   // Kvorum's timers do not keep the process alive; this one does.
-  const awake = setInterval(() => undefined, 1000);
+  const keepAlive = setInterval(() => undefined, 1000);
   t.after(async () => {
-    clearInterval(awake);
+    clearInterval(keepAlive);
     await Promise.all(stores.map((store) => store.close()));
     await rm(directory, { recursive: true });
   });
   const both = <T>(work: (store: TestStore) => T | Promise<T>): Promise<T[]> =>
     Promise.all(stores.map(work));
-  const same = async (what: string, work: (store: TestStore) => Promise<unknown>) => {
+  const assertSame = async (what: string, work: (store: TestStore) => Promise<unknown>) => {
     const [real, inMemory] = await both(work);
     assert.deepEqual(real, inMemory, what);
   };
@@ -73,15 +73,15 @@ test("LevelDB and the in-memory engine hold the same data across compactions and
     for (const store of stores) write(store, new Prng(seed));
     await both((store) => store.checkpoint());
     const { currentRevision } = stores[0]!.store;
-    const compacted = currentRevision - choices.nextInt(KEPT);
+    const compacted = currentRevision - choices.nextInt(RETAINED);
     await both((store) => compact(store, compacted));
     if (round % 3 === 2) await both((store) => store.killAndRestart());
     const past = compacted + choices.nextInt(currentRevision - compacted + 1);
     for (const revision of [0, past]) {
-      await same(`hash at ${revision} in round ${round}`, (store) =>
+      await assertSame(`hash at ${revision} in round ${round}`, (store) =>
         store.store.hashByRevision(revision),
       );
-      await same(`keys at ${revision} in round ${round}`, async (store) =>
+      await assertSame(`keys at ${revision} in round ${round}`, async (store) =>
         describe((await store.store.range(allAt(revision))).kvs),
       );
     }

@@ -19,23 +19,23 @@ test("the cache returns the stored record or nothing, and stays within its limit
       (bytesMax, steps) => {
         const cache = new RecordCache(bytesMax);
         const keys = Array.from({ length: 10 }, () => new KeyIndex());
-        const kept = new Map<KeyIndex, Buffer>();
+        const cached = new Map<KeyIndex, Buffer>();
         let main = 1;
-        for (const { key, bytes, isKept } of steps) {
+        for (const { key, bytes, isKept: isCached } of steps) {
           const keyIndex = keys[key]!;
           keyIndex.put((main += 1), 0);
-          kept.delete(keyIndex);
-          if (isKept) {
+          cached.delete(keyIndex);
+          if (isCached) {
             const record = recordOf(main, bytes);
-            kept.set(keyIndex, Buffer.from(record));
-            const copy = cache.keep(keyIndex, record);
+            cached.set(keyIndex, Buffer.from(record));
+            const copy = cache.put(keyIndex, record);
             record.fill(0xff);
-            assert.deepEqual(copy, kept.get(keyIndex));
+            assert.deepEqual(copy, cached.get(keyIndex));
             assert.equal(cache.get(keyIndex) !== undefined, bytes + 20 <= bytesMax / 2);
           }
           for (const known of keys) {
             const found = cache.get(known);
-            if (found !== undefined) assert.deepEqual(found, kept.get(known));
+            if (found !== undefined) assert.deepEqual(found, cached.get(known));
           }
           assert.ok(cache.bytes <= bytesMax);
         }
@@ -49,11 +49,11 @@ test("a returned record stays intact after eviction", () => {
   const cache = new RecordCache(1000);
   const keyIndex = new KeyIndex();
   keyIndex.put(2, 0);
-  const record = cache.keep(keyIndex, recordOf(2, 90));
+  const record = cache.put(keyIndex, recordOf(2, 90));
   for (let main = 3; main < 100; main++) {
     const other = new KeyIndex();
     other.put(main, 0);
-    cache.keep(other, recordOf(main, 90));
+    cache.put(other, recordOf(main, 90));
   }
   assert.equal(cache.get(keyIndex), undefined);
   assert.deepEqual(record, recordOf(2, 90));
@@ -65,7 +65,7 @@ test("frequently overwritten keys use little memory", () => {
   for (let main = 2; main < 10_000; main++) {
     const keyIndex = keys[main % keys.length]!;
     keyIndex.put(main, 0);
-    cache.keep(keyIndex, recordOf(main, 100));
+    cache.put(keyIndex, recordOf(main, 100));
   }
   for (const keyIndex of keys) assert.ok(cache.get(keyIndex) !== undefined);
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
@@ -76,7 +76,7 @@ test("the cache grows up to its limit for records that large reads request repea
   const keepRepeated = (main: number): KeyIndex => {
     const keyIndex = new KeyIndex();
     keyIndex.put(main, 0);
-    cache.keepRepeated(keyIndex, recordOf(main, 500));
+    cache.putRepeated(keyIndex, recordOf(main, 500));
     return keyIndex;
   };
   const first = Array.from({ length: 70 }, (_none, at) => keepRepeated(2 + at));

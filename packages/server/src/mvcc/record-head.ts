@@ -23,7 +23,7 @@ export class RecordHead implements PutMeta {
   readonly lease = 0n;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
-  #isBad = false;
+  #isMalformed = false;
 
   /**
    * Parses the record in `bytes[start, end)` if it is encoded as etcd writes it: fields in order, each at
@@ -33,7 +33,7 @@ export class RecordHead implements PutMeta {
   read(bytes: Uint8Array, start: number, end: number): boolean {
     if (bytes[start] !== TAG.key) return false;
     this.#bytes = bytes;
-    this.#isBad = false;
+    this.#isMalformed = false;
     this.#at = start + 1;
     this.keyStart = this.#skipField();
     this.keyEnd = this.#at;
@@ -44,7 +44,7 @@ export class RecordHead implements PutMeta {
       if (bytes[this.#at++] !== TAG.value) return false;
       this.#skipField();
     }
-    return this.#at === end && !this.#isBad;
+    return this.#at === end && !this.#isMalformed;
   }
 
   /** Skips a length-delimited value and returns the offset of its content. */
@@ -73,7 +73,7 @@ export class RecordHead implements PutMeta {
       if (byte < 128 && value <= Number.MAX_SAFE_INTEGER) return value;
       scale *= 128;
     }
-    this.#isBad = true;
+    this.#isMalformed = true;
     return 0;
   }
 }

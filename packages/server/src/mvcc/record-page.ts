@@ -1,10 +1,10 @@
 import { getUint32, getUint64, putUint32, putUint64 } from "../lib/bytes.ts";
 
 /** Main revision, sub revision and the record's end offset. */
-const HEAD_BYTES = 16;
+const HEADER_BYTES = 16;
 /** Size of one entry in the offset table at the end of the page. */
-const START_BYTES = 4;
-export const PLACES_PER_PAGE = 2048;
+const OFFSET_BYTES = 4;
+export const SLOTS_PER_PAGE = 2048;
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -28,42 +28,42 @@ export class RecordPage {
 
   /** Returns the space that a record occupies in a page. */
   static bytesFor(record: Uint8Array): number {
-    return HEAD_BYTES + record.length + START_BYTES;
+    return HEADER_BYTES + record.length + OFFSET_BYTES;
   }
 
   /** Currently allocated bytes; 0 after `clear`. */
-  get heldBytes(): number {
+  get allocatedBytes(): number {
     return this.#page.length;
   }
 
   /** Free bytes, comparable with `bytesFor`. */
-  get room(): number {
-    return this.#count === PLACES_PER_PAGE
+  get freeBytes(): number {
+    return this.#count === SLOTS_PER_PAGE
       ? 0
-      : this.#page.length - this.#used - this.#count * START_BYTES;
+      : this.#page.length - this.#used - this.#count * OFFSET_BYTES;
   }
 
   /** Copies a record, which must fit, and returns its slot. */
   add(main: number, sub: number, record: Uint8Array): number {
     const page = this.#page;
-    const place = this.#count;
+    const slot = this.#count;
     const start = this.#used;
-    const end = start + HEAD_BYTES + record.length;
+    const end = start + HEADER_BYTES + record.length;
     putUint64(page, start, main);
     putUint32(page, start + 8, sub);
     putUint32(page, start + 12, end);
-    page.set(record, start + HEAD_BYTES);
-    putUint32(page, this.#startAt(place), start);
+    page.set(record, start + HEADER_BYTES);
+    putUint32(page, this.#startAt(slot), start);
     this.#used = end;
     this.#count += 1;
     this.#live += 1;
-    return place;
+    return slot;
   }
 
   /** Marks a record as obsolete by zeroing its revision. Returns true if it was the last live record. */
-  forget(place: number): boolean {
-    if (place >= this.#count) return false;
-    const start = getUint32(this.#page, this.#startAt(place));
+  invalidate(slot: number): boolean {
+    if (slot >= this.#count) return false;
+    const start = getUint32(this.#page, this.#startAt(slot));
     if (getUint64(this.#page, start) === 0) return false;
     putUint64(this.#page, start, 0);
     this.#live -= 1;
@@ -76,20 +76,20 @@ export class RecordPage {
     this.#count = 0;
   }
 
-  recordAt(place: number): Uint8Array {
-    const start = getUint32(this.#page, this.#startAt(place));
-    return this.#page.subarray(start + HEAD_BYTES, getUint32(this.#page, start + 12));
+  recordAt(slot: number): Uint8Array {
+    const start = getUint32(this.#page, this.#startAt(slot));
+    return this.#page.subarray(start + HEADER_BYTES, getUint32(this.#page, start + 12));
   }
 
   /** Returns the record in a slot if it has this revision. */
-  get(place: number, main: number, sub: number): Uint8Array | undefined {
-    if (place >= this.#count) return undefined;
-    const start = getUint32(this.#page, this.#startAt(place));
-    const isIt = getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
-    return isIt ? this.recordAt(place) : undefined;
+  get(slot: number, main: number, sub: number): Uint8Array | undefined {
+    if (slot >= this.#count) return undefined;
+    const start = getUint32(this.#page, this.#startAt(slot));
+    const isMatch = getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
+    return isMatch ? this.recordAt(slot) : undefined;
   }
 
-  #startAt(place: number): number {
-    return this.#page.length - (place + 1) * START_BYTES;
+  #startAt(slot: number): number {
+    return this.#page.length - (slot + 1) * OFFSET_BYTES;
   }
 }

@@ -7,7 +7,7 @@ const KEYS = 600;
 const RECORD_BYTES = 1000;
 
 /** The cache can grow to four times `cacheBytesMax`. */
-async function filled(cacheBytesMax: number): Promise<TestStore> {
+async function populatedStore(cacheBytesMax: number): Promise<TestStore> {
   const t = await TestStore.open({ cacheBytesMax });
   for (let i = 0; i < KEYS; i++) {
     t.put(`k${i}`, `${i}`.padEnd(RECORD_BYTES, "v"), i % 50 === 0 ? 7n : 0n);
@@ -32,7 +32,7 @@ async function recordsReadBy(t: TestStore): Promise<number> {
 }
 
 test("a repeated range is served from memory", async () => {
-  const t = await filled((KEYS * RECORD_BYTES) / 2);
+  const t = await populatedStore((KEYS * RECORD_BYTES) / 2);
   const first = await recordsReadBy(t);
   assert.ok(first > KEYS / 3, `${first} records`);
   assert.equal(await recordsReadBy(t), first);
@@ -44,26 +44,26 @@ test("a repeated range is served from memory", async () => {
 });
 
 /** Several clients request the range concurrently. */
-async function listTogether(t: TestStore): Promise<void> {
+async function listConcurrently(t: TestStore): Promise<void> {
   const list = async (): Promise<RangeResponse> => t.store.range(rangeRequest("k", "l"));
   await Promise.all(Array.from({ length: 8 }, list));
 }
 
 test("a range that several clients repeat concurrently is served from memory", async () => {
-  const t = await filled((KEYS * RECORD_BYTES) / 2);
-  await listTogether(t);
-  await listTogether(t);
+  const t = await populatedStore((KEYS * RECORD_BYTES) / 2);
+  await listConcurrently(t);
+  await listConcurrently(t);
   assert.equal(await recordsReadBy(t), 0);
   await t.close();
 });
 
 test("a repeated range that does not fit does not evict the rest of the cache", async () => {
-  const t = await filled((KEYS * RECORD_BYTES) / 5);
+  const t = await populatedStore((KEYS * RECORD_BYTES) / 5);
   const { cache } = t.store.state;
   const { bytes } = cache;
   const first = await recordsReadBy(t);
   for (let i = 0; i < 3; i++) assert.equal(await recordsReadBy(t), first);
-  await listTogether(t);
+  await listConcurrently(t);
   assert.equal(await recordsReadBy(t), first);
   assert.equal(cache.bytes, bytes);
   await t.close();

@@ -12,15 +12,15 @@ import type { KeyIndex } from "./index/key-index.ts";
 import type { TreeIndex } from "./index/tree-index.ts";
 import type { RecordCache } from "./record-cache.ts";
 
-const SAMPLED_PART = 16;
+const SAMPLE_INTERVAL = 16;
 /** The samples take about a megabyte. */
 const SAMPLES_MAX = 2 ** 14;
 /** The multiplier that packs main and sub into one number. Collisions are mostly harmless. */
 const SUBS = 2 ** 12;
 
 /** The start and end of a read on a logical clock, used to detect concurrent reads. */
-export interface LongRead {
-  readonly begun: number;
+export interface LargeRead {
+  readonly started: number;
   /** Infinity while the read is in progress. */
   ended: number;
   hasSample: boolean;
@@ -28,7 +28,7 @@ export interface LongRead {
 
 /** The most recent read of a version. */
 interface Sample {
-  readonly by: LongRead;
+  readonly by: LargeRead;
   /** Total bytes that large reads had read from disk at that time. */
   readonly bytes: number;
 }
@@ -42,7 +42,7 @@ export class RepeatedReads {
   readonly #samples = new Map<number, Sample>();
   #areRepeated = false;
   /** The logical clock, which ticks whenever a read starts or ends. */
-  #events = 0;
+  #logicalClock = 0;
 
   constructor(index: TreeIndex, cache: RecordCache) {
     this.#index = index;
@@ -50,49 +50,49 @@ export class RepeatedReads {
   }
 
   /** The caller must `end` the read. */
-  begin(): LongRead {
-    return { begun: ++this.#events, ended: Infinity, hasSample: false };
+  begin(): LargeRead {
+    return { started: ++this.#logicalClock, ended: Infinity, hasSample: false };
   }
 
-  end(read: LongRead): void {
-    read.ended = ++this.#events;
+  end(read: LargeRead): void {
+    read.ended = ++this.#logicalClock;
   }
 
   /** Observes records that a large read fetched from disk, and caches them if they are read repeatedly. */
-  note(
-    read: LongRead,
+  observe(
+    read: LargeRead,
     mains: readonly number[],
     subs: readonly number[],
     records: readonly Uint8Array[],
   ): void {
     let sampled = 0;
     let repeated = 0;
-    let shared = 0;
+    let concurrent = 0;
     for (const [at, main] of mains.entries()) {
       const sub = subs[at]!;
       // Always sample the first record, because the first batch is small and there is no earlier batch to go
       // by.
-      if (read.hasSample && (main + sub) % SAMPLED_PART !== 0) continue;
+      if (read.hasSample && (main + sub) % SAMPLE_INTERVAL !== 0) continue;
       read.hasSample = true;
       sampled++;
       const version = main * SUBS + sub;
       const last = this.#samples.get(version);
-      if (last !== undefined && last.by.ended > read.begun) {
-        shared++;
+      if (last !== undefined && last.by.ended > read.started) {
+        concurrent++;
         continue;
       }
-      if (last !== undefined && this.#bytes - last.bytes <= this.#cache.listBytesMax) repeated++;
-      this.#remember(version, { by: read, bytes: this.#bytes });
+      if (last !== undefined && this.#bytes - last.bytes <= this.#cache.growthBytesMax) repeated++;
+      this.#addSample(version, { by: read, bytes: this.#bytes });
     }
     // Clients often request the same range concurrently, which does not mean that they will request it again.
-    if (shared * 2 > sampled) return;
+    if (concurrent * 2 > sampled) return;
     for (const { length } of records) this.#bytes += length;
     // A small batch may contain no sample. It usually belongs to the same range as the previous batch.
     if (sampled > 0) this.#areRepeated = repeated * 2 > sampled;
-    if (this.#areRepeated) this.#keep(mains, subs, records);
+    if (this.#areRepeated) this.#admit(mains, subs, records);
   }
 
-  #remember(version: number, sample: Sample): void {
+  #addSample(version: number, sample: Sample): void {
     this.#samples.delete(version);
     this.#samples.set(version, sample);
     if (this.#samples.size <= SAMPLES_MAX) return;
@@ -100,15 +100,15 @@ export class RepeatedReads {
     this.#samples.delete(oldest!);
   }
 
-  #keep(mains: readonly number[], subs: readonly number[], records: readonly Uint8Array[]): void {
+  #admit(mains: readonly number[], subs: readonly number[], records: readonly Uint8Array[]): void {
     for (const [at, record] of records.entries()) {
-      const keepNewest = (_key: string, keyIndex: KeyIndex): void => {
+      const cacheIfNewest = (_key: string, keyIndex: KeyIndex): void => {
         const isNewest = keyIndex.main === mains[at] && keyIndex.sub === subs[at];
         // A concurrent read of the same range may have cached it already.
-        const isKept = this.#cache.get(keyIndex) !== undefined;
-        if (isNewest && !isKept) this.#cache.keepRepeated(keyIndex, record);
+        const isCached = this.#cache.get(keyIndex) !== undefined;
+        if (isNewest && !isCached) this.#cache.putRepeated(keyIndex, record);
       };
-      this.#index.change(bytesToKey(KeyValue.decode(record).key), keepNewest);
+      this.#index.update(bytesToKey(KeyValue.decode(record).key), cacheIfNewest);
     }
   }
 }

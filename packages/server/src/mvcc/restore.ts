@@ -11,14 +11,14 @@ import type { Backend, BucketRange } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import type { EngineEntry } from "../storage/engine.ts";
 import { finishedCompactKey, readCompactRevision, scheduledCompactKey } from "./compact-marks.ts";
-import { findImage, type IndexImages } from "./image.ts";
+import { findImage, type IndexImageOptions } from "./image.ts";
 import type { LoadedImage } from "./index/index-image.ts";
 import { IndexLoader } from "./index/index-loader.ts";
 import { mayHaveLeases, visitLeases } from "./index/leaf-writer.ts";
-import { mendPagesFromRecords } from "./mend-pages.ts";
+import { repairPagesFromRecords } from "./mend-pages.ts";
 import { encodeRevision } from "./revision.ts";
 import { type CacheLimits, StoreState } from "./store-state.ts";
-import { TurnSlicer } from "./turn.ts";
+import { TimeSlicer } from "./turn.ts";
 import type { LeaseHooks } from "./write-txn.ts";
 
 const LOAD_PAGES = 16;
@@ -29,7 +29,7 @@ export interface RestoredState {
   readonly unfinishedCompaction: number | undefined;
   readonly image: LoadedImage | undefined;
   /** True if the image predates the last compaction, so the index has revisions that the store has removed. */
-  readonly isCompactedLess: boolean;
+  readonly isImageUncompacted: boolean;
 }
 
 export interface RestoreOptions {
@@ -41,18 +41,18 @@ export interface RestoreOptions {
   readonly clock: Clock;
   readonly log: Log | undefined;
   /** The location of the index image, if any. */
-  readonly images: IndexImages | undefined;
+  readonly images: IndexImageOptions | undefined;
 }
 
 export async function restoreState(options: RestoreOptions): Promise<RestoredState> {
   const { backend, leases, images } = options;
-  const slicer = new TurnSlicer(options.clock);
+  const slicer = new TimeSlicer(options.clock);
   const pause: Pause = () => slicer.pause();
   const create = (): StoreState => new StoreState(backend, options.cacheLimits, options.log);
   const found = images && (await findImage(backend, images, pause));
   const loaded = found && (await tryImage(create(), found, options, pause));
   const state = loaded ?? create();
-  if (loaded === undefined) await loadMendedIndex(state, leases, pause);
+  if (loaded === undefined) await loadIndexWithRepair(state, leases, pause);
   const finished = readCompactRevision(backend, finishedCompactKey) ?? -1;
   const scheduled = readCompactRevision(backend, scheduledCompactKey) ?? -1;
   state.compactRevision = finished;
@@ -62,7 +62,7 @@ export async function restoreState(options: RestoreOptions): Promise<RestoredSta
     state,
     unfinishedCompaction: scheduled > finished ? scheduled : undefined,
     image,
-    isCompactedLess: image !== undefined && image.header.compactRevision < finished,
+    isImageUncompacted: image !== undefined && image.header.compactRevision < finished,
   };
 }
 
@@ -85,7 +85,7 @@ async function tryImage(
     );
     return undefined;
   }
-  await takeIndex(state, loader, newest, leases, pause);
+  await installIndex(state, loader, newest, leases, pause);
   images?.env.log.info("loaded the index from its image", { keys: state.index.size });
   return state;
 }
@@ -102,18 +102,18 @@ async function pagesFrom(backend: Backend, revision: number): Promise<BucketRang
   }
 }
 
-async function loadMendedIndex(state: StoreState, leases: LeaseHooks, pause: Pause): Promise<void> {
+async function loadIndexWithRepair(state: StoreState, leases: LeaseHooks, pause: Pause): Promise<void> {
   const { backend } = state;
   let loader = new IndexLoader();
   try {
     await readPages(loader, {}, backend, pause);
   } catch (error) {
-    const isMended = error instanceof CorruptionError && (await mendPagesFromRecords(backend));
-    if (!isMended) throw error;
+    const isRepaired = error instanceof CorruptionError && (await repairPagesFromRecords(backend));
+    if (!isRepaired) throw error;
     loader = new IndexLoader();
     await readPages(loader, {}, backend, pause);
   }
-  await takeIndex(state, loader, 0, leases, pause);
+  await installIndex(state, loader, 0, leases, pause);
 }
 
 /** Prefetches the next pages while the loader processes the current ones. */
@@ -127,16 +127,16 @@ async function readPages(
   try {
     let pages = await iterator.next(LOAD_PAGES);
     while (pages.length > 0) {
-      const [next] = await Promise.all([iterator.next(LOAD_PAGES), gather(loader, pages, pause)]);
+      const [next] = await Promise.all([iterator.next(LOAD_PAGES), addPages(loader, pages, pause)]);
       pages = next;
-      if (loader.isFull) await loader.putTogether(pause);
+      if (loader.isFull) await loader.mergePending(pause);
     }
   } finally {
     await iterator.close();
   }
 }
 
-async function gather(
+async function addPages(
   loader: IndexLoader,
   pages: readonly EngineEntry[],
   pause: Pause,
@@ -148,14 +148,14 @@ async function gather(
  * Installs the loader's index in the state. The current revision is the maximum of `newest` and the loader's
  * last.
  */
-async function takeIndex(
+async function installIndex(
   state: StoreState,
   loader: IndexLoader,
   newest: number,
   leases: LeaseHooks,
   pause: Pause,
 ): Promise<void> {
-  const { leaves, live } = await loader.putTogether(pause);
+  const { leaves, live } = await loader.mergePending(pause);
   state.currentRevision = Math.max(state.currentRevision, newest, loader.lastMain);
   state.keysTotal = live;
   await state.index.load(leaves, state.currentRevision, pause);

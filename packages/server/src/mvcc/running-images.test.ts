@@ -2,19 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile, replaceFile } from "../env/file-io.ts";
 import { FaultFileSystem } from "../env/testing/fault-file-system.ts";
-import { DIRECTORY, everything, hastyClock, TestStore } from "./testing/test-store.ts";
+import { DIRECTORY, dumpState, alwaysYieldClock, TestStore } from "./testing/test-store.ts";
 
 const path = `${DIRECTORY}/index-image`;
-const TAKEN = "took the index from its image";
+const ACCEPTED = "took the index from its image";
 const SAVED = "saved the index for the next start";
-const clock = hastyClock();
+const clock = alwaysYieldClock();
 
 async function open(imageChangesMin = 20): Promise<TestStore> {
   return TestStore.open({ images: true, imageChangesMin, clock });
 }
 
 /** Waits until the store has written all images that are due. */
-async function imagesMade(t: TestStore): Promise<void> {
+async function waitForImages(t: TestStore): Promise<void> {
   await t.store.compacted;
   assert.deepEqual(t.errors, []);
 }
@@ -22,24 +22,24 @@ async function imagesMade(t: TestStore): Promise<void> {
 test("a key that was deleted and compacted after the image does not reappear", async () => {
   const t = await open();
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v");
-  await imagesMade(t);
+  await waitForImages(t);
   assert.ok(t.logged.includes(SAVED));
   t.delete("k7");
   t.put("k8", "newer");
   await t.store.compact(t.store.currentRevision);
   await t.checkpoint();
-  const before = everything(t);
+  const before = dumpState(t);
   t.logged.splice(0);
   await t.killAndRestart();
-  assert.deepEqual(t.logged, [TAKEN]);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(t.logged, [ACCEPTED]);
+  assert.deepEqual(dumpState(t), before);
   assert.equal(t.range("k7").count, 0);
 });
 
 test("shutdown writes no image if the existing one is current", async () => {
   const t = await open();
   for (let i = 0; i < 20; i++) t.put(`k${i}`, "v");
-  await imagesMade(t);
+  await waitForImages(t);
   await t.checkpoint();
   const image = await readFile(t.fs, path);
   await t.restart();
@@ -53,7 +53,7 @@ test("an image that the store does not reference is not trusted", async () => {
     t.put(`k${i}`, "v");
     other.put(`other${i}`, "v");
   }
-  await Promise.all([imagesMade(t), imagesMade(other)]);
+  await Promise.all([waitForImages(t), waitForImages(other)]);
   await t.checkpoint();
   await replaceFile(t.fs, DIRECTORY, "index-image", await readFile(other.fs, path));
   t.logged.splice(0);
@@ -70,7 +70,7 @@ test("running out of space for an image only slows down the next startup", async
       kind === "write" ? { kind: "error", code: "ENOSPC" } : undefined,
     );
   for (let i = 0; i < 50; i++) t.put(`k${i}`, "v");
-  await imagesMade(t);
+  await waitForImages(t);
   assert.match(t.logged.join(), /cannot be written/);
   assert.deepEqual(
     await t.fs.readdir(DIRECTORY).then((names) => names.filter((name) => name.includes("image"))),
@@ -90,21 +90,21 @@ test("a key does not reappear from an image whose rename was not synced", async 
       kind === "syncDirectory" ? { kind: "error", code: "EIO" } : undefined,
     );
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v");
-  await imagesMade(t);
+  await waitForImages(t);
   assert.match(t.logged.join(), /cannot be written/);
   t.delete("k7");
   t.put("k8", "newer");
   await t.store.compact(t.store.currentRevision);
   await t.checkpoint();
-  const before = everything(t);
+  const before = dumpState(t);
   await t.killAndRestart();
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });
 
 test("a lease removed from a key after the image is not restored, regardless of corruption", async () => {
   const t = await open();
   for (let i = 0; i < 30; i++) t.put(`k${i}`, "v", 5n);
-  await imagesMade(t);
+  await waitForImages(t);
   t.put("k7", "without a lease");
   await t.store.compact(t.store.currentRevision);
   // A corrupt page can be rebuilt from the records if it is below the last compaction and another page
@@ -114,10 +114,10 @@ test("a lease removed from a key after the image is not restored, regardless of 
   await t.store.compact(t.store.currentRevision);
   t.put("last", "v");
   await t.checkpoint();
-  const before = everything(t);
-  await t.damagePage(2);
+  const before = dumpState(t);
+  await t.corruptPage(2);
   t.logged.splice(0);
   await t.killAndRestart();
   assert.deepEqual(t.logged, ["cannot add to the index image; reading all keys instead"]);
-  assert.deepEqual(everything(t), before);
+  assert.deepEqual(dumpState(t), before);
 });

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { toKeyRange } from "./key-range.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
-import { describe, hastyClock, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { describe, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const keyArb = fc.constantFrom("a", "aa", "b", "c", "\u00ff", "k\0");
 const valueArb = fc.constantFrom("", "1", "2", "x".repeat(300));
@@ -177,7 +177,7 @@ class Rig {
       await Promise.all(this.stores.map((t) => t.restart()));
       assert.deepEqual(look ? this.stores.map(indexDump) : [], before);
     } else {
-      this.#forgetUndurable();
+      this.#dropUndurable();
       await Promise.all(this.stores.map((t) => t.restart()));
     }
     for (const t of this.stores) {
@@ -191,7 +191,7 @@ class Rig {
   }
 
   /** Hashing and compaction also write checkpoints, so only the store knows what was durable. */
-  #forgetUndurable(): void {
+  #dropUndurable(): void {
     const { revision, compactRevision } = this.stores[0]!.durable;
     this.model.changes = this.model.changes.filter(({ main }) => main <= revision);
     this.model.revision = revision;
@@ -217,9 +217,9 @@ class Rig {
     const found = this.model
       .at(revision)
       .filter((version) => version.key >= start && (to === undefined || version.key < to));
-    const shown = keysOnly ? found.map((version) => ({ ...version, value: "", lease: 0n })) : found;
+    const formatted = keysOnly ? found.map((version) => ({ ...version, value: "", lease: 0n })) : found;
     const expected = {
-      kvs: shown.slice(0, limit === 0 ? undefined : limit).map(describeVersion),
+      kvs: formatted.slice(0, limit === 0 ? undefined : limit).map(describeVersion),
       count: found.length,
       more: limit > 0 && found.length > limit,
       revision: this.model.revision,
@@ -228,9 +228,9 @@ class Rig {
     request.key = latin1(key);
     request.rangeEnd = latin1(end);
     for (const t of this.stores) {
-      const answer = Promise.resolve(t.store.range(request));
+      const response = Promise.resolve(t.store.range(request));
       this.#checks.push(
-        answer.then(({ kvs, count, more, header }) => {
+        response.then(({ kvs, count, more, header }) => {
           const actual = { kvs: describe(kvs), count, more, revision: header?.revision };
           assert.deepEqual(actual, expected);
         }),
@@ -256,7 +256,7 @@ test("the store matches its model across writes, compactions and restarts, for a
   await fc.assert(
     fc.asyncProperty(fc.array(stepArb, { maxLength: 60, size: "max" }), async (steps) => {
       const rig = new Rig([
-        await TestStore.open({ cacheBytesMax: 0, clock: hastyClock() }),
+        await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() }),
         await TestStore.open({ cacheBytesMax: 10_000 }),
         await TestStore.open({ cacheBytesMax: 1000, images: true }),
       ]);

@@ -4,7 +4,7 @@ import type { SlabArena } from "../lib/slab-arena.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
-import { DamagedRecords } from "./damaged-records.ts";
+import { CorruptRecords } from "./damaged-records.ts";
 import { TreeIndex } from "./index/tree-index.ts";
 import { recordSlabs } from "./long-records.ts";
 import { ReadPins } from "./read-pins.ts";
@@ -30,7 +30,7 @@ export class StoreState {
   readonly repeatedReads: RepeatedReads;
   readonly pins: ReadPins = new ReadPins();
   readonly slabs: SlabPool = recordSlabs();
-  readonly damaged: DamagedRecords;
+  readonly corruptRecords: CorruptRecords;
   /** Revision of the last completed write; 1 in an empty store. */
   currentRevision = 1;
   /** Reads below this revision are rejected; −1 before the first compaction. */
@@ -42,7 +42,7 @@ export class StoreState {
 
   constructor(backend: Backend, { cacheBytesMax, grownCacheBytesMax }: CacheLimits, log?: Log) {
     this.backend = backend;
-    this.damaged = new DamagedRecords(log);
+    this.corruptRecords = new CorruptRecords(log);
     this.cache = new RecordCache(cacheBytesMax, grownCacheBytesMax);
     this.repeatedReads = new RepeatedReads(this.index, this.cache);
   }
@@ -57,7 +57,7 @@ export class StoreState {
   /** Reads the stored `mvccpb.KeyValue` of an uncompacted put. Throws `CorruptRecordError`. */
   readRecord(key: string, main: number, sub: number): Uint8Array {
     const record = this.backend.get(buckets.keyValue, encodeRevision(main, sub));
-    if (record === undefined) throw this.damaged.met({ key, main, sub });
+    if (record === undefined) throw this.corruptRecords.report({ key, main, sub });
     return record;
   }
 

@@ -7,7 +7,7 @@ import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
 } from "@kvorum/proto";
-import { describe, hastyClock, rangeRequest, TestStore } from "./testing/test-store.ts";
+import { describe, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
 
 const { ASCEND, DESCEND, NONE } = RangeRequest_SortOrder;
 
@@ -215,7 +215,7 @@ test("a key with only a tombstone stays in the index across a restart", async ()
 });
 
 test("a sliced read sees its revision even if everything is deleted and compacted concurrently", async () => {
-  const t = await TestStore.open({ cacheBytesMax: 0, clock: hastyClock() });
+  const t = await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() });
   for (let i = 0; i < 3000; i++) {
     t.put(`k${String(i).padStart(5, "0")}`, String(i));
   }
@@ -245,7 +245,7 @@ test("a point read is synchronous if the value is cached and asynchronous otherw
 });
 
 test("closing cancels a running compaction without a fatal error, and a restart finishes it", async () => {
-  const t = await TestStore.open({ clock: hastyClock() });
+  const t = await TestStore.open({ clock: alwaysYieldClock() });
   for (let i = 0; i < 2000; i++) {
     t.put(`k${i % 1000}`, String(i));
   }

@@ -24,34 +24,34 @@ import {
 } from "./compact-marks.ts";
 import {
   type CompactionJob,
-  type CompactionTools,
+  type CompactionContext,
   compactIndex,
   runCompaction,
-  type VersionKeeper,
+  type VersionArchive,
 } from "./compaction.ts";
-import type { DamagedRecords } from "./damaged-records.ts";
-import { HeldMeta } from "./held-meta.ts";
-import { type IndexImages, saveImage } from "./image.ts";
+import type { CorruptRecords } from "./damaged-records.ts";
+import { KeyMetaBuffer } from "./held-meta.ts";
+import { type IndexImageOptions, saveImage } from "./image.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyInterval } from "./key-range.ts";
 import {
   type CompactionHash,
   hashKeyValues,
-  hashOfNothing,
+  emptyHash,
   type HashScope,
   type KeyValueHash,
 } from "./hash.ts";
-import { mendPages, needsMending } from "./mend-pages.ts";
+import { repairPages, needsRepair } from "./mend-pages.ts";
 import { planRange } from "./range.ts";
 import { readRange, readRangeSync, recordAt } from "./range-reader.ts";
 import { type RestoredState, restoreState } from "./restore.ts";
-import { type ImageTools, RunningImages } from "./running-images.ts";
+import { type ImageContext, PeriodicImages } from "./running-images.ts";
 import { StoreCounts } from "./store-counts.ts";
 import type { CacheLimits, StoreState } from "./store-state.ts";
 import type { Foreground } from "./turn.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./write-txn.ts";
 
-const KEPT_HASHES = 10;
+const RETAINED_HASHES = 10;
 
 export interface StoreOptions {
   readonly backend: Backend;
@@ -65,9 +65,9 @@ export interface StoreOptions {
   /** Called when background work fails because of an engine error or a bug. The process must exit. */
   readonly onFatal: (error: Error) => void;
   /** Archives the versions that compactions drop. */
-  readonly keeper?: VersionKeeper | undefined;
+  readonly archive?: VersionArchive | undefined;
   /** Configures index images, which persist the index across restarts. */
-  readonly images?: IndexImages;
+  readonly images?: IndexImageOptions;
   /** The default depends on the available memory. */
   readonly cacheLimits?: CacheLimits;
 }
@@ -80,7 +80,7 @@ interface RangeOptions {
   readonly memory?: ReadMemory | undefined;
 }
 
-export interface HashAnswer extends KeyValueHash {
+export interface HashResult extends KeyValueHash {
   /** The store's revision when the hash was computed. */
   readonly currentRevision: number;
 }
@@ -100,9 +100,9 @@ export class Store {
   #compactedAtMs = 0;
   /** The tail of the compaction queue. */
   #compactions: Promise<void> = Promise.resolve();
-  #images: RunningImages | undefined = undefined;
+  #images: PeriodicImages | undefined = undefined;
   /** True until the last compaction before startup has been reapplied to an index loaded from an older image. */
-  #isCompactedLess = false;
+  #isImageUncompacted = false;
 
   private constructor(options: StoreOptions, state: StoreState) {
     this.#options = options;
@@ -110,7 +110,7 @@ export class Store {
     this.#txnOwner = {
       leases: options.leases,
       counts: this.counts,
-      keepsPrevious: false,
+      capturesPrevious: false,
       onEnd: (txn) => {
         this.#endWrite(txn);
       },
@@ -125,7 +125,7 @@ export class Store {
     const restored = await load(options, options.backend, options.images);
     const store = new Store(options, restored.state);
     store.#adopt(restored);
-    await store.#images?.tidy();
+    await store.#images?.removeUnreferenced();
     return store;
   }
 
@@ -149,8 +149,8 @@ export class Store {
   }
 
   /** The known corrupt records that have not been compacted yet. */
-  get damaged(): DamagedRecords {
-    return this.#state.damaged;
+  get corruptRecords(): CorruptRecords {
+    return this.#state.corruptRecords;
   }
 
   /** When the last compaction finished, in ms since the Unix epoch; 0 if none has since startup. */
@@ -183,8 +183,8 @@ export class Store {
   }
 
   /** If true, writes capture the record that they replace, for prevKv watchers. */
-  set keepsPrevious(keepsPrevious: boolean) {
-    this.#txnOwner.keepsPrevious = keepsPrevious;
+  set capturesPrevious(capturesPrevious: boolean) {
+    this.#txnOwner.capturesPrevious = capturesPrevious;
   }
 
   /** Sets the single listener that is called after `restore` has replaced the contents. */
@@ -198,13 +198,13 @@ export class Store {
   }
 
   /** Starts a delete-only transaction that may span many event-loop iterations and excludes all others. */
-  beginLongWrite(): WriteTxn {
+  beginIncrementalWrite(): WriteTxn {
     this.counts.deletes += 1;
-    return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new HeldMeta()));
+    return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new KeyMetaBuffer()));
   }
 
   /** Resolves when the open incremental write, if any, ends. Transactions outside apply must wait for it. */
-  get longWrite(): Promise<void> | undefined {
+  get incrementalWrite(): Promise<void> | undefined {
     return this.#guard.ended;
   }
 
@@ -282,29 +282,29 @@ export class Store {
    * `toCompare` requests the hash that a compaction to this revision would compute, because a peer may have
    * compacted to it already. As in etcd, that differs from HashKV if the revision deleted the last key.
    */
-  async hashByRevision(revision: number, toCompare = false): Promise<HashAnswer> {
+  async hashByRevision(revision: number, toCompare = false): Promise<HashResult> {
     const stored = this.#hashes.find((hash) => hash.revision === revision);
     if (stored !== undefined) {
-      const { amongMembers, ...hash } = stored;
+      const { peerHash, ...hash } = stored;
       const { currentRevision } = this;
-      return { ...hash, ...(toCompare && { hash: amongMembers }), currentRevision };
+      return { ...hash, ...(toCompare && { hash: peerHash }), currentRevision };
     }
     const state = this.#state;
     const { compactRevision, currentRevision } = state;
     if (revision > 0 && revision < compactRevision) throw EtcdError.from(EtcdErrors.compacted);
     if (revision > currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
     const atRevision = revision === 0 ? currentRevision : revision;
-    if (atRevision < 0) return { ...hashOfNothing(atRevision, compactRevision), currentRevision };
+    if (atRevision < 0) return { ...emptyHash(atRevision, compactRevision), currentRevision };
     const tombstonesAt = toCompare ? atRevision : undefined;
     const scope = {
       revision: atRevision,
       compactRevision,
       tombstonesAt,
-      isAmongMembers: toCompare,
+      isPeerHash: toCompare,
     };
     const hash = await this.#hashNow(state, scope).catch(async (error: unknown) => {
       if (!(error instanceof CorruptionError)) throw error;
-      await this.mendPages();
+      await this.repairPages();
       return this.#hashNow(state, scope);
     });
     // If a restore happened in the meantime, the view may have shown the new contents.
@@ -313,9 +313,9 @@ export class Store {
   }
 
   /** Repairs corrupt metadata pages. Call this before scanning all metadata on disk. */
-  async mendPages(): Promise<void> {
-    if (await needsMending(this.#toolsFor(this.#state))) {
-      await this.#queue((state) => mendPages(state, this.#toolsFor(state)));
+  async repairPages(): Promise<void> {
+    if (await needsRepair(this.#compactionContext(this.#state))) {
+      await this.#queue((state) => repairPages(state, this.#compactionContext(state)));
     }
   }
 
@@ -351,7 +351,7 @@ export class Store {
    */
   async saveImage(): Promise<void> {
     const { images, clock } = this.#options;
-    if (images === undefined || this.longWrite !== undefined || this.#isCompactedLess) return;
+    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted) return;
     await this.#images?.written;
     if (this.#images?.isCurrent !== true) await saveImage(this.#state, images, clock);
   }
@@ -367,17 +367,17 @@ export class Store {
     if (txn.changes.length > 0) {
       this.#state.currentRevision = txn.revision;
       this.#onChange?.(txn.revision, txn.changes);
-      if (this.#images?.isDueAfter(txn.changes.length) === true) void this.#makeImage();
+      if (this.#images?.isDueAfter(txn.changes.length) === true) void this.#writeImage();
     }
   }
 
   /** Starts the background work that a restored state needs. */
-  #adopt({ state, image, isCompactedLess, unfinishedCompaction: revision }: RestoredState): void {
+  #adopt({ state, image, isImageUncompacted, unfinishedCompaction: revision }: RestoredState): void {
     const { images } = this.#options;
-    this.#images = images && new RunningImages(images, state, image);
+    this.#images = images && new PeriodicImages(images, state, image);
     const previousRevision = state.compactRevision;
-    this.#isCompactedLess = isCompactedLess;
-    if (isCompactedLess) void this.#queue(() => this.#compactIndexTo(state, previousRevision));
+    this.#isImageUncompacted = isImageUncompacted;
+    if (isImageUncompacted) void this.#queue(() => this.#compactIndexTo(state, previousRevision));
     if (revision !== undefined) {
       state.compactRevision = revision;
       const job = { revision, previousRevision, isHashed: false, isResumed: true };
@@ -386,27 +386,27 @@ export class Store {
   }
 
   async #compactIndexTo(state: StoreState, revision: number): Promise<void> {
-    const tools = this.#toolsFor(state);
-    await compactIndex(state, revision, tools);
-    if (!tools.isAbandoned()) this.#isCompactedLess = false;
+    const ctx = this.#compactionContext(state);
+    await compactIndex(state, revision, ctx);
+    if (!ctx.isCanceled()) this.#isImageUncompacted = false;
   }
 
-  #makeImage(): Promise<void> {
+  #writeImage(): Promise<void> {
     const images = this.#images;
     return this.#queue(async (state) => {
       const finished = readCompactRevision(state.backend, finishedCompactKey) ?? -1;
-      await images?.write(finished, this.#imageToolsFor(state));
+      await images?.write(finished, this.#imageContext(state));
     });
   }
 
-  #imageToolsFor(state: StoreState): ImageTools {
+  #imageContext(state: StoreState): ImageContext {
     const { clock, foreground, freeze } = this.#options;
-    const isWriting = (): boolean => this.longWrite !== undefined;
-    return { clock, foreground, freeze, isAbandoned: () => this.#hasLeft(state), isWriting };
+    const isWriting = (): boolean => this.incrementalWrite !== undefined;
+    return { clock, foreground, freeze, isCanceled: () => this.#isStale(state), isWriting };
   }
 
   /** True if the store is closed or `state` has been replaced. */
-  #hasLeft(state: StoreState): boolean {
+  #isStale(state: StoreState): boolean {
     return state !== this.#state || this.#isClosed;
   }
 
@@ -436,24 +436,24 @@ export class Store {
     await this.#compactions;
   }
 
-  #toolsFor(state: StoreState): CompactionTools {
-    const { clock, foreground, freeze, keeper } = this.#options;
-    const isAbandoned = (): boolean => this.#hasLeft(state);
+  #compactionContext(state: StoreState): CompactionContext {
+    const { clock, foreground, freeze, archive } = this.#options;
+    const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
-    const beforeRemoval = async (revision: number, newestGone: number): Promise<void> => {
-      await images?.beforeRemoval(revision, newestGone, this.#imageToolsFor(state));
+    const beforeRemoval = async (revision: number, maxRemovedKeyRevision: number): Promise<void> => {
+      await images?.beforeRemoval(revision, maxRemovedKeyRevision, this.#imageContext(state));
     };
-    return { clock, foreground, freeze, keeper, isAbandoned, beforeRemoval };
+    return { clock, foreground, freeze, archive, isCanceled, beforeRemoval };
   }
 
   async #compactNow(state: StoreState, job: CompactionJob): Promise<void> {
-    const tools = this.#toolsFor(state);
+    const ctx = this.#compactionContext(state);
     const { clock, log } = this.#options;
     const startMs = clock.monotonicMs();
-    const { hash, removed } = await runCompaction(state, job, tools);
+    const { hash, removed } = await runCompaction(state, job, ctx);
     this.#removedTotal += removed;
     this.#compactedAtMs = clock.wallMs();
-    if (tools.isAbandoned()) return;
+    if (ctx.isCanceled()) return;
     log?.info("finished scheduled compaction", {
       "compact-revision": job.revision,
       "took-ms": Math.round(clock.monotonicMs() - startMs),
@@ -463,7 +463,7 @@ export class Store {
     if (hash !== undefined) {
       this.#hashes.push(hash);
       this.#hashes.sort((a, b) => a.revision - b.revision);
-      this.#hashes.splice(0, this.#hashes.length - KEPT_HASHES);
+      this.#hashes.splice(0, this.#hashes.length - RETAINED_HASHES);
     }
   }
 
@@ -486,7 +486,7 @@ export class Store {
 function load(
   options: StoreOptions,
   backend: Backend,
-  images?: IndexImages,
+  images?: IndexImageOptions,
 ): ReturnType<typeof restoreState> {
   const { leases, clock, log, cacheLimits = defaultCacheLimits() } = options;
   return restoreState({ backend, cacheLimits, leases, clock, log, images });

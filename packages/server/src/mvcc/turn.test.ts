@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import { Foreground, nextTurn, TurnSlicer } from "./turn.ts";
+import { Foreground, yieldToEventLoop, TimeSlicer } from "./turn.ts";
 
-const SOME_TURNS = 10;
+const ITERATIONS = 10;
 
 /** Pauses a slicer whose slice has expired and tracks whether it has resumed. */
 function atPause(clock: ManualClock, foreground?: Foreground) {
-  const slicer = new TurnSlicer(clock, foreground);
+  const slicer = new TimeSlicer(clock, foreground);
   clock.advance(1);
-  let goesOn = false;
+  let hasResumed = false;
   const paused = slicer.pause().then(() => {
-    goesOn = true;
+    hasResumed = true;
   });
-  return { paused, goesOn: () => goesOn };
+  return { paused, goesOn: () => hasResumed };
 }
 
-async function someTurns(clock: ManualClock): Promise<void> {
-  for (let turn = 0; turn < SOME_TURNS; turn++) await nextTurn(clock);
+async function runEventLoop(clock: ManualClock): Promise<void> {
+  for (let iteration = 0; iteration < ITERATIONS; iteration++) await yieldToEventLoop(clock);
 }
 
 test("background work resumes in the next event-loop iteration when no request is in flight", async () => {
@@ -25,12 +25,12 @@ test("background work resumes in the next event-loop iteration when no request i
   const foreground = new Foreground();
   foreground.begin();
   const { goesOn: withoutForeground } = atPause(clock);
-  await someTurns(clock);
+  await runEventLoop(clock);
   assert.equal(withoutForeground(), true);
   foreground.end();
-  const { goesOn } = atPause(clock, foreground);
-  await someTurns(clock);
-  assert.equal(goesOn(), true);
+  const { goesOn: hasResumed } = atPause(clock, foreground);
+  await runEventLoop(clock);
+  assert.equal(hasResumed(), true);
 });
 
 test("background work waits until the last in-flight request completes", async () => {
@@ -38,29 +38,29 @@ test("background work waits until the last in-flight request completes", async (
   const foreground = new Foreground();
   foreground.begin();
   foreground.begin();
-  const { paused, goesOn } = atPause(clock, foreground);
-  await someTurns(clock);
+  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  await runEventLoop(clock);
   foreground.end();
-  await someTurns(clock);
-  assert.equal(goesOn(), false);
+  await runEventLoop(clock);
+  assert.equal(hasResumed(), false);
   foreground.end();
-  assert.equal(goesOn(), false, "the answers leave first");
+  assert.equal(hasResumed(), false, "the answers leave first");
   await paused;
 });
 
 test("background work sleeps between slices only while requests are being served", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
-  const slicer = new TurnSlicer(clock, foreground);
+  const slicer = new TimeSlicer(clock, foreground);
   foreground.begin();
   foreground.end();
   clock.advance(1);
-  let goesOn = false;
+  let hasResumed = false;
   const paused = slicer.pause().then(() => {
-    goesOn = true;
+    hasResumed = true;
   });
-  await someTurns(clock);
-  assert.equal(goesOn, false);
+  await runEventLoop(clock);
+  assert.equal(hasResumed, false);
   clock.advance(1);
   await paused;
   clock.advance(1);
@@ -71,11 +71,11 @@ test("background work does not wait forever", async () => {
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, goesOn } = atPause(clock, foreground);
-  await someTurns(clock);
+  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  await runEventLoop(clock);
   clock.advance(2);
-  await someTurns(clock);
-  assert.equal(goesOn(), false);
+  await runEventLoop(clock);
+  assert.equal(hasResumed(), false);
   clock.advance(1);
   await paused;
 });
@@ -84,12 +84,12 @@ test("background work also waits for a request that arrives while responses are 
   const clock = new ManualClock();
   const foreground = new Foreground();
   foreground.begin();
-  const { paused, goesOn } = atPause(clock, foreground);
-  await someTurns(clock);
+  const { paused, goesOn: hasResumed } = atPause(clock, foreground);
+  await runEventLoop(clock);
   foreground.end();
   foreground.begin();
-  await someTurns(clock);
-  assert.equal(goesOn(), false);
+  await runEventLoop(clock);
+  assert.equal(hasResumed(), false);
   foreground.end();
   await paused;
 });
@@ -99,14 +99,14 @@ test("each background task has its own wait timeout, and all resume when the for
   const foreground = new Foreground();
   foreground.begin();
   const first = atPause(clock, foreground);
-  await someTurns(clock);
+  await runEventLoop(clock);
   const others = [atPause(clock, foreground), atPause(clock, foreground)];
-  await someTurns(clock);
+  await runEventLoop(clock);
   clock.advance(2);
   await first.paused;
-  await someTurns(clock);
+  await runEventLoop(clock);
   assert.deepEqual(
-    others.map(({ goesOn }) => goesOn()),
+    others.map(({ goesOn: hasResumed }) => hasResumed()),
     [false, false],
   );
   foreground.end();
@@ -115,18 +115,18 @@ test("each background task has its own wait timeout, and all resume when the for
 
 test("when event-loop iterations are slow, a slice may take a quarter of the time, up to its limit", async () => {
   const clock = new ManualClock();
-  const slicer = new TurnSlicer(clock, undefined, 8);
-  for (const [turnMs, sliceMs] of [
+  const slicer = new TimeSlicer(clock, undefined, 8);
+  for (const [iterationMs, sliceMs] of [
     [20, 5],
     [200, 8],
   ] as const) {
-    while (!slicer.isOver) clock.advance(1);
+    while (!slicer.shouldYield) clock.advance(1);
     const paused = slicer.pause();
-    clock.advance(turnMs);
+    clock.advance(iterationMs);
     await paused;
     clock.advance(sliceMs - 1);
-    assert.equal(slicer.isOver, false);
+    assert.equal(slicer.shouldYield, false);
     clock.advance(1);
-    assert.equal(slicer.isOver, true);
+    assert.equal(slicer.shouldYield, true);
   }
 });

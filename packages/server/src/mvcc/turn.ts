@@ -14,28 +14,28 @@
  */
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
-import { type InLine, Line } from "../lib/line.ts";
+import { type QueueItem, FifoQueue } from "../lib/line.ts";
 
 /** How long a slice of background work may block the event loop. */
 const SLICE_MS = 1;
 /** A slice may extend to this fraction of the time since the previous one, up to the slicer's limit. */
-const SHARE = 1 / 4;
+const SLICE_FRACTION = 1 / 4;
 /** Maximum slice length while there is compaction debt. */
 const CATCH_UP_SLICE_MS = 10;
 /** Maximum time that background work waits for in-flight requests. */
-const PATIENCE_MS = 3;
+const MAX_WAIT_MS = 3;
 /** Background work sleeps this long if a request has completed since it last slept. */
-const REST_MS = 1;
+const SLEEP_MS = 1;
 
 /** Resolves in the next event-loop iteration. */
-export async function nextTurn(clock: Clock): Promise<void> {
+export async function yieldToEventLoop(clock: Clock): Promise<void> {
   await new Promise<void>((resolve) => {
     clock.defer(resolve);
   });
 }
 
 /** A background task that is waiting for the foreground to become idle. */
-interface Waiting extends InLine {
+interface Waiter extends QueueItem {
   wake(): void;
 }
 
@@ -43,71 +43,71 @@ interface Waiting extends InLine {
 export class Foreground {
   /** True while writes outpace compactions. Long reads catch up too, because compactions wait for them. */
   hasCompactionDebt = false;
-  #underWay = 0;
+  #inFlight = 0;
   /** Number of completed requests; wraps around at 2^32. Other threads may read it. */
-  readonly answers: Int32Array = new Int32Array(new SharedArrayBuffer(4));
-  readonly #standingBack = new Line<Waiting>();
+  readonly completed: Int32Array = new Int32Array(new SharedArrayBuffer(4));
+  readonly #waiters = new FifoQueue<Waiter>();
 
   get isBusy(): boolean {
-    return this.#underWay > 0;
+    return this.#inFlight > 0;
   }
 
   begin(): void {
-    this.#underWay++;
+    this.#inFlight++;
   }
 
   end(): void {
-    this.#underWay--;
-    this.answers[0]!++;
-    if (!this.isBusy) this.#standingBack.forEach((waiting) => waiting.wake());
+    this.#inFlight--;
+    this.completed[0]!++;
+    if (!this.isBusy) this.#waiters.forEach((waiter) => waiter.wake());
   }
 
   /**
    * Returns immediately if no request is in flight. Otherwise waits until one event-loop iteration after the
    * last one completes, or for about `MAX_WAIT_MS`.
    */
-  async over(clock: Clock): Promise<void> {
-    const endMs = clock.monotonicMs() + PATIENCE_MS;
+  async waitUntilIdle(clock: Clock): Promise<void> {
+    const endMs = clock.monotonicMs() + MAX_WAIT_MS;
     while (this.isBusy && clock.monotonicMs() < endMs) {
-      await this.#end(clock);
+      await this.#idleOrTimeout(clock);
       // Yield once more so that the responses are sent first.
-      await nextTurn(clock);
+      await yieldToEventLoop(clock);
     }
   }
 
-  #end(clock: Clock): Promise<void> {
+  #idleOrTimeout(clock: Clock): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         timer.cancel();
-        this.#standingBack.delete(waiting);
+        this.#waiters.delete(waiter);
         resolve();
       };
-      const timer = clock.setTimer(PATIENCE_MS, wake);
-      const waiting: Waiting = { place: 0, wake };
-      this.#standingBack.push(waiting);
+      const timer = clock.setTimer(MAX_WAIT_MS, wake);
+      const waiter: Waiter = { queueIndex: 0, wake };
+      this.#waiters.push(waiter);
     });
   }
 }
 
 /** Divides background work into time slices. Call `pause` between small steps. */
-export class TurnSlicer {
+export class TimeSlicer {
   readonly #clock: Clock;
   readonly #foreground: Foreground | undefined;
   readonly #sliceMsMax: number;
   #sliceEndMs: number;
   /** The foreground's completed-request count at the last pause. */
-  #answered: number;
+  #lastCompleted: number;
 
   /** Omit `foreground` for work that foreground requests wait for, since it must not yield to them. */
   constructor(clock: Clock, foreground?: Foreground, sliceMsMax: number = SLICE_MS) {
     this.#clock = clock;
     this.#sliceMsMax = sliceMsMax;
     this.#foreground = foreground;
-    this.#answered = foreground?.answers[0] ?? 0;
+    this.#lastCompleted = foreground?.completed[0] ?? 0;
     this.#sliceEndMs = clock.monotonicMs() + SLICE_MS;
   }
 
-  get isOver(): boolean {
+  get shouldYield(): boolean {
     return this.#clock.monotonicMs() >= this.#sliceEndMs;
   }
 
@@ -116,24 +116,24 @@ export class TurnSlicer {
    * slice.
    */
   async pause(): Promise<void> {
-    if (this.isOver) {
+    if (this.shouldYield) {
       const beginMs = this.#clock.monotonicMs();
-      await nextTurn(this.#clock);
-      const catchesUp = this.#foreground?.hasCompactionDebt === true;
-      if (this.#foreground !== undefined && !catchesUp) await this.#giveWay(this.#foreground);
+      await yieldToEventLoop(this.#clock);
+      const isCatchingUp = this.#foreground?.hasCompactionDebt === true;
+      if (this.#foreground !== undefined && !isCatchingUp) await this.#yieldTo(this.#foreground);
       const nowMs = this.#clock.monotonicMs();
-      const [share, longestMs] = catchesUp ? [1, CATCH_UP_SLICE_MS] : [SHARE, this.#sliceMsMax];
-      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * share), longestMs);
+      const [fraction, longestMs] = isCatchingUp ? [1, CATCH_UP_SLICE_MS] : [SLICE_FRACTION, this.#sliceMsMax];
+      const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * fraction), longestMs);
       this.#sliceEndMs = nowMs + sliceMs;
     }
   }
 
-  async #giveWay(foreground: Foreground): Promise<void> {
-    const answered = foreground.answers[0]!;
-    if (answered !== this.#answered) {
-      this.#answered = answered;
-      await sleep(this.#clock, REST_MS);
+  async #yieldTo(foreground: Foreground): Promise<void> {
+    const completedCount = foreground.completed[0]!;
+    if (completedCount !== this.#lastCompleted) {
+      this.#lastCompleted = completedCount;
+      await sleep(this.#clock, SLEEP_MS);
     }
-    await foreground.over(this.#clock);
+    await foreground.waitUntilIdle(this.#clock);
   }
 }

@@ -68,11 +68,11 @@ export function isSerializableTxn(request: TxnRequest): boolean {
 
 /** True if the outcome of any branch depends on stored values. Most transactions compare only revisions. */
 export function dependsOnValues(request: TxnRequest): boolean {
-  const isFree = ({ requestPut, requestTxn }: RequestOp): boolean =>
+  const isIndependent = ({ requestPut, requestTxn }: RequestOp): boolean =>
     requestPut?.ignoreValue !== true && (requestTxn === undefined || !dependsOnValues(requestTxn));
   return (
     request.compare.some(({ target }) => target === Compare_CompareTarget.VALUE) ||
-    !everyOp(request, isFree)
+    !everyOp(request, isIndependent)
   );
 }
 

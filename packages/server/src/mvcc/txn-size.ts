@@ -9,15 +9,15 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@kvorum/proto";
-import { DamagedRecordError } from "./damaged-records.ts";
+import { CorruptRecordError } from "./damaged-records.ts";
 import { estimateRange, measureRange } from "./range-reader.ts";
 import type { Store } from "./store.ts";
 
 /** A transaction that reads at most this many single keys, such as a compare-and-swap, needs no estimate. */
-const FEW_KEYS = 2;
+const SMALL_TXN_KEYS = 2;
 
-export function mayReadMuch(request: TxnRequest): boolean {
-  return keysReadMax(request) > FEW_KEYS;
+export function mayReadManyKeys(request: TxnRequest): boolean {
+  return keysReadMax(request) > SMALL_TXN_KEYS;
 }
 
 function keysReadMax({ success, failure }: TxnRequest): number {
@@ -37,7 +37,7 @@ export function estimateTxn(store: Store, request: TxnRequest): number {
 
 /** Reads the records to get their actual size, and stops once it exceeds `bytesMax`. */
 export function measureTxn(store: Store, request: TxnRequest, bytesMax: number): number {
-  return sumOfReads(request, bytesMax, (read, left) => measureRange(store.state, read, left));
+  return sumOfReads(request, bytesMax, (read, remaining) => measureRange(store.state, read, remaining));
 }
 
 type SizeOf = (read: RangeRequest, bytesMax: number) => number;
@@ -62,7 +62,7 @@ function sizeOfOp(op: RequestOp, bytesMax: number, sizeOf: SizeOf): number {
     return read === undefined || read.countOnly ? 0 : sizeOf(read, bytesMax);
   } catch (error) {
     // The request itself reports these errors if this branch runs.
-    if (error instanceof EtcdError || error instanceof DamagedRecordError) return 0;
+    if (error instanceof EtcdError || error instanceof CorruptRecordError) return 0;
     throw error;
   }
 }

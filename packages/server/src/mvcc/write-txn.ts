@@ -13,8 +13,8 @@ import { bytesToKey, keyToBytes } from "../lib/bytes.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import { buckets } from "../storage/buckets.ts";
 import { Change } from "./change.ts";
-import { DamagedRecordError, UnansweredError } from "./damaged-records.ts";
-import type { HeldMeta } from "./held-meta.ts";
+import { CorruptRecordError, ResponseUnavailableError } from "./damaged-records.ts";
+import type { KeyMetaBuffer } from "./held-meta.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "./key-meta.ts";
 import type { KeyInterval } from "./key-range.ts";
@@ -35,7 +35,7 @@ export interface TxnOwner {
   readonly leases: LeaseHooks;
   readonly counts: StoreCounts;
   /** True if changes carry the record that they replace, provided that it is cached. */
-  keepsPrevious: boolean;
+  capturesPrevious: boolean;
   readonly onEnd: (txn: WriteTxn) => void;
 }
 
@@ -51,19 +51,19 @@ export class WriteTxn {
   #changes: Change[] | undefined = undefined;
   readonly #state: StoreState;
   readonly #owner: TxnOwner;
-  readonly #held: HeldMeta | undefined;
+  readonly #buffer: KeyMetaBuffer | undefined;
   /**
    * Set if a record needed for the response is corrupt. The write is still applied, because other members
    * apply it.
    */
-  #damage: DamagedRecordError | undefined = undefined;
+  #corruption: CorruptRecordError | undefined = undefined;
 
   /** With `buffer`, the transaction buffers its entries and may only delete. */
-  constructor(state: StoreState, owner: TxnOwner, held?: HeldMeta) {
+  constructor(state: StoreState, owner: TxnOwner, buffer?: KeyMetaBuffer) {
     this.beginRevision = state.currentRevision;
     this.#state = state;
     this.#owner = owner;
-    this.#held = held;
+    this.#buffer = buffer;
   }
 
   /** The changes made so far, ordered by sub revision. */
@@ -97,7 +97,7 @@ export class WriteTxn {
       value,
       lease,
     };
-    const record = state.cache.keep(keyIndex, state.encodeRecord(version));
+    const record = state.cache.put(keyIndex, state.encodeRecord(version));
     const revisionKey = encodeRevision(main, sub);
     const meta = encodePutMeta({ main, sub }, version, record.length, key);
     state.backend.pack(buckets.keyMeta, revisionKey, meta);
@@ -117,14 +117,14 @@ export class WriteTxn {
       const keyIndex = this.#state.index.get(range.start);
       if (keyIndex?.isDeleted === false) this.#delete(range.start, keyIndex);
     } else {
-      this.deleteSome(range.start, range.end, Infinity);
+      this.deleteSlice(range.start, range.end, Infinity);
     }
     return this.changes.length - before;
   }
 
   /** Deletes up to `limit` keys from [start, end). Returns the key to resume from, or undefined when done. */
-  deleteSome(start: string, end: string | undefined, limit: number): string | undefined {
-    return this.#state.index.changeSlice(start, end, limit, (key, keyIndex) => {
+  deleteSlice(start: string, end: string | undefined, limit: number): string | undefined {
+    return this.#state.index.updateSlice(start, end, limit, (key, keyIndex) => {
       this.#delete(key, keyIndex);
     });
   }
@@ -136,12 +136,12 @@ export class WriteTxn {
   range(request: RangeRequest): RangeResponse {
     this.#owner.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.revision, true);
-    return this.#forAnswer(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
+    return this.#readForResponse(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
   }
 
   /** Returns the newest version of a key, if any, for the response. */
   previous(key: Uint8Array): KeyValue | undefined {
-    return this.#forAnswer(() => this.get(key));
+    return this.#readForResponse(() => this.get(key));
   }
 
   /** Returns the newest version of a key, if any. Throws `CorruptRecordError`. */
@@ -156,25 +156,25 @@ export class WriteTxn {
   }
 
   /** Returns `response`, or throws if a record that it needs was corrupt. Call this after `end`. */
-  answer<T>(response: T): T {
-    if (this.#damage === undefined) return response;
+  checkResponse<T>(response: T): T {
+    if (this.#corruption === undefined) return response;
     throw this.changes.length === 0
-      ? this.#damage
-      : new UnansweredError(this.revision, this.#damage);
+      ? this.#corruption
+      : new ResponseUnavailableError(this.revision, this.#corruption);
   }
 
   /** Commits the changes. Must be called exactly once. */
   end(): void {
-    this.#held?.moveTo(this.#state.backend);
+    this.#buffer?.moveTo(this.#state.backend);
     this.#owner.onEnd(this);
   }
 
-  #forAnswer<T>(read: () => T): T | undefined {
+  #readForResponse<T>(read: () => T): T | undefined {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof DamagedRecordError)) throw error;
-      this.#damage ??= error;
+      if (!(error instanceof CorruptRecordError)) throw error;
+      this.#corruption ??= error;
       return undefined;
     }
   }
@@ -187,10 +187,10 @@ export class WriteTxn {
     const replaced = this.#replacedRecord(keyIndex);
     keyIndex.tombstone(main, sub);
     const meta = encodeTombstoneMeta(main, sub, keyToBytes(key));
-    if (this.#held === undefined) {
+    if (this.#buffer === undefined) {
       state.backend.pack(buckets.keyMeta, encodeRevision(main, sub), meta);
     } else {
-      this.#held.add(() => encodeRevision(main, sub), meta);
+      this.#buffer.add(() => encodeRevision(main, sub), meta);
     }
     state.keysTotal--;
     const change = new Change(key, main, sub, undefined, false);
@@ -207,7 +207,7 @@ export class WriteTxn {
   /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */
   #replacedRecord(keyIndex: KeyIndex): Uint8Array | undefined {
     const isOlder = keyIndex.main <= this.beginRevision;
-    return this.#owner.keepsPrevious && isOlder ? this.#state.cache.get(keyIndex) : undefined;
+    return this.#owner.capturesPrevious && isOlder ? this.#state.cache.get(keyIndex) : undefined;
   }
 
   #moveLease(keyIndex: KeyIndex, key: string, lease: bigint): void {

@@ -39,7 +39,7 @@ async function newestVersions(source: RandomAccessSource): Promise<Map<string, N
 }
 
 /** Returns the keys of `own` that are missing from `other` or have a different version there. */
-function unlike(own: ReadonlyMap<string, Newest>, other: ReadonlyMap<string, Newest>): string[] {
+function differingKeys(own: ReadonlyMap<string, Newest>, other: ReadonlyMap<string, Newest>): string[] {
   return [...own.keys()].filter((key) => {
     const [a, b] = [own.get(key), other.get(key)];
     return a?.record !== b?.record || a?.checksum !== b?.checksum;
@@ -51,10 +51,10 @@ async function load(
   newest: ReadonlyMap<string, Newest>,
   keys: readonly string[],
 ): Promise<Map<string, KeyValue>> {
-  const wanted = new Set(keys.map((key) => newest.get(key)?.record));
+  const requested = new Set(keys.map((key) => newest.get(key)?.record));
   const found = new Map<string, KeyValue>();
   await walk(source, (bucket, { key, value }) => {
-    if (bucket !== BUCKET_NAME.key || !wanted.has(bytesToKey(key))) return;
+    if (bucket !== BUCKET_NAME.key || !requested.has(bytesToKey(key))) return;
     // Copy the value, because the entry's buffer is reused.
     const version = KeyValue.decode(Buffer.from(value));
     found.set(bytesToKey(version.key), version);
@@ -76,7 +76,7 @@ async function compare(
   after: RandomAccessSource,
 ): Promise<FileDifference[]> {
   const [old, now] = [await newestVersions(before), await newestVersions(after)];
-  const [left, right] = [unlike(old, now), unlike(now, old)];
+  const [left, right] = [differingKeys(old, now), differingKeys(now, old)];
   const [a, b] = [await load(before, old, left), await load(after, now, right)];
   return [...new Set([...left, ...right])]
     .map((key) => ({ key: keyToBytes(key), before: a.get(key), after: b.get(key) }))

@@ -20,12 +20,12 @@ export interface FileHash {
   readonly compactRevision: number;
 }
 
-const MARKS: ReadonlySet<string> = new Set(
+const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 
 /** The compact and current revisions that a member would have after loading the file. */
-class History {
+class RevisionRange {
   compactRevision = -1;
   currentRevision = 1;
 
@@ -33,25 +33,25 @@ class History {
     if (bucket === BUCKET_NAME.key) {
       checkRevisionKey(key);
       this.currentRevision = Math.max(this.currentRevision, revisionMain(key));
-    } else if (bucket === BUCKET_NAME.meta && MARKS.has(Buffer.from(key).toString())) {
+    } else if (bucket === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
       checkRevisionKey(value);
       this.compactRevision = Math.max(this.compactRevision, revisionMain(value));
     }
   }
 
   /** Resolves the revision to hash at. Throws with etcd's messages if it is compacted or in the future. */
-  revision(asked: number): number {
+  revision(requested: number): number {
     const current = Math.max(this.currentRevision, this.compactRevision);
-    if (asked > 0 && asked < this.compactRevision) {
+    if (requested > 0 && requested < this.compactRevision) {
       throw new Error("mvcc: required revision has been compacted");
     }
-    if (asked > current) throw new Error("mvcc: required revision is a future revision");
-    return asked === 0 ? current : asked;
+    if (requested > current) throw new Error("mvcc: required revision is a future revision");
+    return requested === 0 ? current : requested;
   }
 }
 
 /** Tracks the record key of each key's latest version as of a revision. */
-class Latest {
+class LatestVersions {
   readonly #byKey = new Map<string, string>();
   readonly #revision: number;
 
@@ -80,10 +80,10 @@ export async function readHashKv(
 ): Promise<FileHash> {
   const source = await FileSource.open(fs, path);
   try {
-    const history = new History();
+    const history = new RevisionRange();
     await walk(source, (bucket, entry) => history.visit(bucket, entry));
     const hashRevision = history.revision(revision);
-    const latest = new Latest(hashRevision);
+    const latest = new LatestVersions(hashRevision);
     await walk(source, (bucket, entry) => latest.visit(bucket, entry));
     const { compactRevision } = history;
     const hash = await hashOf(source, { hashRevision, compactRevision, kept: latest.kept() });
@@ -102,9 +102,9 @@ async function hashOf(
   await walk(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
     const main = revisionMain(key);
-    const isGone = main <= compactRevision && kept.size > 0 && !kept.has(bytesToKey(key));
+    const isCompacted = main <= compactRevision && kept.size > 0 && !kept.has(bytesToKey(key));
     const isOldTombstone = main === compactRevision && isTombstoneKey(key);
-    if (main > hashRevision || isGone || isOldTombstone) return;
+    if (main > hashRevision || isCompacted || isOldTombstone) return;
     crc = crc32c(value, crc32c(key, crc));
   });
   return crc;

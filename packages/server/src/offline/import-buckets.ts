@@ -1,5 +1,5 @@
 import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUse } from "../backup/bolt/page-use.ts";
+import { PageUsage } from "../backup/bolt/page-use.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import type { BucketImport } from "./store-import.ts";
 
@@ -9,7 +9,7 @@ import type { BucketImport } from "./store-import.ts";
  */
 export async function importBuckets(source: RandomAccessSource, to: BucketImport): Promise<void> {
   const image = await ImageReader.open(source);
-  const use = new PageUse(image.meta.highWater);
+  const use = new PageUsage(image.meta.highWater);
   for await (const bucket of image.buckets(use)) {
     for await (const entries of image.entries(bucket, use)) {
       await to.write(bucket.name, entries);

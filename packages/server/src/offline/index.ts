@@ -9,8 +9,8 @@ import { RootFileSystem } from "../env/root-file-system.ts";
 import type { FileDifference } from "./compare-files.ts";
 import type { Defragmented } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
-import type { Remains } from "./rescue/find-survivors.ts";
-import type { DataPlace, RescueWorld } from "./rescue/opened-directory.ts";
+import type { RecoverableData } from "./rescue/find-survivors.ts";
+import type { DataLocation, RescueDeps } from "./rescue/opened-directory.ts";
 import type { RestoreOptions } from "./restore.ts";
 import type { SnapshotStatus } from "./status.ts";
 
@@ -18,8 +18,8 @@ export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export type { FileDifference } from "./compare-files.ts";
 export type { Defragmented } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
-export type { Remains } from "./rescue/find-survivors.ts";
-export type { DataPlace } from "./rescue/opened-directory.ts";
+export type { RecoverableData } from "./rescue/find-survivors.ts";
+export type { DataLocation } from "./rescue/opened-directory.ts";
 export type { Survivor } from "./rescue/survivor.ts";
 export type { RestoreOptions } from "./restore.ts";
 export type { SnapshotStatus } from "./status.ts";
@@ -27,7 +27,7 @@ export type { SnapshotStatus } from "./status.ts";
 const ROOT = 0;
 
 /** Files written as root get the owner of their directory, so that the member can still use them. */
-async function openWorld(logLevel: LogLevel): Promise<RescueWorld> {
+async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
   const { classicLevels } = await import("../storage/level/level-twin.ts");
   const own = createNodeEnv({ logLevel });
   const env = own.fs.uid === ROOT ? { ...own, fs: new RootFileSystem() } : own;
@@ -62,10 +62,10 @@ export async function compareSnapshots(before: string, after: string): Promise<F
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
   const { StoreImport } = await import("./store-import.ts");
-  const { LevelFill } = await import("../storage/level/level-fill.ts");
+  const { LevelBulkLoader } = await import("../storage/level/level-fill.ts");
   const { tryLock } = await import("../storage/level/level-lock.ts");
-  const { env, engines } = await openWorld("warn");
-  const startImport = (directory: string) => new StoreImport(new LevelFill(env.fs, directory));
+  const { env, engines } = await createDeps("warn");
+  const startImport = (directory: string) => new StoreImport(new LevelBulkLoader(env.fs, directory));
   return restoreInto({ env, engines, tryLock, startImport }, options);
 }
 
@@ -75,7 +75,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
  */
 export async function defragmentDataDir(dataDir: string): Promise<Defragmented> {
   const { defragmentStore } = await import("./defragment.ts");
-  return defragmentStore(await openWorld("warn"), dataDir);
+  return defragmentStore(await createDeps("warn"), dataDir);
 }
 
 /**
@@ -83,13 +83,13 @@ export async function defragmentDataDir(dataDir: string): Promise<Defragmented> 
  * recovers it.
  */
 export interface Rescue {
-  readonly remains: Remains;
+  readonly remains: RecoverableData;
   /**
    * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from
    * restarting. Can be rerun after an interruption. Rejects if a member is running again or the directory has
    * changed.
    */
-  readonly carryOut: () => Promise<void>;
+  readonly execute: () => Promise<void>;
 }
 
 /**
@@ -97,15 +97,15 @@ export interface Rescue {
  * `certificate` is presented to members that might still be running.
  */
 export async function openRescue(
-  places: readonly DataPlace[],
+  locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { peerAsker } = await import("./rescue/ask-peer.ts");
+  const { createPeerProbe } = await import("./rescue/ask-peer.ts");
   const { findSurvivors } = await import("./rescue/find-survivors.ts");
   const { rescueNewest } = await import("./rescue/rescue.ts");
-  const world = await openWorld("error");
+  const deps = await createDeps("error");
   const { cert, key } = certificate;
-  const ask = peerAsker(() => ({ cert, key }));
-  const remains = await findSurvivors(world, places, ask);
-  return { remains, carryOut: () => rescueNewest(world, remains, ask) };
+  const probe = createPeerProbe(() => ({ cert, key }));
+  const remains = await findSurvivors(deps, locations, probe);
+  return { remains, execute: () => rescueNewest(deps, remains, probe) };
 }

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
-import { refuseUnfinishedRestore } from "../member/founding/unfinished-restore.ts";
+import { checkNoUnfinishedRestore } from "../member/founding/unfinished-restore.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
-import { etcdSnapshot, Machine, worldOf } from "./testing/restore-machine.ts";
+import { etcdSnapshot, Machine, restoreDepsOf } from "./testing/restore-machine.ts";
 
 /** Yields one machine for each file system mutation at which a restore can be killed. */
 async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
@@ -19,8 +19,8 @@ async function* killedRestores(walDir: string): AsyncGenerator<Machine> {
         const isLast = mutatingKinds.has(kind) && changes++ === n;
         return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
       });
-      const world = worldOf({ ...machine.env, fs: dying }, new MemoryEngines(dying));
-      machine.restore({ walDir }, world).then(() => resolve(true), reject);
+      const deps = restoreDepsOf({ ...machine.env, fs: dying }, new MemoryEngines(dying));
+      machine.restore({ walDir }, deps).then(() => resolve(true), reject);
     });
     fs.kill();
     yield machine;
@@ -44,11 +44,11 @@ for (const walDir of ["/data/member/wal", "/wal"]) {
         states.add(state);
         if (state === "unfinished") {
           await assert.rejects(machine.restore({ walDir, snapshotPath: "/none" }), /ENOENT/);
-          await assert.rejects(refuseUnfinishedRestore(fs, "/data"), /run it again/);
+          await assert.rejects(checkNoUnfinishedRestore(fs, "/data"), /run it again/);
         }
         if (state === "complete") await assert.rejects(machine.restore({ walDir }), /not empty/);
         else await machine.restore({ walDir });
-        await refuseUnfinishedRestore(fs, "/data");
+        await checkNoUnfinishedRestore(fs, "/data");
         const { store, log, applied } = await machine.load(walDir);
         assert.deepEqual([store.keysTotal, log.previous.index, applied.index], [3, 2, 2]);
       }

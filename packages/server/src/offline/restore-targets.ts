@@ -10,7 +10,7 @@ import { pathWithin } from "../env/path-within.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
-import { FOUNDING_TERM } from "../member/founding/founding.ts";
+import { BOOTSTRAP_TERM } from "../member/founding/founding.ts";
 import {
   hasUnfinishedRestore,
   RESTORE_LOCK,
@@ -118,7 +118,7 @@ export class RestoreTargets {
       await unlock();
       if (isCreated && (await fs.readdir(directory)).length === 0) await fs.remove(directory);
     });
-    await fs.handOver?.(path, directory);
+    await fs.matchOwner?.(path, directory);
   }
 
   /** The messages are etcdutl's. */
@@ -175,7 +175,7 @@ async function isEmpty(
 async function removeUnusedWal(fs: FileSystem, walDir: string): Promise<void> {
   if (await hasWal(fs, walDir)) {
     const { entries, hardState } = (await readWal(fs, walDir)).content;
-    if (entries.length > 0 || hardState.term !== FOUNDING_TERM) return;
+    if (entries.length > 0 || hardState.term !== BOOTSTRAP_TERM) return;
   }
   for (const { path } of await listSegments(fs, walDir)) await fs.remove(path);
   await fs.remove(`${walDir}/${preparedName}`);

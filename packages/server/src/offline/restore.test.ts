@@ -9,11 +9,11 @@ import { createPrivateDirectory } from "../env/private-directory.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import { ClusterSettings } from "../member/settings/cluster-settings.ts";
 import { computeClusterId } from "../membership/member.ts";
-import { type HashAnswer } from "../mvcc/store.ts";
+import { type HashResult } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
-import { etcdSnapshot, Machine, type Restored, worldOf } from "./testing/restore-machine.ts";
+import { etcdSnapshot, Machine, type Restored, restoreDepsOf } from "./testing/restore-machine.ts";
 
 function range(state: Restored, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };
@@ -121,14 +121,14 @@ test("etcdutl's revision bump record is not a key, but is included in hashes", a
   assert.equal(store.keysTotal, 0);
   const record = encodeRevisionKey({ main: 500, sub: 0, isTombstone: false });
   const { hash } = await store.hashByRevision(0);
-  const ofNothing = crc32c(Buffer.from("key"));
-  assert.equal(hash, crc32c(record, ofNothing));
+  const emptyHash = crc32c(Buffer.from("key"));
+  assert.equal(hash, crc32c(record, emptyHash));
   // Members of the first release lack the record of a bumped revision. Their hash must still match.
-  assert.equal((await store.hashByRevision(0, true)).hash, ofNothing);
+  assert.equal((await store.hashByRevision(0, true)).hash, emptyHash);
   const txn = store.beginWrite();
   txn.put(Buffer.from("k"), Buffer.from("v"), 0n);
   txn.end();
-  const both = async (): Promise<HashAnswer[]> => [
+  const both = async (): Promise<HashResult[]> => [
     await store.hashByRevision(501),
     await store.hashByRevision(501, true),
   ];
@@ -162,7 +162,7 @@ test("cluster-wide settings carry over to the new cluster", async () => {
   assert.equal(new ClusterSettings(backend).values.quotaBytes, 8 * 1024 ** 3);
 });
 
-const refusals: { what: string; options: Partial<RestoreOptions>; message: string | RegExp }[] = [
+const rejections: { what: string; options: Partial<RestoreOptions>; message: string | RegExp }[] = [
   {
     what: "a name that is not in the cluster",
     options: { name: "m9" },
@@ -190,7 +190,7 @@ const refusals: { what: string; options: Partial<RestoreOptions>; message: strin
   },
 ];
 
-for (const { what, options, message } of refusals) {
+for (const { what, options, message } of rejections) {
   test(`a restore with ${what} is rejected and leaves nothing behind`, async () => {
     const machine = await Machine.with(etcdSnapshot());
     await assert.rejects(machine.restore(options), { message });
@@ -280,10 +280,10 @@ for (const walDir of ["/data", "/data/wal", "/data/member/wal", "/data/member/lo
 for (const dataDir of ["/data", "/other"]) {
   test(`a concurrent restore into ${dataDir} and the same WAL directory leaves the first one intact`, async () => {
     const machine = await Machine.with(etcdSnapshot());
-    const world = worldOf(machine.env, machine.engines);
+    const deps = restoreDepsOf(machine.env, machine.engines);
     await Promise.all([
-      machine.restore({ walDir: "/wal" }, world),
-      assert.rejects(machine.restore({ dataDir, walDir: "/wal" }, world), /another restore/),
+      machine.restore({ walDir: "/wal" }, deps),
+      assert.rejects(machine.restore({ dataDir, walDir: "/wal" }, deps), /another restore/),
     ]);
     assert.deepEqual(await machine.env.fs.readdir("/"), ["data", "file.db", "wal"]);
     assert.equal((await machine.load("/wal")).store.keysTotal, 3);

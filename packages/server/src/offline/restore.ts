@@ -15,7 +15,7 @@ import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
 import { encodeApplied } from "../member/apply/applied.ts";
-import { found, type Founding } from "../member/founding/founding.ts";
+import { bootstrap, type BootstrapState } from "../member/founding/founding.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";
@@ -54,7 +54,7 @@ export interface RestoreOptions {
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
 }
 
-export interface RestoreWorld {
+export interface RestoreDeps {
   readonly env: Env;
   readonly engines: Engines;
   readonly tryLock: TryLock;
@@ -62,23 +62,23 @@ export interface RestoreWorld {
   readonly startImport: (directory: string) => BucketImport;
 }
 
-export async function restoreInto(world: RestoreWorld, options: RestoreOptions): Promise<void> {
-  const founding = await foundingOf(options);
-  const { fs } = world.env;
+export async function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
+  const bootstrap = await planBootstrap(options);
+  const { fs } = deps.env;
   const { dataDir, snapshotPath } = options;
   const walDir = options.walDir || `${dataDir}/member/wal`;
   const fields = { path: snapshotPath, "wal-dir": walDir, "data-dir": dataDir };
-  await new RestoreTargets(fs, world.tryLock, { dataDir, walDir }).fill(async (staged) => {
+  await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).fill(async (staged) => {
     options.log("restoring snapshot", fields);
     const source = await FileSource.open(fs, snapshotPath);
     try {
       const restored = await writeVerifiedStore(
-        world,
+        deps,
         { ...options, ...staged },
-        { source, founding },
+        { source, bootstrap },
       );
-      await writeWal(world, staged.walDir, restored);
-      await fs.handOver?.(staged.walDir, dataDir);
+      await writeWal(deps, staged.walDir, restored);
+      await fs.matchOwner?.(staged.walDir, dataDir);
     } finally {
       await source.close();
     }
@@ -87,9 +87,9 @@ export async function restoreInto(world: RestoreWorld, options: RestoreOptions):
 }
 
 /** Rejects with `StartError` or `ValueError` when the options do not describe a cluster. */
-function foundingOf(options: RestoreOptions): Promise<Founding> {
+function planBootstrap(options: RestoreOptions): Promise<BootstrapState> {
   const advertised = parseUrlList(options.initialAdvertisePeerUrls.join(","));
-  return found({
+  return bootstrap({
     name: options.name,
     advertisePeerURLs: advertised.map(({ text }) => text),
     initialCluster: parseInitialCluster(options.initialCluster),
@@ -104,13 +104,13 @@ function foundingOf(options: RestoreOptions): Promise<Founding> {
  * the import.
  */
 async function writeVerifiedStore(
-  world: RestoreWorld,
+  deps: RestoreDeps,
   options: RestoreOptions,
-  { source, founding }: StoreContent,
-): Promise<Founding> {
-  if (options.skipHashCheck) return writeStore(world, options, { source, founding });
+  { source, bootstrap }: StoreContent,
+): Promise<BootstrapState> {
+  if (options.skipHashCheck) return writeStore(deps, options, { source, bootstrap });
   const digest = new DigestSource(source);
-  const writing = writeStore(world, options, { source: digest, founding });
+  const writing = writeStore(deps, options, { source: digest, bootstrap });
   await writing.catch(() => undefined);
   await digest.verify();
   return writing;
@@ -118,29 +118,29 @@ async function writeVerifiedStore(
 
 interface StoreContent {
   readonly source: RandomAccessSource;
-  readonly founding: Founding;
+  readonly bootstrap: BootstrapState;
 }
 
 /** Resolves to `bootstrap` with the id of the restored cluster. */
 async function writeStore(
-  world: RestoreWorld,
+  deps: RestoreDeps,
   options: RestoreOptions,
-  { source, founding }: StoreContent,
-): Promise<Founding> {
-  const { env, engines } = world;
+  { source, bootstrap }: StoreContent,
+): Promise<BootstrapState> {
+  const { env, engines } = deps;
   const memberDir = `${options.dataDir}/member`;
   const directory = `${memberDir}/${storeName(1)}`;
   await createPrivateDirectory(env.fs, directory);
-  const { revision, digest } = await importFile(source, world.startImport(directory));
+  const { revision, digest } = await importFile(source, deps.startImport(directory));
   const bump = options.markCompacted ? options.bumpRevision : 0n;
-  const clusterId = computeRestoredClusterId(founding.clusterId, digest, bump);
-  const restored = { ...founding, clusterId };
+  const clusterId = computeRestoredClusterId(bootstrap.clusterId, digest, bump);
+  const restored = { ...bootstrap, clusterId };
   const backend = await openBackend(await engines.open(directory));
   try {
-    await foundCluster(backend, options, { founding: restored, revision });
+    await writeBootstrapState(backend, options, { bootstrap: restored, revision });
   } finally {
     await backend.close();
-    await env.fs.handOver?.(directory);
+    await env.fs.matchOwner?.(directory);
   }
   await writePointer(env.fs, memberDir, 1);
   return restored;
@@ -156,12 +156,12 @@ async function importFile(source: RandomAccessSource, into: BucketImport): Promi
 }
 
 /** Writes the records that the file lacks, and the checkpoint of the bootstrapped cluster. */
-async function foundCluster(
+async function writeBootstrapState(
   backend: Backend,
   options: RestoreOptions,
-  { founding, revision }: { readonly founding: Founding; readonly revision: number },
+  { bootstrap, revision }: { readonly bootstrap: BootstrapState; readonly revision: number },
 ): Promise<void> {
-  const changes = founding.entries.map((entry) =>
+  const changes = bootstrap.entries.map((entry) =>
     decodeMemberChange(decodeConfChangeV1(entry.data).context),
   );
   // The first leader sets the cluster version, and its request also assigns the cluster's origin id.
@@ -169,14 +169,14 @@ async function foundCluster(
   bumpRevision(backend, options, revision);
   for (const change of changes) {
     cluster.apply("add", change);
-    logAdded(options, founding, change);
+    logAdded(options, bootstrap, change);
   }
-  const applied = encodeApplied(appliedAfter(founding, changes));
+  const applied = encodeApplied(appliedAfter(bootstrap, changes));
   await backend.checkpoint(() => applied);
 }
 
 /** Returns the log position and membership right after bootstrap. */
-function appliedAfter({ hardState }: Founding, changes: readonly MemberChange[]): SnapshotMetadata {
+function appliedAfter({ hardState }: BootstrapState, changes: readonly MemberChange[]): SnapshotMetadata {
   const voters = changes.map(({ member }) => member.id);
   const confState = { ...createConfState(), voters };
   return { index: hardState.commit, term: hardState.term, confState };
@@ -199,9 +199,9 @@ function bumpRevision(backend: Backend, options: RestoreOptions, latest: number)
   writeCompactRevision(backend, skippedToKey, Number(bumped));
 }
 
-function logAdded(options: RestoreOptions, founding: Founding, { member }: MemberChange): void {
+function logAdded(options: RestoreOptions, bootstrap: BootstrapState, { member }: MemberChange): void {
   options.log("added member", {
-    "cluster-id": formatId(founding.clusterId),
+    "cluster-id": formatId(bootstrap.clusterId),
     "local-member-id": "0",
     "added-peer-id": formatId(member.id),
     "added-peer-peer-urls": `[${member.peerURLs.map(quote).join(" ")}]`,
@@ -209,9 +209,9 @@ function logAdded(options: RestoreOptions, founding: Founding, { member }: Membe
 }
 
 async function writeWal(
-  { env }: RestoreWorld,
+  { env }: RestoreDeps,
   walDir: string,
-  { memberId, clusterId, hardState }: Founding,
+  { memberId, clusterId, hardState }: BootstrapState,
 ): Promise<void> {
   const position = { index: hardState.commit, term: hardState.term };
   const start = { position, hardState };

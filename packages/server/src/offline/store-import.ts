@@ -13,8 +13,8 @@ import { finishedCompactKey, scheduledCompactKey, skippedToKey } from "../mvcc/c
 import { importEtcdRecord } from "../mvcc/etcd-records.ts";
 import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
 import { type Bucket, buckets } from "../storage/buckets.ts";
-import type { EngineFill } from "../storage/engine.ts";
-import { StoreFill } from "../storage/store-fill.ts";
+import type { EngineBulkLoader } from "../storage/engine.ts";
+import { StoreBulkLoader } from "../storage/store-fill.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;
@@ -53,17 +53,17 @@ export interface BucketImport {
 }
 
 export class StoreImport implements BucketImport {
-  readonly #engine: EngineFill;
-  readonly #store: StoreFill;
+  readonly #engine: EngineBulkLoader;
+  readonly #store: StoreBulkLoader;
   readonly #digest = new ContentDigest();
   /** The size of the buffered entries that have not been written to the engine. */
-  #collected = 0;
+  #bufferedBytes = 0;
   #revision = 0;
   #skippedTo: Uint8Array | undefined;
 
-  constructor(engine: EngineFill) {
+  constructor(engine: EngineBulkLoader) {
     this.#engine = engine;
-    this.#store = new StoreFill(engine);
+    this.#store = new StoreBulkLoader(engine);
   }
 
   async write(bucket: string, entries: readonly EntrySlice[]): Promise<void> {
@@ -72,7 +72,7 @@ export class StoreImport implements BucketImport {
     } else {
       this.#importPlain(bucket, entries);
     }
-    if (this.#collected >= BATCH_BYTES) await this.#flush();
+    if (this.#bufferedBytes >= BATCH_BYTES) await this.#flush();
   }
 
   async finish(): Promise<Imported> {
@@ -88,13 +88,13 @@ export class StoreImport implements BucketImport {
   }
 
   async #flush(): Promise<void> {
-    this.#collected = 0;
+    this.#bufferedBytes = 0;
     await this.#store.flush();
   }
 
   #importKeys(entries: readonly EntrySlice[]): void {
     for (const entry of entries) {
-      this.#collected += entry.end - entry.start;
+      this.#bufferedBytes += entry.end - entry.start;
       checkRevisionKey(entry.bytes, entry.start, entry.valueStart);
       if (entry.valueLength > 0) {
         importEtcdRecord(this.#store, entry);
@@ -115,7 +115,7 @@ export class StoreImport implements BucketImport {
       const bucket = destinationOf(name, key);
       if (bucket === undefined) continue;
       if (bucket === buckets.meta) checkRevisionKey(value);
-      this.#collected += key.length + value.length;
+      this.#bufferedBytes += key.length + value.length;
       this.#store.put(bucket, key, value);
       this.#digest.add(name, [entry]);
     }

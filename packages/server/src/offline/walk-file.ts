@@ -1,6 +1,6 @@
 import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
 import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUse } from "../backup/bolt/page-use.ts";
+import { PageUsage } from "../backup/bolt/page-use.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 
 /**
@@ -12,7 +12,7 @@ export async function walk(
   visit: (bucket: string, entry: BucketEntry) => void,
 ): Promise<void> {
   const image = await ImageReader.open(source);
-  const use = new PageUse(image.meta.highWater);
+  const use = new PageUsage(image.meta.highWater);
   for await (const bucket of image.buckets(use)) {
     for await (const entries of image.entries(bucket, use)) {
       for (const entry of entries) visit(bucket.name, entry);

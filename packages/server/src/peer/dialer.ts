@@ -19,15 +19,15 @@ export class Dialer {
 
   /** `url` is a peer URL; it may also name a unix socket. */
   request(url: string, path: string, options: RequestOptions): ClientRequest {
-    const place = parseUrl(url);
-    const { hostname: host, port, socketPath } = place;
+    const parsed = parseUrl(url);
+    const { hostname: host, port, socketPath } = parsed;
     const localAddress = this.#localAddress;
     const all = {
-      ...(isSocketUrl(place) ? { socketPath } : { host, port, localAddress }),
+      ...(isSocketUrl(parsed) ? { socketPath } : { host, port, localAddress }),
       path,
       ...options,
     };
-    if (!isSecureUrl(place)) return httpRequest(all);
+    if (!isSecureUrl(parsed)) return httpRequest(all);
     return httpsRequest({ ...this.#secureOptions(), ...all });
   }
 }

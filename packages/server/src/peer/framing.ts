@@ -11,7 +11,7 @@ const HEADER_BYTES = 4;
 export const LINK_HEARTBEAT: Uint8Array = new Uint8Array(HEADER_BYTES);
 
 /** Acknowledges a link heartbeat. The reverse direction of a stream carries only heartbeats and acks. */
-export const LINK_ANSWER: Buffer = Buffer.of(1);
+export const LINK_ACK: Buffer = Buffer.of(1);
 
 export function frameHeader(length: number): Uint8Array {
   const header = Buffer.allocUnsafe(HEADER_BYTES);
@@ -26,41 +26,41 @@ export class FrameReader {
   #pending: Buffer[] = [];
   #pendingBytes = 0;
   /** Size of the current frame including its header; undefined until the header is complete. */
-  #wanted: number | undefined;
+  #frameBytes: number | undefined;
 
   /** Returns the frames that `chunk` completes, in order. Throws RangeError if a length exceeds the limit. */
   push(chunk: Buffer): Buffer[] {
     this.#pending.push(chunk);
     this.#pendingBytes += chunk.length;
     const frames: Buffer[] = [];
-    for (let frame = this.#take(); frame !== undefined; frame = this.#take()) {
+    for (let frame = this.#nextFrame(); frame !== undefined; frame = this.#nextFrame()) {
       if (frame.length > 0) frames.push(frame);
       else this.heartbeats += 1;
     }
     return frames;
   }
 
-  #take(): Buffer | undefined {
-    this.#wanted ??= this.#frameLength();
-    if (this.#wanted === undefined || this.#pendingBytes < this.#wanted) return undefined;
-    const joined = this.#joined();
-    const frame = joined.subarray(HEADER_BYTES, this.#wanted);
-    const rest = joined.subarray(this.#wanted);
+  #nextFrame(): Buffer | undefined {
+    this.#frameBytes ??= this.#frameLength();
+    if (this.#frameBytes === undefined || this.#pendingBytes < this.#frameBytes) return undefined;
+    const joined = this.#coalesce();
+    const frame = joined.subarray(HEADER_BYTES, this.#frameBytes);
+    const rest = joined.subarray(this.#frameBytes);
     this.#pending = rest.length > 0 ? [rest] : [];
     this.#pendingBytes = rest.length;
-    this.#wanted = undefined;
+    this.#frameBytes = undefined;
     return frame;
   }
 
   #frameLength(): number | undefined {
     if (this.#pendingBytes < HEADER_BYTES) return undefined;
-    const length = this.#joined().readUInt32LE(0);
+    const length = this.#coalesce().readUInt32LE(0);
     if (length > FRAME_BYTES_MAX)
       throw new RangeError(`peer frame of ${length} bytes exceeds the limit`);
     return HEADER_BYTES + length;
   }
 
-  #joined(): Buffer {
+  #coalesce(): Buffer {
     if (this.#pending.length > 1) this.#pending = [Buffer.concat(this.#pending)];
     return this.#pending[0] ?? Buffer.alloc(0);
   }

@@ -33,10 +33,10 @@ export function clusterHeaders({ clusterId, originId }: PeerIdentity): Record<st
 }
 
 /** Reports whether the headers identify a different cluster. Returns false if they identify no cluster. */
-export function isForeign(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
+export function isOtherCluster(headers: IncomingHttpHeaders, local: PeerIdentity): boolean {
   const clusterId = parseHex(headers[HEADERS.clusterId]);
-  if (clusterId !== undefined && clusterId !== own.clusterId) return true;
+  if (clusterId !== undefined && clusterId !== local.clusterId) return true;
   const origin = parseHex(headers[HEADERS.originId]);
-  const ownOrigin = own.originId?.();
-  return origin !== undefined && ownOrigin !== undefined && origin !== ownOrigin;
+  const localOrigin = local.originId?.();
+  return origin !== undefined && localOrigin !== undefined && origin !== localOrigin;
 }

@@ -3,14 +3,14 @@ import type { Socket } from "node:net";
 import type { Clock, Timer } from "../env/env.ts";
 import { decodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
-import { FrameReader, LINK_ANSWER, LINK_HEARTBEAT } from "./framing.ts";
+import { FrameReader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
-import { Silence } from "./silence.ts";
+import { IdleDetector } from "./silence.ts";
 
 export interface IncomingStreamOptions {
   readonly clock: Clock;
   /** The stream is considered dead if nothing is received for this long. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   /** Called with the messages from one socket read, in the order they were sent. */
   readonly onMessages: (messages: Message[]) => void;
   /** Called when the stream closes. `reason` is empty if the peer closed it cleanly. */
@@ -25,17 +25,17 @@ export interface IncomingStreamOptions {
 export function readIncomingStream(
   socket: Socket,
   head: Buffer,
-  { clock, silenceMs, ...handlers }: IncomingStreamOptions,
+  { clock, idleTimeoutMs, ...handlers }: IncomingStreamOptions,
 ): void {
-  const silence = new Silence(clock, silenceMs);
+  const idle = new IdleDetector(clock, idleTimeoutMs);
   const reader = new FrameReader();
   let reason = "";
   const onChunk = (chunk: Buffer): void => {
-    silence.end();
+    idle.reset();
     try {
       const { heartbeats } = reader;
       const frames = reader.push(chunk);
-      if (reader.heartbeats > heartbeats && socket.writableLength === 0) socket.write(LINK_ANSWER);
+      if (reader.heartbeats > heartbeats && socket.writableLength === 0) socket.write(LINK_ACK);
       const messages = frames.map(decodeMessage);
       if (messages.length > 0) handlers.onMessages(messages);
     } catch (error) {
@@ -50,16 +50,16 @@ export function readIncomingStream(
     reason = error.message;
   });
   let timer: Timer | undefined;
-  const beat = (): void => {
-    if (silence.isTooLong()) {
+  const heartbeat = (): void => {
+    if (idle.hasTimedOut()) {
       reason = "stream read timed out";
       socket.destroy();
       return;
     }
     if (socket.writableLength === 0) socket.write(LINK_HEARTBEAT);
-    timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, beat);
+    timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, heartbeat);
   };
-  beat();
+  heartbeat();
   socket.once("close", () => {
     timer?.cancel();
     handlers.onEnd(reason);

@@ -11,8 +11,8 @@ import { KVORUM_VERSION } from "../lib/version.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
-import { frameHeader, LINK_ANSWER, LINK_HEARTBEAT } from "./framing.ts";
-import { clusterHeaders, formatHex, isForeign, parseHex, type PeerIdentity } from "./identity.ts";
+import { frameHeader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
+import { clusterHeaders, formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer } from "./peer-client.ts";
 import {
   DIAL_TIMEOUT_MS,
@@ -25,13 +25,13 @@ import {
   STREAM_BUFFERED_BYTES_MAX,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { Silence } from "./silence.ts";
+import { IdleDetector } from "./silence.ts";
 import type { Traffic } from "./traffic.ts";
 
 const REDIAL_DELAY_MS = 100;
 /** A rejection persists until the configuration changes, so redial less often after one. */
-const REFUSED_REDIAL_DELAY_MS = 1_000;
-const FINAL_STATUSES: ReadonlySet<number> = new Set([
+const REJECTED_REDIAL_DELAY_MS = 1_000;
+const PERMANENT_STATUSES: ReadonlySet<number> = new Set([
   STATUS_REMOVED,
   STATUS_MISMATCH,
   STATUS_TOO_OLD,
@@ -48,18 +48,18 @@ export interface OutgoingStreamOptions {
   readonly traffic: Traffic;
   readonly clock: Clock;
   /** The stream is considered dead if nothing is received for this long. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: () => void;
   /** Called when the peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
   /** Called with the peer's cluster id if the peer belongs to a different cluster. */
-  readonly onForeign: (clusterId: bigint) => void;
+  readonly onClusterMismatch: (clusterId: bigint) => void;
 }
 
 /** Describes why a peer rejected our stream. */
-function reasonOf({ statusCode, headers }: IncomingMessage): string {
+function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const needed = String(headers[HEADERS.neededVersion]);
   return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${needed} or newer: upgrade it`;
@@ -74,13 +74,13 @@ export class OutgoingStream {
   #socket: Socket | undefined;
   #timer: Timer | undefined;
   /** When the oldest unacknowledged heartbeat was sent. */
-  #askedMs: number | undefined;
-  #silence: Silence | undefined;
+  #heartbeatSentMs: number | undefined;
+  #idle: IdleDetector | undefined;
   /**
    * True if our cluster's origin id has been sent to the peer. The id may become known only after the stream
    * was opened.
    */
-  #isOriginTold = false;
+  #isOriginSent = false;
   #down = false;
   #closed = false;
 
@@ -140,26 +140,26 @@ export class OutgoingStream {
       },
     });
     this.#dialing = dial;
-    this.#isOriginTold = identity.originId?.() !== undefined;
+    this.#isOriginSent = identity.originId?.() !== undefined;
     dial.once("upgrade", (_response: IncomingMessage, socket: Socket) => {
       this.#attach(socket, url);
     });
-    dial.once("response", (response) => this.#refused(response));
+    dial.once("response", (response) => this.#onRejected(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
     dial.on("error", (error) => this.#redial(error.message));
     dial.end();
   }
 
-  #refused(response: IncomingMessage): void {
+  #onRejected(response: IncomingMessage): void {
     response.resume();
-    const { identity, onRemoved, onForeign } = this.#options;
+    const { identity, onRemoved, onClusterMismatch } = this.#options;
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
-    if (clusterId !== undefined && isForeign(response.headers, identity)) onForeign(clusterId);
+    if (clusterId !== undefined && isOtherCluster(response.headers, identity)) onClusterMismatch(clusterId);
     // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
-    const isFinal = FINAL_STATUSES.has(statusCode);
-    this.#redial(reasonOf(response), isFinal ? REFUSED_REDIAL_DELAY_MS : REDIAL_DELAY_MS);
+    const isPermanent = PERMANENT_STATUSES.has(statusCode);
+    this.#redial(rejectionReason(response), isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS);
   }
 
   #attach(socket: Socket, url: string): void {
@@ -168,43 +168,43 @@ export class OutgoingStream {
       socket.destroy();
       return;
     }
-    const { clock, silenceMs, traffic } = this.#options;
+    const { clock, idleTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
-    this.#silence = new Silence(clock, silenceMs);
+    this.#idle = new IdleDetector(clock, idleTimeoutMs);
     this.#down = false;
     traffic.isActive = true;
     socket.setNoDelay(true);
     socket.setTimeout(0);
-    socket.on("data", (chunk: Buffer) => this.#heard(chunk));
+    socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("error", () => socket.destroy());
     socket.once("close", () => {
       this.#socket = undefined;
-      this.#askedMs = undefined;
+      this.#heartbeatSentMs = undefined;
       traffic.isActive = false;
       traffic.disconnects += 1;
       this.#timer?.cancel();
       this.#redial("connection closed");
     });
     this.#options.onUp();
-    this.#beat(url);
+    this.#scheduleHeartbeat(url);
   }
 
-  #heard(chunk: Buffer): void {
-    this.#silence?.end();
-    if (this.#askedMs === undefined || !chunk.includes(LINK_ANSWER)) return;
+  #onData(chunk: Buffer): void {
+    this.#idle?.reset();
+    if (this.#heartbeatSentMs === undefined || !chunk.includes(LINK_ACK)) return;
     const { clock, traffic } = this.#options;
-    traffic.noteRoundTrip(clock.monotonicMs() - this.#askedMs);
-    this.#askedMs = undefined;
+    traffic.recordRoundTrip(clock.monotonicMs() - this.#heartbeatSentMs);
+    this.#heartbeatSentMs = undefined;
   }
 
   /**
    * Sends our cluster's origin id if it became known after the stream was opened. A peer from a different
    * cluster rejects the request, and the stream is then closed.
    */
-  #tellOrigin(url: string): void {
+  #sendOrigin(url: string): void {
     const { dialer, identity, peerId: to } = this.#options;
-    if (this.#isOriginTold || identity.originId?.() === undefined) return;
-    this.#isOriginTold = true;
+    if (this.#isOriginSent || identity.originId?.() === undefined) return;
+    this.#isOriginSent = true;
     const socket = this.#socket;
     const call = { dialer, identity, to, method: "GET", path: PATHS.version } as const;
     callPeer(url, { ...call, timeoutMs: DIAL_TIMEOUT_MS }).then(
@@ -212,19 +212,19 @@ export class OutgoingStream {
         if (status === STATUS_MISMATCH) socket?.destroy();
       },
       () => {
-        this.#isOriginTold = false;
+        this.#isOriginSent = false;
       },
     );
   }
 
-  #beat(url: string): void {
+  #scheduleHeartbeat(url: string): void {
     const { clock } = this.#options;
     this.#timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, () => {
-      if (this.#silence?.isTooLong() === true) this.#socket?.destroy();
-      this.#askedMs ??= clock.monotonicMs();
+      if (this.#idle?.hasTimedOut() === true) this.#socket?.destroy();
+      this.#heartbeatSentMs ??= clock.monotonicMs();
       this.#socket?.write(LINK_HEARTBEAT);
-      this.#tellOrigin(url);
-      this.#beat(url);
+      this.#sendOrigin(url);
+      this.#scheduleHeartbeat(url);
     });
   }
 

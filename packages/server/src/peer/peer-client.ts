@@ -88,9 +88,9 @@ async function collectBody(response: IncomingMessage): Promise<Buffer> {
  */
 export function callPeer(baseUrl: string, call: PeerCall, agent?: Agent): Promise<PeerReply> {
   const request = open(baseUrl, call, agent);
-  const answer = reply(request);
+  const pending = reply(request);
   request.end(call.body);
-  return answer;
+  return pending;
 }
 
 /**
@@ -103,12 +103,12 @@ export async function uploadToPeer(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<PeerReply> {
   const request = open(baseUrl, call);
-  const answer = reply(request).then((answered) => {
+  const pending = reply(request).then((result) => {
     // The peer rejected the upload, so stop sending.
-    if (answered.status !== 200) request.destroy();
-    return answered;
+    if (result.status !== 200) request.destroy();
+    return result;
   });
-  const [, settled] = await Promise.allSettled([sendAll(request, chunks), answer]);
+  const [, settled] = await Promise.allSettled([sendAll(request, chunks), pending]);
   if (settled.status === "rejected") throw settled.reason;
   return settled.value;
 }
@@ -116,7 +116,7 @@ export async function uploadToPeer(
 /** Sends all chunks and ends the request, or destroys it on error. */
 async function sendAll(request: ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
-    for await (const chunk of chunks) await sent(request, chunk);
+    for await (const chunk of chunks) await writeChunk(request, chunk);
     request.end();
   } catch (error) {
     request.destroy(toError(error));
@@ -124,7 +124,7 @@ async function sendAll(request: ClientRequest, chunks: AsyncIterable<Uint8Array>
 }
 
 /** Resolves once the socket has sent the chunk and its memory can be reused. */
-function sent(request: ClientRequest, chunk: Uint8Array): Promise<void> {
+function writeChunk(request: ClientRequest, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     const onClose = (): void => reject(new Error("upload aborted"));
     if (request.destroyed) return onClose();

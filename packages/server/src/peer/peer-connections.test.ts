@@ -7,15 +7,15 @@ import type { PeerRequests } from "../member/ports.ts";
 import { Dialer } from "./dialer.ts";
 import type { PeerCall } from "./peer-client.ts";
 import { PeerConnections } from "./peer-connections.ts";
-import { HEAD_TIMEOUT_MS, PATHS } from "./protocol.ts";
-import { converse, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
+import { HEADER_TIMEOUT_MS, PATHS } from "./protocol.ts";
+import { sendRaw, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
 /** The maximum number of in-flight requests. */
-const FULL = 32;
+const IN_FLIGHT_MAX = 32;
 
 interface Pair {
   readonly one: PeerFixture;
@@ -47,21 +47,21 @@ test("many requests share a few connections, and each gets its own response", as
   for (let i = 0; i < 50; i++) assert.equal(await peerOf(two).leaseRenew(BigInt(i)), i);
   // One of the connections carries the Raft stream.
   assert.ok(two.relay.accepted <= 2, `${two.relay.accepted} connections`);
-  const answers = await Promise.all(renewMany(two, 500));
+  const responses = await Promise.all(renewMany(two, 500));
   assert.deepEqual(
-    answers,
-    answers.map((_answer, i) => i),
+    responses,
+    responses.map((_response, i) => i),
   );
-  assert.ok(two.relay.accepted <= 1 + FULL, `${two.relay.accepted} connections`);
+  assert.ok(two.relay.accepted <= 1 + IN_FLIGHT_MAX, `${two.relay.accepted} connections`);
 });
 
 test("no request fails because an idle connection was closed", async () => {
   const two = await pair();
-  await Promise.all(renewMany(two, FULL));
-  two.relay.cut();
+  await Promise.all(renewMany(two, IN_FLIGHT_MAX));
+  two.relay.dropConnections();
   // These requests are sent before this side can notice that the connections were closed.
-  const answers = await Promise.all(renewMany(two, FULL));
-  assert.equal(answers.length, FULL);
+  const responses = await Promise.all(renewMany(two, IN_FLIGHT_MAX));
+  assert.equal(responses.length, IN_FLIGHT_MAX);
 });
 
 test("a non-idempotent request uses a dedicated connection", async () => {
@@ -78,18 +78,18 @@ async function failures(requests: readonly Promise<unknown>[]): Promise<string[]
   return settled.map((each) => (each.status === "rejected" ? String(each.reason) : "answered"));
 }
 
-const leavers: Record<string, (pair: Pair) => unknown> = {
+const removals: Record<string, (pair: Pair) => unknown> = {
   "a member stops": ({ one }) => one.transport.close(),
   "a peer is removed": ({ one }) => one.transport.removePeer(2n),
   "a peer moves": ({ one, two }) => one.transport.updatePeer(2n, [two.url]),
 };
 
-for (const [name, leave] of Object.entries(leavers)) {
+for (const [name, leave] of Object.entries(removals)) {
   test(`when ${name}, requests to its old URL fail immediately`, async () => {
     const two = await pair();
     await peerOf(two).leaseRenew(1n);
-    two.relay.swallows = true;
-    const requests = renewMany(two, FULL + 10);
+    two.relay.isBlackholed = true;
+    const requests = renewMany(two, IN_FLIGHT_MAX + 10);
     await leave(two);
     for (const reason of await failures(requests)) {
       assert.doesNotMatch(reason, /answered|no answer|no turn/);
@@ -100,16 +100,16 @@ for (const [name, leave] of Object.entries(leavers)) {
 test("a queued request is subject to the request timeout, and requests fail after close", async () => {
   const two = await startPeer({ id: 2n });
   const relay = await Relay.to(two.port);
-  relay.swallows = true;
+  relay.isBlackholed = true;
   const clock = new ManualClock();
   const connections = new PeerConnections(clock);
   closeAfterTest(() => connections.close());
-  const underWay = Array.from({ length: FULL }, () => connections.call(relay.url, call));
+  const inFlight = Array.from({ length: IN_FLIGHT_MAX }, () => connections.call(relay.url, call));
   const waits = connections.call(relay.url, call);
   clock.advance(call.timeoutMs);
   await assert.rejects(waits, /no turn in 5000 ms/);
   connections.close();
-  await failures(underWay);
+  await failures(inFlight);
   await assert.rejects(connections.call(two.url, call), /closed/);
 });
 
@@ -120,21 +120,21 @@ test("a keep-alive connection that does not complete its next request is closed"
   socket.on("error", () => undefined);
   socket.write(`GET ${PATHS.version} HTTP/1.1\r\nHost: x\r\n\r\n`);
   await once(socket, "data");
-  let answer = "";
-  socket.on("data", (bytes) => (answer += bytes.toString()));
+  let response = "";
+  socket.on("data", (bytes) => (response += bytes.toString()));
   socket.write(`GET ${PATHS.version} HTTP/1.1\r\nx: `);
   // Send a header that never ends.
   while (!socket.destroyed) {
     socket.write("x");
-    clock.advance(HEAD_TIMEOUT_MS / 10);
+    clock.advance(HEADER_TIMEOUT_MS / 10);
     await new Promise(setImmediate);
   }
-  assert.equal(answer, "", "not for the length of what it says");
+  assert.equal(response, "", "not for the length of what it says");
 });
 
 test("a connection serves one request at a time", async () => {
   const two = await startPeer({ id: 2n });
   const request = `GET ${PATHS.version} HTTP/1.1\r\nHost: x\r\n\r\n`;
-  const answers = await converse(two.port, request + request).catch(() => "reset");
-  assert.doesNotMatch(answers, /200 OK[^]*200 OK/);
+  const responses = await sendRaw(two.port, request + request).catch(() => "reset");
+  assert.doesNotMatch(responses, /200 OK[^]*200 OK/);
 });

@@ -5,34 +5,34 @@
 import { Agent, type AgentOptions } from "node:http";
 import { Agent as SecureAgent } from "node:https";
 import type { Clock } from "../env/env.ts";
-import { type InLine, Line } from "../lib/line.ts";
+import { type QueueItem, FifoQueue } from "../lib/line.ts";
 import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
 import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from "./peer-client.ts";
 import { IDLE_CONNECTION_MS } from "./protocol.ts";
 
 /** Maximum number of in-flight requests. Additional requests are queued. */
-const UNDER_WAY_MAX = 32;
+const IN_FLIGHT_MAX = 32;
 /** Maximum number of queued requests. Additional requests are rejected. */
-const WAITING_MAX = 10_000;
+const QUEUED_MAX = 10_000;
 
-const KEPT: AgentOptions = {
+const AGENT_OPTIONS: AgentOptions = {
   keepAlive: true,
-  maxFreeSockets: UNDER_WAY_MAX,
+  maxFreeSockets: IN_FLIGHT_MAX,
   timeout: IDLE_CONNECTION_MS,
 };
 
-interface Waiting extends InLine {
+interface Waiter extends QueueItem {
   /** Called without an error when a slot becomes free, or with an error on timeout. */
   readonly settle: (error?: Error) => void;
 }
 
 export class PeerConnections {
   readonly #clock: Clock;
-  readonly #plain = new Agent(KEPT);
+  readonly #plain = new Agent(AGENT_OPTIONS);
   /** TLS sessions are not cached, because a resumed session would keep its old certificate. */
-  readonly #secure = new SecureAgent({ ...KEPT, maxCachedSessions: 0 });
-  readonly #waiting = new Line<Waiting>();
-  #underWay = 0;
+  readonly #secure = new SecureAgent({ ...AGENT_OPTIONS, maxCachedSessions: 0 });
+  readonly #waiters = new FifoQueue<Waiter>();
+  #inFlight = 0;
   #isClosed = false;
 
   constructor(clock: Clock) {
@@ -44,11 +44,11 @@ export class PeerConnections {
    * wait for the response. The peer may receive the request twice, so it must be idempotent.
    */
   async call(baseUrl: string, call: PeerCall): Promise<PeerReply> {
-    await this.#turn(call.timeoutMs);
+    await this.#acquireSlot(call.timeoutMs);
     try {
       return await this.#send(baseUrl, call);
     } finally {
-      this.#endTurn();
+      this.#releaseSlot();
     }
   }
 
@@ -72,32 +72,32 @@ export class PeerConnections {
     }
   }
 
-  async #turn(timeoutMs: number): Promise<void> {
-    if (this.#underWay === UNDER_WAY_MAX) return this.#wait(timeoutMs);
-    this.#underWay++;
+  async #acquireSlot(timeoutMs: number): Promise<void> {
+    if (this.#inFlight === IN_FLIGHT_MAX) return this.#wait(timeoutMs);
+    this.#inFlight++;
   }
 
   #wait(timeoutMs: number): Promise<void> {
-    if (this.#waiting.size >= WAITING_MAX) throw new Error("too many requests queued for the peer");
+    if (this.#waiters.size >= QUEUED_MAX) throw new Error("too many requests queued for the peer");
     return new Promise((resolve, reject) => {
       const settle = (error?: Error): void => {
         timer.cancel();
-        this.#waiting.delete(waiting);
+        this.#waiters.delete(waiter);
         if (error === undefined) resolve();
         else reject(error);
       };
       const timer = this.#clock.setTimer(timeoutMs, () => {
         settle(new Error(`no connection to the peer became free within ${timeoutMs} ms`));
       });
-      const waiting: Waiting = { place: 0, settle };
-      this.#waiting.push(waiting);
+      const waiter: Waiter = { queueIndex: 0, settle };
+      this.#waiters.push(waiter);
     });
   }
 
   /** Passes the slot to the oldest queued request. */
-  #endTurn(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#underWay--;
+  #releaseSlot(): void {
+    const next = this.#waiters.shift();
+    if (next === undefined) this.#inFlight--;
     else next.settle();
   }
 }

@@ -6,9 +6,9 @@ import { formatHex } from "./identity.ts";
 
 export class PeerReleases {
   /** The release that each peer reported when it last connected. */
-  readonly #told = new Map<NodeId, string>();
+  readonly #reported = new Map<NodeId, string>();
   /** The releases of the peers whose last connection attempt was rejected. */
-  readonly #refused = new Map<NodeId, string>();
+  readonly #rejected = new Map<NodeId, string>();
   readonly #needed: () => string;
   /** Caches the last successful comparison in `supportsLog`. */
   #sufficient = { needed: "", release: "" };
@@ -18,27 +18,27 @@ export class PeerReleases {
     this.#needed = needed;
   }
 
-  accepted(id: NodeId, release: string): void {
-    this.#told.set(id, release);
-    this.#refused.delete(id);
+  recordAccepted(id: NodeId, release: string): void {
+    this.#reported.set(id, release);
+    this.#rejected.delete(id);
   }
 
   /** Records that a peer was rejected because its release is too old. */
-  refused(id: NodeId, release: string): void {
-    this.#refused.set(id, release);
+  recordRejected(id: NodeId, release: string): void {
+    this.#rejected.set(id, release);
   }
 
-  forget(id: NodeId): void {
-    this.#told.delete(id);
-    this.#refused.delete(id);
+  remove(id: NodeId): void {
+    this.#reported.delete(id);
+    this.#rejected.delete(id);
   }
 
-  of(id: NodeId): string | undefined {
-    return this.#told.get(id);
+  get(id: NodeId): string | undefined {
+    return this.#reported.get(id);
   }
 
   /** An unknown release counts as too old, because the peer may have been downgraded. */
-  knowsLog(release: string | undefined): boolean {
+  supportsLog(release: string | undefined): boolean {
     const needed = this.#needed();
     if (needed === FIRST_VERSION) return true;
     if (release === undefined) return false;
@@ -50,8 +50,8 @@ export class PeerReleases {
     return true;
   }
 
-  get allRefused(): RefusedMember[] {
+  get rejectedMembers(): RefusedMember[] {
     const needed = this.#needed();
-    return [...this.#refused].map(([id, release]) => ({ id: formatHex(id), release, needed }));
+    return [...this.#rejected].map(([id, release]) => ({ id: formatHex(id), release, needed }));
   }
 }

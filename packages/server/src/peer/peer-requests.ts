@@ -50,26 +50,26 @@ async function post(
 }
 
 export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
-  const kept: Send = (url, call) => options.connections.call(url, call);
+  const pooled: Send = (url, call) => options.connections.call(url, call);
   const postJson = (path: string, request: object): Promise<Buffer> =>
-    post(options, path, kept, Buffer.from(JSON.stringify(request)));
+    post(options, path, pooled, Buffer.from(JSON.stringify(request)));
   return {
     promoteMember: async (id) => {
       await post(options, PATHS.promote + id.toString(), callPeer);
     },
     leaseRenew: async (id) => {
       const body = LeaseKeepAliveRequest.encode({ ID: id });
-      return LeaseKeepAliveResponse.decode(await post(options, PATHS.leases, kept, body)).TTL;
+      return LeaseKeepAliveResponse.decode(await post(options, PATHS.leases, pooled, body)).TTL;
     },
     leaseTimeToLive: async (request) => {
       const body = LeaseTimeToLiveRequest.encode(request);
-      return LeaseTimeToLiveResponse.decode(await post(options, PATHS.leasesInternal, kept, body));
+      return LeaseTimeToLiveResponse.decode(await post(options, PATHS.leasesInternal, pooled, body));
     },
     hashKV: async (request) => {
       const body = HashKVRequest.encode(request);
-      return HashKVResponse.decode(await post(options, PATHS.hashKV, kept, body));
+      return HashKVResponse.decode(await post(options, PATHS.hashKV, pooled, body));
     },
-    hasRoom: async () => (await post(options, PATHS.room, kept)).toString() === "true",
+    hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
     erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
     historySegments: async (index) =>
       JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],

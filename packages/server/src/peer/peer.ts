@@ -18,14 +18,14 @@ export interface PeerOptions {
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
   /** The stream is considered dead if nothing is received for this long. */
-  readonly streamSilenceMs: number;
+  readonly streamIdleTimeoutMs: number;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when messages to this peer were dropped. */
   readonly onUnreachable: () => void;
   readonly onRemoved: () => void;
   /** Called with the peer's cluster id if the peer belongs to a different cluster. */
-  readonly onForeign: (clusterId: bigint) => void;
+  readonly onClusterMismatch: (clusterId: bigint) => void;
   /** Called when the peer accepts our stream. */
   readonly onUp: () => void;
 }
@@ -47,8 +47,8 @@ export class Peer {
     this.#options = options;
     this.#connections = new PeerConnections(options.clock);
     this.#requests = this.#createRequests();
-    const { dialer, identity, ownUrls, leaderPriority, streamSilenceMs, clock, log } = options;
-    const { onRemoved, onForeign, onUp } = options;
+    const { dialer, identity, ownUrls, leaderPriority, streamIdleTimeoutMs, clock, log } = options;
+    const { onRemoved, onClusterMismatch, onUp } = options;
     this.#outgoing = new OutgoingStream(urls, {
       dialer,
       identity,
@@ -56,10 +56,10 @@ export class Peer {
       leaderPriority,
       peerId: id,
       traffic: this.traffic,
-      silenceMs: streamSilenceMs,
+      idleTimeoutMs: streamIdleTimeoutMs,
       clock,
       onRemoved,
-      onForeign,
+      onClusterMismatch,
       onUp: () => {
         log.info("connected to peer", { "remote-peer-id": formatHex(id) });
         onUp();

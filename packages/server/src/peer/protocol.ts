@@ -9,7 +9,7 @@ export const PATHS = {
   /** Followed by the decimal member id. */
   promote: "/members/promote/",
   hashKV: "/members/hashkv",
-  room: "/members/room",
+  freeSpace: "/members/room",
   erase: "/history/erase",
   historySegments: "/history/segments",
   historyChunk: "/history/chunk",
@@ -54,11 +54,11 @@ export const STREAM_BUFFERED_BYTES_MAX: number = 64 * 1024 * 1024;
 /** Maximum size of the Raft message that precedes a snapshot. It holds only a log position and the member ids. */
 export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 1024 * 1024;
 /** Timeout for receiving the headers of a request. */
-export const HEAD_TIMEOUT_MS = 10_000;
+export const HEADER_TIMEOUT_MS = 10_000;
 /** Timeout for receiving and responding to any request other than a snapshot upload. */
 export const REQUEST_TIMEOUT_MS = 60_000;
 /** Idle timeout for connections to the peer port, so that a dead snapshot sender cannot block other snapshots. */
-export const SILENCE_MS = 30_000;
+export const IDLE_TIMEOUT_MS = 30_000;
 /** How long the server keeps an idle keep-alive connection open. */
 export const KEEP_ALIVE_MS = 5_000;
 /**

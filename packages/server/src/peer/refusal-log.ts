@@ -5,27 +5,27 @@
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerHost } from "../member/ports.ts";
-import { formatHex, isForeign, parseHex, type PeerIdentity } from "./identity.ts";
+import { formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS, STATUS_REMOVED, STATUS_TOO_OLD } from "./protocol.ts";
-import { ownUrlsOf, releaseOf } from "./stated-by-peer.ts";
+import { peerUrlsOf, releaseOf } from "./stated-by-peer.ts";
 
-const SILENCE_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 /** Maximum number of distinct rejections tracked. The map is cleared when it is full. */
-const KNOWN_MAX = 256;
+const TRACKED_MAX = 256;
 
-export interface RefusalLogOptions {
+export interface PeerRejectionLogOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly log: Log;
   readonly identity: PeerIdentity;
   readonly host: Pick<PeerHost, "neededRelease">;
 }
 
-export class RefusalLog {
-  readonly #options: RefusalLogOptions;
+export class PeerRejectionLog {
+  readonly #options: PeerRejectionLogOptions;
   /** When each distinct rejection was last logged. */
-  readonly #named = new Map<string, number>();
+  readonly #loggedAtMs = new Map<string, number>();
 
-  constructor(options: RefusalLogOptions) {
+  constructor(options: PeerRejectionLogOptions) {
     this.#options = options;
   }
 
@@ -34,7 +34,7 @@ export class RefusalLog {
     const from = String(headers[HEADERS.from]);
     const clusterId = String(headers[HEADERS.clusterId]);
     const to = parseHex(headers[HEADERS.to]);
-    if (!this.#isNews([from, clusterId, to, status].join())) return;
+    if (!this.#shouldLog([from, clusterId, to, status].join())) return;
     const fields = {
       "local-member-id": formatHex(identity.memberId),
       "local-member-cluster-id": formatHex(identity.clusterId),
@@ -43,7 +43,7 @@ export class RefusalLog {
     };
     if (parseHex(clusterId) !== identity.clusterId) {
       log.warn("request cluster ID mismatch", fields);
-    } else if (isForeign(headers, identity)) {
+    } else if (isOtherCluster(headers, identity)) {
       log.warn(
         "peer belongs to a different cluster that was bootstrapped with the same members and token",
         fields,
@@ -53,7 +53,7 @@ export class RefusalLog {
     } else if (status === STATUS_TOO_OLD) {
       log.warn("rejected a member whose release does not support all entries in the log", {
         ...fields,
-        "remote-peer-urls": ownUrlsOf({ headers }),
+        "remote-peer-urls": peerUrlsOf({ headers }),
         "remote-peer-release": releaseOf({ headers }),
         "needed-release": host.neededRelease,
         remedy: `install Kvorum ${host.neededRelease} or newer on that member, and restart it`,
@@ -69,12 +69,12 @@ export class RefusalLog {
     }
   }
 
-  #isNews(what: string): boolean {
+  #shouldLog(key: string): boolean {
     const nowMs = this.#options.clock.monotonicMs();
-    const namedMs = this.#named.get(what);
-    if (namedMs !== undefined && nowMs - namedMs < SILENCE_MS) return false;
-    if (this.#named.size >= KNOWN_MAX) this.#named.clear();
-    this.#named.set(what, nowMs);
+    const loggedAtMs = this.#loggedAtMs.get(key);
+    if (loggedAtMs !== undefined && nowMs - loggedAtMs < LOG_INTERVAL_MS) return false;
+    if (this.#loggedAtMs.size >= TRACKED_MAX) this.#loggedAtMs.clear();
+    this.#loggedAtMs.set(key, nowMs);
     return true;
   }
 }

@@ -21,7 +21,7 @@ export async function fetchRemoteCluster(
   timeoutMs: number,
 ): Promise<RemoteCluster | undefined> {
   try {
-    return await askRemoteCluster(dialer, peerURL, timeoutMs);
+    return await queryRemoteCluster(dialer, peerURL, timeoutMs);
   } catch {
     // The caller treats an unreachable member and an unrelated server alike: it tries the next URL.
     return undefined;
@@ -29,7 +29,7 @@ export async function fetchRemoteCluster(
 }
 
 /** Like `fetchRemoteCluster`, but rejects if there is no response or its body cannot be decoded. */
-export async function askRemoteCluster(
+export async function queryRemoteCluster(
   dialer: Dialer,
   peerURL: string,
   timeoutMs: number,

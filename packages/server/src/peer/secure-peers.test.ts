@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SecureContextOptions } from "node:tls";
 import { createMessage } from "../raft/messages.ts";
-import { Authority } from "../tls/testing/authority.ts";
-import { converse, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
+import { TestCa } from "../tls/testing/authority.ts";
+import { sendRaw, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
 
-const authority = new Authority();
+const ca = new TestCa();
 
-function credentials(issuer = authority): SecureContextOptions {
+function credentials(issuer = ca): SecureContextOptions {
   const { cert, key } = issuer.issue();
-  return { cert, key, ca: authority.cert };
+  return { cert, key, ca: ca.cert };
 }
 
 async function sendWhenUp({ transport }: PeerFixture): Promise<void> {
@@ -46,10 +46,10 @@ test("messages, requests and snapshots are sent over TLS, and requests reuse con
 
 test("a peer without a certificate from the peer CA is rejected", async () => {
   const two = await startPeer({ id: 2n, tls: credentials() });
-  const stranger = await startPeer({ id: 1n, tls: credentials(new Authority("another")) });
-  stranger.transport.addPeer(2n, [two.url]);
-  await assert.rejects(async () => stranger.transport.peer(2n)?.leaseRenew(1n));
+  const untrusted = await startPeer({ id: 1n, tls: credentials(new TestCa("another")) });
+  untrusted.transport.addPeer(2n, [two.url]);
+  await assert.rejects(async () => untrusted.transport.peer(2n)?.leaseRenew(1n));
   assert.equal(two.transport.activeSince(1n), undefined);
-  const answer = await converse(two.port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
-  assert.doesNotMatch(answer, /HTTP/);
+  const response = await sendRaw(two.port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
+  assert.doesNotMatch(response, /HTTP/);
 });

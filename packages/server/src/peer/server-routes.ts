@@ -37,8 +37,8 @@ async function readFromMember(host: PeerHost, request: IncomingMessage): Promise
   const body = await readBody(request);
   const from = parseHex(request.headers[HEADERS.from]);
   // If the request has a cluster id, the server has already verified it.
-  const isOfCluster = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
-  if (!isOfCluster || !host.members().some(({ id }) => id === from)) {
+  const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
+  if (!hasClusterId || !host.members().some(({ id }) => id === from)) {
     throw new Error("the sender is not a known member of this cluster");
   }
   return JSON.parse(body.toString());
@@ -61,7 +61,7 @@ const handlers: Record<string, Handler> = {
     const message = HashKVRequest.decode(await readBody(request));
     return HashKVResponse.encode(await host.hashKV(message));
   },
-  [`POST ${PATHS.room}`]: async (host) => String(await host.hasRoom()),
+  [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
   [`POST ${PATHS.erase}`]: async (host, request) =>
     String(await host.erase((await readFromMember(host, request)) as EraseStep)),
   [`POST ${PATHS.historySegments}`]: async (host, request) => {

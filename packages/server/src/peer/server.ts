@@ -9,23 +9,23 @@ import type { PeerHost } from "../member/ports.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import { trackRequest, usageOf } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
-import { clusterHeaders, formatHex, isForeign, parseHex, type PeerIdentity } from "./identity.ts";
+import { clusterHeaders, formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { readIncomingStream } from "./incoming-stream.ts";
 import {
-  HEAD_TIMEOUT_MS,
+  HEADER_TIMEOUT_MS,
   HEADERS,
   KEEP_ALIVE_MS,
   PATHS,
   REQUEST_TIMEOUT_MS,
-  SILENCE_MS,
+  IDLE_TIMEOUT_MS,
   STATUS_MISMATCH,
   STATUS_REMOVED,
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { RefusalLog } from "./refusal-log.ts";
+import { PeerRejectionLog } from "./refusal-log.ts";
 import { handlePeerRequest } from "./server-routes.ts";
-import { leaderPriorityOf, ownUrlsOf, releaseOf } from "./stated-by-peer.ts";
+import { leaderPriorityOf, peerUrlsOf, releaseOf } from "./stated-by-peer.ts";
 import type { PeerTransport } from "./transport.ts";
 
 export interface PeerServerOptions {
@@ -34,36 +34,36 @@ export interface PeerServerOptions {
   readonly transport: PeerTransport;
   readonly log: Log;
   /** An incoming stream is considered dead if nothing is received for this long. */
-  readonly streamSilenceMs: number;
+  readonly streamIdleTimeoutMs: number;
 }
 
-interface Serving extends PeerServerOptions {
+interface ServerContext extends PeerServerOptions {
   readonly clock: Clock;
-  readonly refusals: RefusalLog;
+  readonly rejections: PeerRejectionLog;
 }
 
 /** Returns the HTTP status to reject a request with, or undefined to accept it. */
-function refusalStatus(request: IncomingMessage, options: PeerServerOptions): number | undefined {
+function rejectionStatus(request: IncomingMessage, options: PeerServerOptions): number | undefined {
   const { identity, host } = options;
   const to = parseHex(request.headers[HEADERS.to]);
   const from = parseHex(request.headers[HEADERS.from]);
-  if (isForeign(request.headers, identity)) return STATUS_MISMATCH;
+  if (isOtherCluster(request.headers, identity)) return STATUS_MISMATCH;
   if (to !== undefined && to !== identity.memberId) return STATUS_MISMATCH;
   if (from !== undefined && host.isRemoved(from)) return STATUS_REMOVED;
   return undefined;
 }
 
 /** Like `rejectionStatus`, for a Raft stream. Also rejects a member whose release is too old to apply the log. */
-function streamRefusal(request: IncomingMessage, options: PeerServerOptions): number | undefined {
-  const isOfACluster = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
-  const isMember = isOfACluster && parseHex(request.headers[HEADERS.from]) !== undefined;
+function streamRejectionStatus(request: IncomingMessage, options: PeerServerOptions): number | undefined {
+  const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
+  const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;
   const isTooOld = isReleaseBefore(releaseOf(request), options.host.neededRelease);
-  return refusalStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
+  return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
-function refuseUpgrade(socket: Socket, status: number, fields: Record<string, string> = {}): void {
-  socket.setTimeout(SILENCE_MS, () => socket.destroy());
+function rejectUpgrade(socket: Socket, status: number, fields: Record<string, string> = {}): void {
+  socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
   const lines = Object.entries(fields)
     .map(([name, value]) => `${name}: ${value}\r\n`)
     .join("");
@@ -76,27 +76,27 @@ function acceptStream(
   request: IncomingMessage,
   socket: Socket,
   head: Buffer,
-  options: Serving,
+  options: ServerContext,
 ): void {
   const from = parseHex(request.headers[HEADERS.from]);
-  const status = streamRefusal(request, options);
+  const status = streamRejectionStatus(request, options);
   if (from === undefined || status !== undefined) {
-    const { identity, host, refusals } = options;
-    refusals.add(request, status ?? STATUS_MISMATCH);
-    if (status === STATUS_TOO_OLD) options.transport.noteRefusal(from!, releaseOf(request));
+    const { identity, host, rejections } = options;
+    rejections.add(request, status ?? STATUS_MISMATCH);
+    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, releaseOf(request));
     const fields = { ...clusterHeaders(identity), [HEADERS.neededVersion]: host.neededRelease };
-    return refuseUpgrade(socket, status ?? STATUS_MISMATCH, fields);
+    return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
   }
   socket.write(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n\r\n`,
   );
   usageOf(socket).isEssential = true;
-  options.transport.incomingOpened(from, ownUrlsOf(request), socket);
-  options.transport.noteRelease(from, releaseOf(request));
-  options.transport.noteLeaderPriority(from, leaderPriorityOf(request));
+  options.transport.incomingOpened(from, peerUrlsOf(request), socket);
+  options.transport.recordRelease(from, releaseOf(request));
+  options.transport.recordLeaderPriority(from, leaderPriorityOf(request));
   readIncomingStream(socket, head, {
     clock: options.clock,
-    silenceMs: options.streamSilenceMs,
+    idleTimeoutMs: options.streamIdleTimeoutMs,
     // Drop messages that claim to be from another member.
     onMessages: (messages) =>
       options.host.receive(
@@ -112,7 +112,7 @@ function acceptStream(
   });
 }
 
-function respond(request: IncomingMessage, response: ServerResponse, options: Serving): void {
+function respond(request: IncomingMessage, response: ServerResponse, options: ServerContext): void {
   if (request.url !== PATHS.snapshot) {
     const timer = options.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
     response.once("close", () => timer.cancel());
@@ -120,7 +120,7 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
   for (const [name, value] of Object.entries(clusterHeaders(options.identity))) {
     response.setHeader(name, value);
   }
-  const status = refusalStatus(request, options);
+  const status = rejectionStatus(request, options);
   if (status !== undefined) {
     response.writeHead(status).end();
     return;
@@ -134,7 +134,7 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
 export interface PeerServerEnv {
   readonly clock: Clock;
   /** Idle timeout for connections. Defaults to `IDLE_TIMEOUT_MS`; tests use a shorter one. */
-  readonly silenceMs?: number;
+  readonly idleTimeoutMs?: number;
 }
 
 /**
@@ -146,7 +146,7 @@ export class PeerServer {
   readonly #listeners: Listener[] = [];
   /** Open connections. A connection has a timer while it waits for the headers of its next request. */
   readonly #sockets = new Map<Socket, Timer | undefined>();
-  #options: Serving | undefined;
+  #options: ServerContext | undefined;
   #isClosed = false;
 
   constructor(env: PeerServerEnv) {
@@ -165,7 +165,7 @@ export class PeerServer {
 
   serve(options: PeerServerOptions): void {
     const { clock } = this.#env;
-    this.#options = { ...options, clock, refusals: new RefusalLog({ ...options, clock }) };
+    this.#options = { ...options, clock, rejections: new PeerRejectionLog({ ...options, clock }) };
   }
 
   async close(): Promise<void> {
@@ -175,29 +175,29 @@ export class PeerServer {
   }
 
   #createServer(): Server {
-    const server = createServer((request, response) => this.#answer(request, response));
-    server.timeout = this.#env.silenceMs ?? SILENCE_MS;
+    const server = createServer((request, response) => this.#handleRequest(request, response));
+    server.timeout = this.#env.idleTimeoutMs ?? IDLE_TIMEOUT_MS;
     server.keepAliveTimeout = KEEP_ALIVE_MS;
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
-      this.#hasSpoken(socket);
+      this.#cancelHeaderTimer(socket);
       socket.on("error", () => socket.destroy());
-      if (this.#options === undefined) refuseUpgrade(socket, 503);
+      if (this.#options === undefined) rejectUpgrade(socket, 503);
       else acceptStream(request, socket, head, this.#options);
     });
     return server;
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
     // Pipelining is not supported: with one request at a time, the request deadline also bounds the
     // connection.
-    if (!this.#hasSpoken(socket)) {
+    if (!this.#cancelHeaderTimer(socket)) {
       socket.destroy();
       return;
     }
     trackRequest(request, response, this.#env.clock.monotonicMs());
     response.once("close", () => {
-      if (!socket.destroyed) this.#sockets.set(socket, this.#headTimer(socket));
+      if (!socket.destroyed) this.#sockets.set(socket, this.#startHeaderTimer(socket));
     });
     if (this.#options === undefined) response.writeHead(503).end();
     else respond(request, response, this.#options);
@@ -207,15 +207,15 @@ export class PeerServer {
    * Cancels the header timer. Returns false if there was none, which means that a request is already in
    * flight.
    */
-  #hasSpoken(socket: Socket): boolean {
+  #cancelHeaderTimer(socket: Socket): boolean {
     const timer = this.#sockets.get(socket);
     timer?.cancel();
     this.#sockets.set(socket, undefined);
     return timer !== undefined;
   }
 
-  #headTimer(socket: Socket): Timer {
-    return this.#env.clock.setTimer(HEAD_TIMEOUT_MS, () => socket.destroy());
+  #startHeaderTimer(socket: Socket): Timer {
+    return this.#env.clock.setTimer(HEADER_TIMEOUT_MS, () => socket.destroy());
   }
 
   /** Closes the connection and returns false if the server was closed during its handshake. */
@@ -224,7 +224,7 @@ export class PeerServer {
       socket.destroy();
       return false;
     }
-    this.#sockets.set(socket, this.#headTimer(socket));
+    this.#sockets.set(socket, this.#startHeaderTimer(socket));
     socket.once("close", () => {
       this.#sockets.get(socket)?.cancel();
       this.#sockets.delete(socket);

@@ -3,30 +3,30 @@ import type { Clock } from "../env/env.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 
 /** Both sides send something every second, so a long gap means that the peer is not receiving our data either. */
-export class Silence {
+export class IdleDetector {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #limitMs: number;
-  #heardMs: number;
-  #lookedMs: number;
+  readonly #timeoutMs: number;
+  #receivedMs: number;
+  #checkedMs: number;
 
-  constructor(clock: Pick<Clock, "monotonicMs">, limitMs: number) {
+  constructor(clock: Pick<Clock, "monotonicMs">, timeoutMs: number) {
     this.#clock = clock;
-    this.#limitMs = limitMs;
-    this.#heardMs = clock.monotonicMs();
-    this.#lookedMs = this.#heardMs;
+    this.#timeoutMs = timeoutMs;
+    this.#receivedMs = clock.monotonicMs();
+    this.#checkedMs = this.#receivedMs;
   }
 
   /** Call whenever data arrives. */
-  end(): void {
-    this.#heardMs = this.#clock.monotonicMs();
+  reset(): void {
+    this.#receivedMs = this.#clock.monotonicMs();
   }
 
   /** Reports whether nothing has arrived within the timeout. Call on every heartbeat. */
-  isTooLong(): boolean {
+  hasTimedOut(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const wasPaused = nowMs - this.#lookedMs > 2 * LINK_HEARTBEAT_INTERVAL_MS;
-    this.#lookedMs = nowMs;
+    const wasPaused = nowMs - this.#checkedMs > 2 * LINK_HEARTBEAT_INTERVAL_MS;
+    this.#checkedMs = nowMs;
     // After this process was paused, the peer's data may have arrived but not been read yet.
-    return !wasPaused && nowMs - this.#heardMs > this.#limitMs;
+    return !wasPaused && nowMs - this.#receivedMs > this.#timeoutMs;
   }
 }

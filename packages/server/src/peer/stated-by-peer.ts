@@ -11,7 +11,7 @@ type Head = Pick<IncomingMessage, "headers">;
 const URLS_MAX = 16;
 
 /** Returns the peer's advertised URLs, omitting any that cannot be dialed. */
-export function ownUrlsOf({ headers }: Head): string[] {
+export function peerUrlsOf({ headers }: Head): string[] {
   const header = headers[HEADERS.ownUrls];
   const urls = typeof header === "string" ? header.split(",").slice(0, URLS_MAX) : [];
   return urls.filter((url) => /^https?:/.test(url) && URL.canParse(url));

@@ -6,20 +6,20 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { createMessage } from "../raft/messages.ts";
-import { converse, hasty, startPeer, streamRequest } from "./testing/peer-fixture.ts";
+import { sendRaw, fastClock, startPeer, streamRequest } from "./testing/peer-fixture.ts";
 
 const FUTURE = "999.0.0";
 
 test("a member that reports no release is rejected once the log has entries that 0.1.0 ignores", async () => {
   const { port, host } = await startPeer({ id: 1n });
   host.neededRelease = "0.2.0";
-  const answer = await converse(port, streamRequest());
-  assert.match(answer, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-needed-version: 0\.2\.0\r\n/);
+  const response = await sendRaw(port, streamRequest());
+  assert.match(response, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-needed-version: 0\.2\.0\r\n/);
 });
 
 test("a member that is too old receives neither entries nor snapshots until it is upgraded", async () => {
-  const leader = await startPeer({ id: 1n, clock: hasty });
-  const other = await startPeer({ id: 2n, clock: hasty });
+  const leader = await startPeer({ id: 1n, clock: fastClock });
+  const other = await startPeer({ id: 2n, clock: fastClock });
   leader.host.neededRelease = FUTURE;
   leader.transport.addPeer(2n, [other.url]);
   other.transport.addPeer(1n, [leader.url]);

@@ -1,7 +1,7 @@
 /** Traffic statistics for one peer, used for metrics. */
 import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
-import { doublingBounds, Histogram } from "../metrics/histogram.ts";
-import { Spread } from "../metrics/spread.ts";
+import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
+import { RunningStats } from "../metrics/spread.ts";
 import { formatHex } from "./identity.ts";
 
 export class Traffic {
@@ -16,10 +16,10 @@ export class Traffic {
   /** Messages handed to the connection (`sent`) and messages dropped (`unsent`). */
   sent = 0;
   unsent = 0;
-  readonly roundTripSeconds: Histogram = new Histogram(doublingBounds(0.0001, 16));
-  readonly roundTripMs: Spread = new Spread();
+  readonly roundTripSeconds: Histogram = new Histogram(exponentialBounds(0.0001, 16));
+  readonly roundTripMs: RunningStats = new RunningStats();
 
-  noteRoundTrip(ms: number): void {
+  recordRoundTrip(ms: number): void {
     this.roundTripSeconds.observe(ms / 1000);
     this.roundTripMs.observe(ms);
   }

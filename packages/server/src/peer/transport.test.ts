@@ -9,16 +9,16 @@ import { encodeMessage } from "../raft/codec.ts";
 import { createMessage, type Message } from "../raft/messages.ts";
 import { frameHeader } from "./framing.ts";
 import {
-  HEAD_TIMEOUT_MS,
+  HEADER_TIMEOUT_MS,
   HEADERS,
   LINK_HEARTBEAT_INTERVAL_MS,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import {
-  Arrivals,
+  AsyncQueue,
   CLUSTER,
-  converse,
-  hasty,
+  sendRaw,
+  fastClock,
   type PeerFixture,
   startPeer,
   streamRequest,
@@ -40,7 +40,7 @@ async function sendWhenUp({ transport }: PeerFixture, message: Message): Promise
 }
 
 /** Resends the message until one arrives, because a closing connection drops what is written to it. */
-async function sendUntilHeard(
+async function sendUntilReceived(
   one: PeerFixture,
   message: Message,
   at: PeerFixture,
@@ -102,19 +102,19 @@ test("a removed member learns of its removal when it dials", async () => {
 
 test("a member is notified of each peer that belongs to a different cluster", async () => {
   const one = await startPeer({ id: 1n });
-  const foreign = await startPeer({ id: 3n, clusterId: 0xfn });
-  one.transport.addPeer(3n, [foreign.url]);
-  assert.deepEqual(await one.host.foreign.next(), { id: 3n, clusterId: 0xfn });
+  const otherCluster = await startPeer({ id: 3n, clusterId: 0xfn });
+  one.transport.addPeer(3n, [otherCluster.url]);
+  assert.deepEqual(await one.host.mismatches.next(), { id: 3n, clusterId: 0xfn });
 });
 
 test("clusters with the same members and token are distinguished, even if one learns its origin id late", async () => {
-  const one = await startPeer({ id: 1n, clock: hasty });
+  const one = await startPeer({ id: 1n, clock: fastClock });
   const two = await startPeer({ id: 2n });
   two.host.originId = 0xan;
   one.transport.addPeer(2n, [two.url]);
   await sendWhenUp(one, heartbeat(1n, 2n));
   one.host.originId = 0xbn;
-  assert.deepEqual(await one.host.foreign.next(), { id: 2n, clusterId: CLUSTER });
+  assert.deepEqual(await one.host.mismatches.next(), { id: 2n, clusterId: CLUSTER });
   assert.equal(one.transport.send([heartbeat(1n, 2n)]).length, 1, "they are still connected");
   one.host.originId = 0xan;
   await sendWhenUp(one, heartbeat(1n, 2n));
@@ -130,14 +130,14 @@ test("a member that does not know its origin id yet receives the origin id of ea
 });
 
 test("a server outside the cluster cannot tell a member that it was removed", async () => {
-  const one = await startPeer({ id: 1n, clock: hasty });
+  const one = await startPeer({ id: 1n, clock: fastClock });
   const good = await startPeer({ id: 2n });
-  const stranger = createServer((socket) => {
+  const outsider = createServer((socket) => {
     socket.resume().end("HTTP/1.1 410 Gone\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
   });
-  closeAfterTest(() => stranger.close());
-  await new Promise<void>((resolve) => stranger.listen(0, "127.0.0.1", resolve));
-  const { port } = stranger.address() as AddressInfo;
+  closeAfterTest(() => outsider.close());
+  await new Promise<void>((resolve) => outsider.listen(0, "127.0.0.1", resolve));
+  const { port } = outsider.address() as AddressInfo;
   let isRemoved = false;
   void one.host.removals.next().then(() => (isRemoved = true));
   // The second URL is tried after the first one rejects the stream.
@@ -153,12 +153,12 @@ test("a peer whose URL changes is dialed at the new URL", async () => {
   await two.close();
   const moved = await startPeer({ id: 2n });
   one.transport.updatePeer(2n, [moved.url]);
-  const heard = await sendUntilHeard(one, { ...heartbeat(1n, 2n), commit: 5 }, moved);
+  const heard = await sendUntilReceived(one, { ...heartbeat(1n, 2n), commit: 5 }, moved);
   assert.equal(heard.commit, 5);
 });
 
 test("an unresponsive connection is closed and redialed", async () => {
-  const dials = new Arrivals<true>();
+  const dials = new AsyncQueue<true>();
   const sockets: Socket[] = [];
   // Accepts the stream and then never responds, like a network that drops every packet.
   const dead = createServer((socket) => {
@@ -178,7 +178,7 @@ test("an unresponsive connection is closed and redialed", async () => {
   await new Promise<void>((resolve) => dead.listen(0, "127.0.0.1", resolve));
   const address = dead.address();
   const port = typeof address === "object" ? address?.port : 0;
-  const one = await startPeer({ id: 1n, clock: hasty });
+  const one = await startPeer({ id: 1n, clock: fastClock });
   one.transport.addPeer(2n, [`http://127.0.0.1:${port}`]);
   await dials.next();
   await dials.next();
@@ -186,11 +186,11 @@ test("an unresponsive connection is closed and redialed", async () => {
 
 test("a stream that is idle for too long is closed", async () => {
   const clock = new ManualClock();
-  const open = async (streamSilenceMs: number) => {
-    const { port, transport } = await startPeer({ id: 1n, clock, streamSilenceMs });
-    const answer = converse(port, streamRequest());
+  const open = async (streamIdleTimeoutMs: number) => {
+    const { port, transport } = await startPeer({ id: 1n, clock, streamIdleTimeoutMs });
+    const response = sendRaw(port, streamRequest());
     while (transport.activeSince(2n) === undefined) await new Promise(setImmediate);
-    return { transport, answer };
+    return { transport, answer: response };
   };
   const [patient, other] = [await open(1e9), await open(5_000)];
   while (other.transport.activeSince(2n) !== undefined) {
@@ -199,13 +199,13 @@ test("a stream that is idle for too long is closed", async () => {
   }
   assert.notEqual(patient.transport.activeSince(2n), undefined);
   await patient.transport.close();
-  for (const { answer } of [patient, other]) assert.match(await answer, /^HTTP\/1\.1 101 /);
+  for (const { answer: response } of [patient, other]) assert.match(await response, /^HTTP\/1\.1 101 /);
 });
 
 test("metrics report each peer's traffic and round-trip time", async () => {
   const [one, two] = [
-    await startPeer({ id: 1n, clock: hasty }),
-    await startPeer({ id: 2n, clock: hasty }),
+    await startPeer({ id: 1n, clock: fastClock }),
+    await startPeer({ id: 2n, clock: fastClock }),
   ];
   const samples = ({ transport }: PeerFixture): string[] =>
     formatFamilies(transport.metrics()).split("\n");
@@ -221,8 +221,8 @@ test("metrics report each peer's traffic and round-trip time", async () => {
   assert.ok(samples(one).includes(`etcd_network_peer_sent_bytes_total{To="2"} ${bytes}`));
   const received = samples(two).find((line) => line.includes('received_bytes_total{From="1"}'));
   assert.ok(Number(received?.split(" ")[1]) > bytes, received);
-  const answered = /^etcd_network_peer_round_trip_time_seconds_count\{To="2"\} [1-9]/;
-  while (!samples(one).some((line) => answered.test(line))) {
+  const roundTrips = /^etcd_network_peer_round_trip_time_seconds_count\{To="2"\} [1-9]/;
+  while (!samples(one).some((line) => roundTrips.test(line))) {
     await new Promise((resolve) => setImmediate(resolve));
   }
 });
@@ -279,22 +279,22 @@ test("a snapshot that fails at its source or is rejected is aborted on both side
 });
 
 test("the receiver aborts a snapshot whose sender becomes unresponsive", async () => {
-  const two = await startPeer({ id: 2n, silenceMs: 50 });
+  const two = await startPeer({ id: 2n, idleTimeoutMs: 50 });
   const message = "\x01\0\0\0";
   const head =
     `POST /raft/snapshot HTTP/1.1\r\nHost: x\r\nx-etcd-cluster-id: ${CLUSTER.toString(16)}\r\n` +
     `Content-Length: 100\r\n\r\n${message}`;
-  await converse(two.port, head).catch(() => "reset");
+  await sendRaw(two.port, head).catch(() => "reset");
 });
 
 test("a connection without a complete request is closed", async () => {
-  const two = await startPeer({ id: 2n, clock: hasty });
-  assert.ok(HEAD_TIMEOUT_MS <= 10_000);
+  const two = await startPeer({ id: 2n, clock: fastClock });
+  assert.ok(HEADER_TIMEOUT_MS <= 10_000);
   for (const bytes of ["", "GET /members HTTP/1.1\r\nHost:"]) {
-    await converse(two.port, bytes).catch(() => "reset");
+    await sendRaw(two.port, bytes).catch(() => "reset");
   }
   // A connection whose request body never completes is closed too.
-  await converse(
+  await sendRaw(
     two.port,
     "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nabc",
   ).catch(() => "reset");
@@ -309,11 +309,11 @@ test("malformed data closes only its own connection", async () => {
   const frame = (bytes: string): string =>
     Buffer.from(frameHeader(bytes.length)).toString("latin1") + bytes;
   for (const garbage of ["\xff\xff\xff\xff", frame("\xff\xff\xff"), frame("\0\0")]) {
-    assert.match(await converse(two.port, upgrade + garbage), /^HTTP\/1.1 101/);
+    assert.match(await sendRaw(two.port, upgrade + garbage), /^HTTP\/1.1 101/);
   }
-  assert.match(await converse(two.port, "GET / HTTP/9\r\n\r\n"), /^HTTP\/1.1 400/);
-  assert.match(await converse(two.port, upgrade.replace("x-server-from: 1", "")), / 412 /);
-  assert.match(await converse(two.port, upgrade.replace(/x-etcd.*\r\n/, "")), / 412 /);
+  assert.match(await sendRaw(two.port, "GET / HTTP/9\r\n\r\n"), /^HTTP\/1.1 400/);
+  assert.match(await sendRaw(two.port, upgrade.replace("x-server-from: 1", "")), / 412 /);
+  assert.match(await sendRaw(two.port, upgrade.replace(/x-etcd.*\r\n/, "")), / 412 /);
   one.transport.send([{ ...heartbeat(1n, 2n), commit: 9 }]);
   assert.equal((await two.host.messages.next()).commit, 0);
   assert.equal((await two.host.messages.next()).commit, 9);
@@ -323,9 +323,9 @@ test("peers serve each other's requests, and errors keep their message", async (
   const [one, two] = await pair();
   const peer = one.transport.peer(2n);
   assert.equal(await peer?.leaseRenew(17n), 17);
-  assert.equal(await peer?.hasRoom(), true);
-  two.host.isRoomy = false;
-  assert.equal(await peer?.hasRoom(), false);
+  assert.equal(await peer?.hasFreeSpace(), true);
+  two.host.isSpaceAvailable = false;
+  assert.equal(await peer?.hasFreeSpace(), false);
   await assert.rejects(async () => peer?.hashKV({ revision: 0 }), /not asked for here/);
 });
 

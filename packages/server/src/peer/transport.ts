@@ -21,9 +21,9 @@ import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
  * Maximum number of connected members that are not in the local membership yet. Normally there is at most
  * one.
  */
-const STRANGERS_MAX = 8;
+const UNKNOWN_PEERS_MAX = 8;
 /** A snapshot upload that makes no progress for this long has failed. */
-const SNAPSHOT_SILENCE_MS = 30_000;
+const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
 
 export interface PeerTransportOptions {
   readonly env: Pick<Env, "clock" | "log">;
@@ -36,21 +36,21 @@ export interface PeerTransportOptions {
   /** Timeout for requests to a peer, other than snapshot uploads. */
   readonly requestTimeoutMs: number;
   /** An outgoing stream is considered dead if nothing is received for this long. */
-  readonly streamSilenceMs: number;
+  readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHost, "reportUnreachable" | "neededRelease">;
   /** Called when peer `by` reports that this member was removed from the cluster. */
   readonly onRemoved: (by: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
-  readonly onForeign: (id: NodeId, clusterId: bigint) => void;
+  readonly onClusterMismatch: (id: NodeId, clusterId: bigint) => void;
 }
 
 export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions;
   readonly #peers = new Map<NodeId, Peer>();
   /** Peers whose URLs point to a member of a different cluster, with that cluster's id. */
-  readonly #foreign = new Map<NodeId, bigint>();
+  readonly #mismatchedClusters = new Map<NodeId, bigint>();
   /** Peers that are not in the local membership and are known only because they dialed us. */
-  readonly #strangers = new Set<NodeId>();
+  readonly #unknownPeers = new Set<NodeId>();
   readonly #releases: PeerReleases;
   /** The leader priority that each peer reported when it last connected. */
   readonly #priorities = new Map<NodeId, number>();
@@ -66,16 +66,16 @@ export class PeerTransport implements Transport {
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
     for (const [to, all] of groupByReceiver(messages)) {
-      const held = this.#knowsLog(to) ? [] : all.filter(({ type }) => type === "MsgApp");
-      const ofPeer = held.length === 0 ? all : all.filter(({ type }) => type !== "MsgApp");
-      unsent.push(...held);
-      if (this.#peers.get(to)?.send(ofPeer) !== true) unsent.push(...ofPeer);
+      const withheld = this.#supportsLog(to) ? [] : all.filter(({ type }) => type === "MsgApp");
+      const sendable = withheld.length === 0 ? all : all.filter(({ type }) => type !== "MsgApp");
+      unsent.push(...withheld);
+      if (this.#peers.get(to)?.send(sendable) !== true) unsent.push(...sendable);
     }
     return unsent;
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (!this.#knowsLog(message.to))
+    if (!this.#supportsLog(message.to))
       throw new Error("the peer's release is too old or not known yet");
     const url = this.#peers.get(message.to)?.nextUploadUrl();
     if (url === undefined) throw new Error("no such peer");
@@ -85,41 +85,41 @@ export class PeerTransport implements Transport {
       signal: this.#uploads.signal,
       method: "POST",
       path: PATHS.snapshot,
-      timeoutMs: SNAPSHOT_SILENCE_MS,
+      timeoutMs: SNAPSHOT_IDLE_TIMEOUT_MS,
       identity: this.#options.identity,
     } as const;
     bodyOrThrow(await uploadToPeer(url, call, withMessage(message, chunks)));
   }
 
   addPeer(id: NodeId, peerURLs: readonly string[]): void {
-    this.#strangers.delete(id);
+    this.#unknownPeers.delete(id);
     if (this.#peers.has(id)) return this.updatePeer(id, peerURLs);
     const { dialer, env, identity, ownUrls, receiver, onRemoved } = this.#options;
-    const { leaderPriority = 0, requestTimeoutMs, streamSilenceMs } = this.#options;
+    const { leaderPriority = 0, requestTimeoutMs, streamIdleTimeoutMs } = this.#options;
     const peer = new Peer(id, peerURLs, {
       dialer,
       identity,
       ownUrls,
       leaderPriority,
       requestTimeoutMs,
-      streamSilenceMs,
+      streamIdleTimeoutMs,
       clock: env.clock,
       log: env.log,
       onRemoved: () => onRemoved(id),
-      onUp: () => this.#foreign.delete(id),
-      onForeign: (clusterId) => this.#noteForeign(id, clusterId),
+      onUp: () => this.#mismatchedClusters.delete(id),
+      onClusterMismatch: (clusterId) => this.#reportClusterMismatch(id, clusterId),
       onUnreachable: () => receiver.reportUnreachable(id),
     });
     this.#peers.set(id, peer);
   }
 
   updatePeer(id: NodeId, peerURLs: readonly string[]): void {
-    this.#foreign.delete(id);
+    this.#mismatchedClusters.delete(id);
     this.#peers.get(id)?.setUrls(peerURLs);
   }
 
   removePeer(id: NodeId): void {
-    this.#forget(id);
+    this.#dropPeer(id);
     // When the removed member redials, the rejection tells it that it was removed.
     this.#incoming.close(id);
   }
@@ -136,42 +136,42 @@ export class PeerTransport implements Transport {
   incomingOpened(id: NodeId, urls: readonly string[], socket: Socket): void {
     this.#incoming.opened(id, socket);
     const isUnknown = !this.#peers.has(id) && id !== this.#options.identity.memberId;
-    if (!isUnknown || urls.length === 0 || this.#strangers.size >= STRANGERS_MAX) return;
+    if (!isUnknown || urls.length === 0 || this.#unknownPeers.size >= UNKNOWN_PEERS_MAX) return;
     this.addPeer(id, urls);
-    this.#strangers.add(id);
+    this.#unknownPeers.add(id);
   }
 
-  noteRelease(id: NodeId, release: string): void {
-    this.#releases.accepted(id, release);
+  recordRelease(id: NodeId, release: string): void {
+    this.#releases.recordAccepted(id, release);
   }
 
   /** Call when a peer was rejected because its `release` is too old. */
-  noteRefusal(id: NodeId, release: string): void {
-    if (this.#peers.has(id)) this.#releases.refused(id, release);
+  recordRejection(id: NodeId, release: string): void {
+    if (this.#peers.has(id)) this.#releases.recordRejected(id, release);
   }
 
   get refused(): RefusedMember[] {
-    return this.#releases.allRefused;
+    return this.#releases.rejectedMembers;
   }
 
   leaderPriority(id: NodeId): number {
     return this.#priorities.get(id) ?? 0;
   }
 
-  noteLeaderPriority(id: NodeId, priority: number): void {
+  recordLeaderPriority(id: NodeId, priority: number): void {
     this.#priorities.set(id, priority);
   }
 
   release(id: NodeId): string | undefined {
-    return this.activeSince(id) === undefined ? undefined : this.#releases.of(id);
+    return this.activeSince(id) === undefined ? undefined : this.#releases.get(id);
   }
 
   incomingClosed(id: NodeId, socket: Socket): void {
     this.#incoming.closed(id, socket);
     const traffic = this.#peers.get(id)?.traffic;
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
-    const isGone = this.#incoming.activeSince(id) === undefined;
-    if (isGone && this.#strangers.has(id)) this.#forget(id);
+    const isDisconnected = this.#incoming.activeSince(id) === undefined;
+    if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
   }
 
   peer(id: NodeId): PeerRequests | undefined {
@@ -194,22 +194,22 @@ export class PeerTransport implements Transport {
    * Waiting for the peer's release costs nothing: its Raft responses arrive on the same connection that
    * reports the release.
    */
-  #knowsLog(id: NodeId): boolean {
-    return this.#releases.knowsLog(this.release(id));
+  #supportsLog(id: NodeId): boolean {
+    return this.#releases.supportsLog(this.release(id));
   }
 
-  #noteForeign(id: NodeId, clusterId: bigint): void {
-    if (this.#foreign.get(id) === clusterId) return;
-    this.#foreign.set(id, clusterId);
-    this.#options.onForeign(id, clusterId);
+  #reportClusterMismatch(id: NodeId, clusterId: bigint): void {
+    if (this.#mismatchedClusters.get(id) === clusterId) return;
+    this.#mismatchedClusters.set(id, clusterId);
+    this.#options.onClusterMismatch(id, clusterId);
   }
 
-  #forget(id: NodeId): void {
+  #dropPeer(id: NodeId): void {
     this.#peers.get(id)?.close();
     this.#peers.delete(id);
-    this.#strangers.delete(id);
-    this.#foreign.delete(id);
-    this.#releases.forget(id);
+    this.#unknownPeers.delete(id);
+    this.#mismatchedClusters.delete(id);
+    this.#releases.remove(id);
     this.#priorities.delete(id);
   }
 

@@ -43,8 +43,8 @@ export function stepCandidate(raft: Raft, message: Message): void {
 }
 
 function handleVoteResponse(raft: Raft, message: Message): void {
-  const wanted = raft.state === "StatePreCandidate" ? "MsgPreVoteResp" : "MsgVoteResp";
-  if (message.type !== wanted) {
+  const expectedType = raft.state === "StatePreCandidate" ? "MsgPreVoteResp" : "MsgVoteResp";
+  if (message.type !== expectedType) {
     // A late response to the pre-vote that led to this candidacy.
     return;
   }

@@ -47,14 +47,14 @@ function startRead(raft: Raft, message: Message): void {
 export function handleReadConfirmation(raft: Raft, message: Message): void {
   if (raft.config.readOnlyOption !== "ReadOnlySafe" || message.context.length === 0) return;
   raft.readIndexQueue.acknowledge(message.from, message.context);
-  answerConfirmedReads(raft);
+  respondToConfirmedReads(raft);
 }
 
 /**
  * Responds to the reads that a quorum has confirmed. Also call this after a configuration change, which may
  * shrink the quorum.
  */
-export function answerConfirmedReads(raft: Raft): void {
+export function respondToConfirmedReads(raft: Raft): void {
   for (const read of raft.readIndexQueue.takeConfirmed(raft.tracker.config.voters)) {
     respond(raft, read.request, read.index);
   }

@@ -24,12 +24,12 @@ export function stepLeader(raft: Raft, message: Message): void {
       checkQuorum(raft);
       break;
     default:
-      stepReport(raft, message);
+      stepProgress(raft, message);
   }
 }
 
 /** Handles messages that concern one member's progress, sent by it or on its behalf. */
-function stepReport(raft: Raft, message: Message): void {
+function stepProgress(raft: Raft, message: Message): void {
   const progress = raft.tracker.get(message.from);
   if (progress === undefined) {
     raft.config.logger.debug(`${hex(raft.id)} no progress available for ${hex(message.from)}`);

@@ -6,7 +6,7 @@ import { MemoryStorage } from "./memory-storage.ts";
 import { createConfState, EMPTY_BYTES, NO_LIMIT } from "./messages.ts";
 import { entriesOf } from "./testing/direct.ts";
 
-function refusal(code: RaftErrorCode): (error: unknown) => boolean {
+function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
 }
 
@@ -36,15 +36,15 @@ test("terms are available from the snapshot index to the last index", () => {
     [3, 4, 6].map((index) => storage.term(index)),
     [3, 4, 6],
   );
-  assert.throws(() => storage.term(2), refusal("ErrCompacted"));
-  assert.throws(() => storage.term(7), refusal("ErrUnavailable"));
+  assert.throws(() => storage.term(2), hasErrorCode("ErrCompacted"));
+  assert.throws(() => storage.term(7), hasErrorCode("ErrUnavailable"));
 });
 
 test("entries respects the size limit, returns at least one entry, and rejects compacted indexes", () => {
   const storage = createStorage();
   const counts = [0, 40, NO_LIMIT].map((maxBytes) => storage.entries(4, 7, maxBytes).length);
   assert.deepEqual(counts, [1, 2, 3]);
-  assert.throws(() => storage.entries(3, 5, NO_LIMIT), refusal("ErrCompacted"));
+  assert.throws(() => storage.entries(3, 5, NO_LIMIT), hasErrorCode("ErrCompacted"));
   assert.throws(() => storage.entries(4, 8, NO_LIMIT), InvariantError);
 });
 
@@ -80,7 +80,7 @@ test("compaction retains the term of the last compacted entry", () => {
   const storage = createStorage();
   storage.compact(5);
   assert.deepEqual([storage.firstIndex(), storage.term(5), termsOf(storage)], [6, 5, [6]]);
-  assert.throws(() => storage.compact(5), refusal("ErrCompacted"));
+  assert.throws(() => storage.compact(5), hasErrorCode("ErrCompacted"));
   assert.throws(() => storage.compact(7), InvariantError);
 });
 
@@ -89,7 +89,7 @@ test("a snapshot must be within the log and newer than the previous one", () => 
   const { metadata } = storage.createSnapshot(5, undefined, Buffer.from("x"));
   assert.deepEqual([metadata.index, metadata.term, metadata.confState.voters], [5, 5, [1n]]);
   assert.deepEqual(termsOf(storage), [4, 5, 6], "the log stays");
-  const old = refusal("ErrSnapOutOfDate");
+  const old = hasErrorCode("ErrSnapOutOfDate");
   assert.throws(() => storage.createSnapshot(5, undefined, EMPTY_BYTES), old);
   assert.throws(() => storage.applySnapshot({ metadata, data: EMPTY_BYTES }), old);
   assert.throws(() => storage.createSnapshot(9, undefined, EMPTY_BYTES), InvariantError);

@@ -126,8 +126,8 @@ test("§5.2: a vote survives a restart", () => {
   const member = startMember(1n, THREE);
   exchange(member, messageFrom(2, "MsgVote", 1, { index: 1, logTerm: 1 }));
   const restarted = restartMember(1n, member.storage);
-  const [answer] = exchange(restarted, messageFrom(3, "MsgVote", 1, { index: 1, logTerm: 1 }));
-  assert.equal(answer?.reject, true);
+  const [response] = exchange(restarted, messageFrom(3, "MsgVote", 1, { index: 1, logTerm: 1 }));
+  assert.equal(response?.reject, true);
 });
 
 test("§5.2: a candidate steps down for a leader of its term", () => {
@@ -177,12 +177,12 @@ test("§5.3: an append is rejected unless the previous entry matches", () => {
     { index: 4, logTerm: 2, rejected: true },
   ];
   for (const { index, logTerm, rejected } of cases) {
-    const [answer] = exchange(
+    const [response] = exchange(
       memberWithLog([1, 2]),
       messageFrom(2, "MsgApp", 3, { index, logTerm }),
     );
-    assert.equal(answer?.type, "MsgAppResp");
-    assert.equal(answer.reject, rejected, `${index}/${logTerm}`);
+    assert.equal(response?.type, "MsgAppResp");
+    assert.equal(response.reject, rejected, `${index}/${logTerm}`);
   }
 });
 
@@ -266,11 +266,11 @@ test("§5.4.1: a vote is granted only to a log that is at least as up to date", 
     { ours: [1, 2], index: 2, logTerm: 3, granted: true },
   ];
   for (const { ours, index, logTerm, granted } of cases) {
-    const [answer] = exchange(
+    const [response] = exchange(
       memberWithLog(ours),
       messageFrom(2, "MsgVote", 5, { index, logTerm }),
     );
-    assert.equal(answer?.reject, !granted, `${index}/${logTerm}`);
+    assert.equal(response?.reject, !granted, `${index}/${logTerm}`);
   }
 });
 

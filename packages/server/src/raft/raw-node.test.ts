@@ -23,7 +23,7 @@ function confStateOf(...voters: bigint[]) {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
-function refusal(code: RaftErrorCode): (error: unknown) => boolean {
+function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
 }
 
@@ -74,7 +74,7 @@ test("an invalid configuration is rejected with a reason", () => {
   ];
   for (const wrong of cases) {
     const config = { ...valid, ...wrong };
-    assert.throws(() => new RawNode(config), refusal("ErrInvalidConfig"));
+    assert.throws(() => new RawNode(config), hasErrorCode("ErrInvalidConfig"));
   }
   assert.equal(new RawNode(valid).hasReady(), false);
 });
@@ -82,7 +82,7 @@ test("an invalid configuration is rejected with a reason", () => {
 test("peers may not send local messages", () => {
   const { raw } = startMember(1n, confStateOf(1n, 2n));
   for (const type of MESSAGE_TYPES.filter(isLocalMessage)) {
-    assert.throws(() => raw.step(messageFrom(2, type, 1)), refusal("ErrStepLocalMsg"), type);
+    assert.throws(() => raw.step(messageFrom(2, type, 1)), hasErrorCode("ErrStepLocalMsg"), type);
   }
 });
 
@@ -91,17 +91,17 @@ test("responses from unknown members are rejected", () => {
   const types = MESSAGE_TYPES.filter((type) => isResponseMessage(type) && !isLocalMessage(type));
   assert.ok(types.length > 0);
   for (const type of types) {
-    assert.throws(() => raw.step(messageFrom(9, type, 1)), refusal("ErrStepPeerNotFound"), type);
+    assert.throws(() => raw.step(messageFrom(9, type, 1)), hasErrorCode("ErrStepPeerNotFound"), type);
   }
 });
 
 test("a proposal without a leader or without entries is rejected", () => {
   const { raw } = startMember(1n, confStateOf(1n, 2n));
-  assert.throws(() => raw.propose([Buffer.from("x")]), refusal("ErrProposalDropped"));
+  assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
   raw.campaign();
-  assert.throws(() => raw.propose([Buffer.from("x")]), refusal("ErrProposalDropped"));
+  assert.throws(() => raw.propose([Buffer.from("x")]), hasErrorCode("ErrProposalDropped"));
   const empty = messageFrom(2, "MsgProp", 0);
-  assert.throws(() => raw.step(empty), refusal("ErrProposalDropped"));
+  assert.throws(() => raw.step(empty), hasErrorCode("ErrProposalDropped"));
 });
 
 test("followers forward proposals unless forwarding is disabled", () => {
@@ -113,7 +113,7 @@ test("followers forward proposals unless forwarding is disabled", () => {
 
   const strict = new TestCluster(3, { disableProposalForwarding: true });
   strict.elect(1);
-  assert.throws(() => strict.propose(2, "a"), refusal("ErrProposalDropped"));
+  assert.throws(() => strict.propose(2, "a"), hasErrorCode("ErrProposalDropped"));
 });
 
 test("entries proposed together are consecutive", () => {
@@ -227,12 +227,12 @@ test("unacknowledged committed entries stay within their byte limit", () => {
   });
   const { raw } = member;
   raw.campaign();
-  const handedOut: Message[] = [];
+  const returned: Message[] = [];
   const pump = (): void => {
     while (raw.hasReady()) {
       for (const message of raw.ready().messages) {
         if (message.to === LOCAL_APPLY_THREAD) {
-          handedOut.push(message);
+          returned.push(message);
         } else {
           finish(member, message);
         }
@@ -240,17 +240,17 @@ test("unacknowledged committed entries stay within their byte limit", () => {
     }
   };
   pump();
-  finish(member, handedOut.shift()!);
+  finish(member, returned.shift()!);
   raw.propose(Array.from({ length: 10 }, () => Buffer.alloc(100)));
   pump();
   assert.deepEqual(
-    handedOut.map(({ entries }) => entries.length),
+    returned.map(({ entries }) => entries.length),
     [2],
   );
-  while (handedOut.length > 0) {
-    finish(member, handedOut.shift()!);
+  while (returned.length > 0) {
+    finish(member, returned.shift()!);
     pump();
-    assert.ok(handedOut.every(({ entries }) => entries.length <= 2));
+    assert.ok(returned.every(({ entries }) => entries.length <= 2));
   }
   assert.equal(raw.basicStatus().applied, raw.basicStatus().commit);
 });

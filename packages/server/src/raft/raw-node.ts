@@ -41,9 +41,9 @@ export class RawNode {
   /** The core, exposed for the tests in this directory. All other code uses the methods below. */
   readonly raft: Raft;
   readonly #async: boolean;
-  #sentLead: NodeId;
-  #sentState: RaftState;
-  #sentHardState: HardState;
+  #prevLead: NodeId;
+  #prevState: RaftState;
+  #prevHardState: HardState;
   /** In synchronous mode, the messages to step when `advance` reports the last Ready as processed. */
   #stepsOnAdvance: Message[] = [];
 
@@ -52,9 +52,9 @@ export class RawNode {
     const resolved = resolveConfig(config);
     this.raft = new Raft(resolved);
     this.#async = resolved.asyncStorageWrites;
-    this.#sentLead = this.raft.lead;
-    this.#sentState = this.raft.state;
-    this.#sentHardState = this.raft.hardState();
+    this.#prevLead = this.raft.lead;
+    this.#prevState = this.raft.state;
+    this.#prevHardState = this.raft.hardState();
   }
 
   /** Advances the logical clock by one tick. */
@@ -182,7 +182,7 @@ export class RawNode {
     assert(this.#stepsOnAdvance.length === 0, "two accepted Ready structs without call to Advance");
     const ready = this.#collect();
     if (this.#async) {
-      this.#orderStorageWork(ready);
+      this.#addStorageMessages(ready);
     } else {
       this.#deferToAdvance(ready);
     }
@@ -193,7 +193,7 @@ export class RawNode {
   #collect(): Ready {
     const raft = this.raft;
     const entries = raft.log.unstable.nextEntries();
-    const { term, vote } = this.#sentHardState;
+    const { term, vote } = this.#prevHardState;
     return {
       softState: this.#softStateChanged() ? { lead: raft.lead, raftState: raft.state } : undefined,
       hardState: this.#hardStateChanged() ? raft.hardState() : undefined,
@@ -206,7 +206,7 @@ export class RawNode {
     };
   }
 
-  #orderStorageWork(ready: Ready): void {
+  #addStorageMessages(ready: Ready): void {
     const append = storageAppendMessage(this.raft, ready);
     if (append !== undefined) ready.messages.push(append);
     const apply = storageApplyMessage(this.raft, ready);
@@ -230,9 +230,9 @@ export class RawNode {
 
   #accept(ready: Ready): void {
     const raft = this.raft;
-    this.#sentLead = raft.lead;
-    this.#sentState = raft.state;
-    this.#sentHardState = ready.hardState ?? this.#sentHardState;
+    this.#prevLead = raft.lead;
+    this.#prevState = raft.state;
+    this.#prevHardState = ready.hardState ?? this.#prevHardState;
     raft.readStates = [];
     raft.messages = [];
     raft.messagesAfterAppend = [];
@@ -266,11 +266,11 @@ export class RawNode {
   }
 
   #softStateChanged(): boolean {
-    return this.raft.lead !== this.#sentLead || this.raft.state !== this.#sentState;
+    return this.raft.lead !== this.#prevLead || this.raft.state !== this.#prevState;
   }
 
   #hardStateChanged(): boolean {
-    const { term, vote, commit } = this.#sentHardState;
+    const { term, vote, commit } = this.#prevHardState;
     const raft = this.raft;
     return raft.term !== term || raft.vote !== vote || raft.log.committed !== commit;
   }

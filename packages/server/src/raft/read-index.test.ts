@@ -67,8 +67,8 @@ test("the leader postpones reads until the first commit of its term", () => {
   const confirm = (): void => {
     leader.raw.tick();
     for (const heartbeat of drain(leader).filter(({ type }) => type === "MsgHeartbeat")) {
-      const answer = { context: heartbeat.context };
-      exchange(leader, messageFrom(Number(heartbeat.to), "MsgHeartbeatResp", 5, answer));
+      const response = { context: heartbeat.context };
+      exchange(leader, messageFrom(Number(heartbeat.to), "MsgHeartbeatResp", 5, response));
     }
   };
   confirm();

@@ -9,7 +9,7 @@ import { RpcError, StatusCode } from "./status.ts";
 /** A lane starts at most one read larger than this per event-loop iteration. */
 export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
 /** The fraction of a lane that one connection may reserve. */
-const CLIENT_SHARE = 1 / 2;
+const CLIENT_FRACTION = 1 / 2;
 export const CHECK_INTERVAL_MS = 1_000;
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
@@ -47,9 +47,9 @@ export class Lane {
    * Set once a large read has started in this event-loop iteration. Transactions read synchronously, so the
    * next read waits.
    */
-  #isTurnUsed = false;
-  #isAdmissionDue = false;
-  #isCheckDue = false;
+  #hasStartedLargeRead = false;
+  #isAdmissionScheduled = false;
+  #isCheckScheduled = false;
 
   constructor(options: LaneOptions) {
     this.#options = options;
@@ -65,9 +65,9 @@ export class Lane {
 
   reserve(holder: Holder, bytes: number): void {
     const held = this.heldBy(holder);
-    const fits = this.#fitsLane(holder, bytes) && this.#fitsShare(holder, bytes);
+    const fits = this.#fitsLane(holder, bytes) && this.#fitsClientQuota(holder, bytes);
     if (fits && held > 0) return this.set(holder, bytes);
-    if (fits && this.queued === 0 && !this.#isTurnUsed) return this.#admit(holder, bytes);
+    if (fits && this.queued === 0 && !this.#hasStartedLargeRead) return this.#admit(holder, bytes);
     // Doubling limits how often a read restarts when its estimate keeps growing.
     const waiter = { ...createDeferred<void>(), holder, bytes: Math.max(bytes, 2 * held) };
     const queue = this.#queues.get(holder.client) ?? new Map<Holder, Waiter>();
@@ -79,10 +79,10 @@ export class Lane {
 
   set(holder: Holder, bytes: number): void {
     const { client } = holder;
-    const grown = bytes - this.heldBy(holder);
-    this.reservedBytes += grown;
+    const delta = bytes - this.heldBy(holder);
+    this.reservedBytes += delta;
     setUnlessZero(this.#holders, holder, bytes);
-    setUnlessZero(this.#clientBytes, client, this.reservedFor(client) + grown);
+    setUnlessZero(this.#clientBytes, client, this.reservedFor(client) + delta);
     if (this.queued > 0) this.#scheduleAdmission();
     this.#scheduleCheck();
   }
@@ -103,15 +103,15 @@ export class Lane {
     return others === 0 || others + bytes <= this.#options.bytesMax;
   }
 
-  #fitsShare(holder: Holder, bytes: number): boolean {
+  #fitsClientQuota(holder: Holder, bytes: number): boolean {
     const others = this.reservedFor(holder.client) - this.heldBy(holder);
-    return others === 0 || others + bytes <= this.#options.bytesMax * CLIENT_SHARE;
+    return others === 0 || others + bytes <= this.#options.bytesMax * CLIENT_FRACTION;
   }
 
   #admit(holder: Holder, bytes: number): void {
     this.set(holder, bytes);
     if (bytes <= MEDIUM_READ_BYTES) return;
-    this.#isTurnUsed = true;
+    this.#hasStartedLargeRead = true;
     this.#scheduleAdmission();
   }
 
@@ -130,20 +130,20 @@ export class Lane {
   }
 
   #scheduleAdmission(): void {
-    if (this.#isAdmissionDue) return;
-    this.#isAdmissionDue = true;
+    if (this.#isAdmissionScheduled) return;
+    this.#isAdmissionScheduled = true;
     this.#options.clock.defer(() => {
-      this.#isAdmissionDue = false;
-      this.#isTurnUsed = false;
+      this.#isAdmissionScheduled = false;
+      this.#hasStartedLargeRead = false;
       this.#admitQueued();
     });
   }
 
   #admitQueued(): void {
     for (const { holder, bytes, resolve } of this.#heads()) {
-      if (!this.#fitsShare(holder, bytes)) continue;
+      if (!this.#fitsClientQuota(holder, bytes)) continue;
       // Smaller reads must not overtake this one, or it could starve.
-      if (this.#isTurnUsed || !this.#fitsLane(holder, bytes)) return;
+      if (this.#hasStartedLargeRead || !this.#fitsLane(holder, bytes)) return;
       this.#dequeue(holder);
       this.#admit(holder, bytes);
       resolve();
@@ -151,10 +151,10 @@ export class Lane {
   }
 
   #scheduleCheck(): void {
-    if (this.#isCheckDue || this.#holders.size === 0) return;
-    this.#isCheckDue = true;
+    if (this.#isCheckScheduled || this.#holders.size === 0) return;
+    this.#isCheckScheduled = true;
     this.#options.clock.setTimer(CHECK_INTERVAL_MS, () => {
-      this.#isCheckDue = false;
+      this.#isCheckScheduled = false;
       for (const holder of this.#holders.keys()) holder.checkProgress();
       if (this.queued > 0) this.#cancelStalled();
       this.#scheduleCheck();
@@ -164,7 +164,7 @@ export class Lane {
   /** Cancels the stalled responses that block a queued read. */
   #cancelStalled(): void {
     const isLaneFull = [...this.#heads()].some(
-      ({ holder, bytes }) => this.#fitsShare(holder, bytes) && !this.#fitsLane(holder, bytes),
+      ({ holder, bytes }) => this.#fitsClientQuota(holder, bytes) && !this.#fitsLane(holder, bytes),
     );
     const holders = [...this.#holders.keys()];
     // A client that reads its responses sequentially will free its own quota.

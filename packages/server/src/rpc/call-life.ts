@@ -11,14 +11,14 @@ const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
 const EXPIRED = new RpcError(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
 /** The server dependencies that every call needs. */
-export interface CallSurroundings {
+export interface BaseCallContext {
   readonly clock: Clock;
   readonly interceptors: readonly Interceptor[];
   /** If omitted, reads are never queued. */
   readonly reads?: ReadAdmission | undefined;
 }
 
-export abstract class CallLife implements Call {
+export abstract class BaseCall implements Call {
   abstract readonly path: string;
   abstract readonly isStream: boolean;
   abstract readonly isOpenEnded: boolean;
@@ -29,14 +29,14 @@ export abstract class CallLife implements Call {
   onRequest: ((request: unknown) => void) | undefined = undefined;
   /** Monotonic milliseconds; Infinity if the client set no deadline. */
   deadlineMs: number = Infinity;
-  protected abstract readonly context: CallSurroundings;
+  protected abstract readonly context: BaseCallContext;
   /** Monotonic milliseconds. */
   protected abstract readonly startedMs: number;
   protected readonly counts: MethodCounts;
   protected reservation: Reservation | undefined = undefined;
   #state: "open" | "canceled" | "ended" = "open";
   /** The number of interceptors that have accepted the call. Only those are notified when it ends. */
-  #passed = 0;
+  #acceptedBy = 0;
   #listeners: (() => void)[] | undefined = undefined;
   #controller: AbortController | undefined = undefined;
 
@@ -50,7 +50,7 @@ export abstract class CallLife implements Call {
   abstract sendInitialMetadata(): void;
   abstract abort(status: RpcError): void;
   /** Called however the call ends, to release its resources. */
-  protected abstract closed(tookMs: number): void;
+  protected abstract closed(durationMs: number): void;
   /** The transport releases the reservation once it has sent or discarded the response. */
   protected abstract openReservation(reads: ReadAdmission): Reservation;
 
@@ -104,9 +104,9 @@ export abstract class CallLife implements Call {
   /** Runs the interceptors. Throws if one of them rejects the call. */
   intercept(): void {
     const { interceptors } = this.context;
-    while (this.#passed < interceptors.length) {
-      interceptors[this.#passed]!.begin?.(this);
-      this.#passed += 1;
+    while (this.#acceptedBy < interceptors.length) {
+      interceptors[this.#acceptedBy]!.begin?.(this);
+      this.#acceptedBy += 1;
     }
   }
 
@@ -127,11 +127,11 @@ export abstract class CallLife implements Call {
   }
 
   /** `sendStatus` sends the status to the client. It runs before the handler is notified. */
-  protected cancel(error: RpcError, tell?: (error: RpcError) => void): void {
+  protected cancel(error: RpcError, sendStatus?: (error: RpcError) => void): void {
     if (this.#state !== "open") return;
     const listeners = this.#listeners;
     this.#close("canceled", error.code, error.message);
-    tell?.(error);
+    sendStatus?.(error);
     if (listeners !== undefined) for (const listener of listeners) listener();
   }
 
@@ -139,13 +139,13 @@ export abstract class CallLife implements Call {
     this.#state = state;
     this.#listeners = undefined;
     const { clock, interceptors } = this.context;
-    const tookMs = clock.monotonicMs() - this.startedMs;
+    const durationMs = clock.monotonicMs() - this.startedMs;
     this.reservation?.callEnded();
-    this.closed(tookMs);
+    this.closed(durationMs);
     this.counts.handled[code]! += 1;
-    this.counts.onHandled?.(tookMs / 1000);
-    for (let index = 0; index < this.#passed; index++) {
-      interceptors[index]!.end?.(this, code, message, tookMs);
+    this.counts.onHandled?.(durationMs / 1000);
+    for (let index = 0; index < this.#acceptedBy; index++) {
+      interceptors[index]!.end?.(this, code, message, durationMs);
     }
   }
 }

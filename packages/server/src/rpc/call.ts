@@ -1,6 +1,6 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
-import { CallLife, type CallSurroundings } from "./call-life.ts";
+import { BaseCall, type BaseCallContext } from "./call-life.ts";
 import { gzipMessage, isWorthGzip } from "./compression.ts";
 import type { Deadlines, Expiring } from "./deadlines.ts";
 import type { Http2Connection } from "./http2/connection.ts";
@@ -22,7 +22,7 @@ import type { CallClient } from "./service.ts";
 import type { RpcError } from "./status.ts";
 
 /** State shared by all calls of a server. */
-export interface CallContext extends CallSurroundings {
+export interface CallContext extends BaseCallContext {
   readonly deadlines: Deadlines;
   /** Maps an error thrown by a handler or an interceptor to a gRPC status. */
   readonly errorToStatus: (error: unknown) => RpcError;
@@ -40,13 +40,13 @@ export interface CallParts {
   readonly context: CallContext;
 }
 
-export abstract class ServerCall extends CallLife implements Expiring {
+export abstract class ServerCall extends BaseCall implements Expiring {
   readonly path: string;
   protected readonly stream: Http2Stream;
   protected readonly connection: Http2Connection;
   protected readonly request: GrpcRequest;
   protected readonly context: CallContext;
-  deadlinePlace: number = -1;
+  heapIndex: number = -1;
   #hasSentHeaders = false;
   /** The number of this call's handlers whose promises have not settled. */
   #running = 0;
@@ -159,7 +159,7 @@ export abstract class ServerCall extends CallLife implements Expiring {
     } else {
       this.stream.host.sendMessage(this.stream, message);
     }
-    this.reservation?.sending(this.stream.keptBytes);
+    this.reservation?.sending(this.stream.retainedBytes);
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
@@ -202,15 +202,15 @@ export abstract class ServerCall extends CallLife implements Expiring {
     host.sendTrailers(this.stream, trailers);
   }
 
-  protected closed(tookMs: number): void {
+  protected closed(durationMs: number): void {
     this.context.openCalls -= 1;
     this.context.deadlines.remove(this);
-    this.released();
-    if (this.#running === 0 || tookMs >= RAPID_RESET_MS) return;
+    this.releaseRequest();
+    if (this.#running === 0 || durationMs >= RAPID_RESET_MS) return;
     this.#isAbandoned = true;
     this.connection.load.abandoned(this.#running);
   }
 
   /** Called when the call ends, to free the memory held for its request. */
-  protected abstract released(): void;
+  protected abstract releaseRequest(): void;
 }

@@ -7,25 +7,25 @@ import type { Server, TLSSocket } from "node:tls";
  * emit the connection. This class therefore reads it first, at the end of the handshake.
  */
 export class ClientCertificates {
-  readonly #read = new WeakMap<TLSSocket, X509Certificate | undefined>();
+  readonly #certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
   constructor(server: Server) {
     // This is the only event that exposes a client's socket during the handshake. The secret is not needed,
     // so wipe it.
     server.on("keylog", (secret, socket) => {
       secret.fill(0);
-      if (this.#read.has(socket)) return;
-      this.#read.set(socket, undefined);
+      if (this.#certificates.has(socket)) return;
+      this.#certificates.set(socket, undefined);
       socket.prependOnceListener("secure", () => {
-        this.#read.set(socket, socket.getPeerX509Certificate());
+        this.#certificates.set(socket, socket.getPeerX509Certificate());
       });
     });
   }
 
   /** Returns the client's certificate, or undefined if it presented none. */
   take(socket: TLSSocket): X509Certificate | undefined {
-    const certificate = this.#read.get(socket) ?? socket.getPeerX509Certificate();
-    this.#read.delete(socket);
+    const certificate = this.#certificates.get(socket) ?? socket.getPeerX509Certificate();
+    this.#certificates.delete(socket);
     return certificate;
   }
 }

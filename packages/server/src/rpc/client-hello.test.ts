@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { isHelloWhole } from "./client-hello.ts";
+import { isHelloComplete } from "./client-hello.ts";
 
 function record(payload: Uint8Array): Buffer {
   return Buffer.concat([Buffer.of(22, 3, 1, payload.length >> 8, payload.length & 0xff), payload]);
@@ -14,14 +14,14 @@ test("a ClientHello is complete with its last byte, however it is split into rec
       const header = Buffer.of(1, 0, length >> 8, length & 0xff);
       const records = [header, ...parts.filter((part) => part.length > 0)].map(record);
       const hello = Buffer.concat(records);
-      assert.equal(isHelloWhole(hello), true);
-      assert.equal(isHelloWhole(hello.subarray(0, -1)), false);
+      assert.equal(isHelloComplete(hello), true);
+      assert.equal(isHelloComplete(hello.subarray(0, -1)), false);
     }),
   );
 });
 
 test("bytes that cannot be a ClientHello need no more data", () => {
-  assert.equal(isHelloWhole(Buffer.from("G")), true);
-  assert.equal(isHelloWhole(Buffer.concat([record(Buffer.of(1, 0)), Buffer.from("G")])), true);
-  assert.equal(isHelloWhole(Buffer.alloc(0)), false);
+  assert.equal(isHelloComplete(Buffer.from("G")), true);
+  assert.equal(isHelloComplete(Buffer.concat([record(Buffer.of(1, 0)), Buffer.from("G")])), true);
+  assert.equal(isHelloComplete(Buffer.alloc(0)), false);
 });

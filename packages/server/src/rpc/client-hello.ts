@@ -11,7 +11,7 @@ const MESSAGE_HEADER_BYTES = 4;
  * Reports whether `bytes`, the start of a connection, contain a complete ClientHello in one or more records.
  * Also returns true if they cannot be a ClientHello, since there is nothing to wait for.
  */
-export function isHelloWhole(bytes: Buffer): boolean {
+export function isHelloComplete(bytes: Buffer): boolean {
   const parts: Buffer[] = [];
   for (let at = 0; at < bytes.length; ) {
     if (bytes[at] !== HANDSHAKE_RECORD) return true;

@@ -41,7 +41,7 @@ function codeOf(error: unknown): unknown {
 }
 
 /** Returns grpc-go's error message for malformed gzip data, where zlib distinguishes the same cases. */
-function explain(bytes: Uint8Array, error: unknown): string {
+function gzipErrorMessage(bytes: Uint8Array, error: unknown): string {
   const header = "grpc: failed to decompress the message: ";
   const body = "grpc: failed to read decompressed data: ";
   const reason = error instanceof Error ? error.message : String(error);
@@ -64,6 +64,6 @@ export function inflate(bytes: Uint8Array, bytesMax: number): Buffer {
       const text = `grpc: received message after decompression larger than max ${bytesMax}`;
       throw new RpcError(StatusCode.ResourceExhausted, text, { cause: error });
     }
-    throw new RpcError(StatusCode.Internal, explain(bytes, error), { cause: error });
+    throw new RpcError(StatusCode.Internal, gzipErrorMessage(bytes, error), { cause: error });
   }
 }

@@ -12,9 +12,9 @@ import { rawSocketOf } from "./tls.ts";
  * The fraction of connections protected at each end: the newest need time to handshake, and the oldest were
  * in use before the flood.
  */
-const PROTECTED_SHARE = 1 / 4;
+const PROTECTED_FRACTION = 1 / 4;
 /** Connections are evicted in batches, because selecting them requires a full sort. */
-const BATCH_SHARE = 1 / 32;
+const BATCH_FRACTION = 1 / 32;
 
 /** Usage of a connection, kept up to date by the protocol that serves it. */
 export class ConnectionUsage {
@@ -80,7 +80,7 @@ export class ConnectionLimit {
   #evict(): void {
     const perHost = new Map<string | undefined, number>();
     for (const host of this.#sockets.values()) perHost.set(host, (perHost.get(host) ?? 0) + 1);
-    const protectedCount = Math.floor(this.max * PROTECTED_SHARE);
+    const protectedCount = Math.floor(this.max * PROTECTED_FRACTION);
     const candidates = [...this.#sockets]
       .slice(0, this.max - protectedCount)
       .map(([socket, host], index) => {
@@ -89,7 +89,7 @@ export class ConnectionLimit {
         return { socket, rank, siblings: perHost.get(host)!, usedMs: usage.lastRequestMs };
       })
       .sort((a, b) => a.rank - b.rank || b.siblings - a.siblings || a.usedMs - b.usedMs);
-    for (const { socket } of candidates.slice(0, Math.ceil(this.max * BATCH_SHARE))) {
+    for (const { socket } of candidates.slice(0, Math.ceil(this.max * BATCH_FRACTION))) {
       this.#onEvicted(clientAddress(socket));
       this.#sockets.delete(socket);
       socket.destroy();

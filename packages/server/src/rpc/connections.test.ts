@@ -15,17 +15,17 @@ test("when many connections have output in one event-loop iteration, the first a
   const clock = new ManualClock();
   const openStream = (): never => assert.fail("no stream is opened");
   const connections = new Connections({ clock, connection, onHttp1: undefined, openStream });
-  const said: string[] = [];
+  const events: string[] = [];
   const writing = Array.from({ length: 10 }, (_none, id) => {
-    const flush = (): void => void said.push(`end ${id}`);
-    const flushEarly = (): void => void said.push(`early ${id}`);
+    const flush = (): void => void events.push(`end ${id}`);
+    const flushEarly = (): void => void events.push(`early ${id}`);
     return { flush, flushEarly } as unknown as Http2Connection;
   });
   const all = writing.map((_one, id) => `end ${id}`);
-  for (let turn = 0; turn < 2; turn++) {
+  for (let nextIteration = 0; nextIteration < 2; nextIteration++) {
     for (const one of writing) connections.requestFlush(one);
-    assert.deepEqual(said.splice(0), ["early 0", "early 1"]);
+    assert.deepEqual(events.splice(0), ["early 0", "early 1"]);
     await new Promise((resolve) => setImmediate(resolve));
-    assert.deepEqual(said.splice(0), all);
+    assert.deepEqual(events.splice(0), all);
   }
 });

@@ -103,17 +103,17 @@ export class Connections implements ConnectionServer {
       this.#sockets.delete(socket);
       this.#checkEmpty();
     });
-    const decided = (): void => {
+    const onProtocolDetected = (): void => {
       timer.cancel();
       this.#pending.delete(socket);
     };
     readPreface(socket, {
       onHttp2: (_, rest) => {
-        decided();
+        onProtocolDetected();
         this.#serveHttp2(socket, rest);
       },
       onOther: (_, bytes) => {
-        decided();
+        onProtocolDetected();
         this.#serveHttp1(socket, bytes);
       },
     });
@@ -167,7 +167,7 @@ export class Connections implements ConnectionServer {
   }
 
   /** Bytes retained for clients: requests, header blocks and unsent responses. */
-  get keptBytes(): number {
+  get retainedBytes(): number {
     return this.memory.usedBytes;
   }
 
@@ -184,11 +184,11 @@ export class Connections implements ConnectionServer {
   }
 
   /** Sends pending output, then closes every connection. */
-  cut(): void {
+  closeAll(): void {
     for (const connection of this.#open) connection.flush();
     for (const socket of [...this.#sockets]) socket.destroySoon();
     for (const socket of [...this.#sockets]) {
-      const timer = this.clock.setTimer(CUT_TIMEOUT_MS, () => socket.destroy());
+      const timer = this.clock.setTimer(FORCE_CLOSE_TIMEOUT_MS, () => socket.destroy());
       socket.once("close", () => timer.cancel());
     }
   }
@@ -231,4 +231,4 @@ export class Connections implements ConnectionServer {
 }
 
 /** How long a closing connection may take to send its last bytes before it is destroyed. */
-const CUT_TIMEOUT_MS = 200;
+const FORCE_CLOSE_TIMEOUT_MS = 200;

@@ -20,7 +20,7 @@ test("entries expire in order and on time, unless removed", () => {
       const all = plan.map(({ delay }) => {
         const entry: Expiring = {
           deadlineMs: startMs + delay,
-          deadlinePlace: -1,
+          heapIndex: -1,
           onDeadline: () => {
             expired.push(delay);
             assert.ok(clock.monotonicMs() >= entry.deadlineMs - 1);

@@ -9,7 +9,7 @@ export interface Expiring {
   /** Monotonic milliseconds; must not change while the entry is in a `Deadlines`. */
   deadlineMs: number;
   /** Index in the heap, or -1 if not in one. Written only by `Deadlines`. */
-  deadlinePlace: number;
+  heapIndex: number;
   onDeadline(): void;
 }
 
@@ -33,22 +33,22 @@ export class Deadlines {
   }
 
   add(entry: Expiring): void {
-    entry.deadlinePlace = this.#heap.length;
+    entry.heapIndex = this.#heap.length;
     this.#heap.push(entry);
-    this.#rise(entry);
+    this.#siftUp(entry);
     if (entry.deadlineMs < this.#timerAtMs) this.#setTimer(entry.deadlineMs);
   }
 
   /** Does nothing if the entry is not in the heap. */
   remove(entry: Expiring): void {
-    const place = entry.deadlinePlace;
-    if (place < 0) return;
-    entry.deadlinePlace = -1;
+    const index = entry.heapIndex;
+    if (index < 0) return;
+    entry.heapIndex = -1;
     const last = this.#heap.pop()!;
     if (last === entry) return;
-    this.#put(last, place);
-    this.#rise(last);
-    this.#sink(last);
+    this.#put(last, index);
+    this.#siftUp(last);
+    this.#siftDown(last);
   }
 
   stop(): void {
@@ -57,36 +57,36 @@ export class Deadlines {
     this.#timerAtMs = Infinity;
   }
 
-  #put(entry: Expiring, place: number): void {
-    this.#heap[place] = entry;
-    entry.deadlinePlace = place;
+  #put(entry: Expiring, index: number): void {
+    this.#heap[index] = entry;
+    entry.heapIndex = index;
   }
 
-  #rise(entry: Expiring): void {
-    let place = entry.deadlinePlace;
-    while (place > 0) {
-      const parent = this.#heap[(place - 1) >>> 1]!;
+  #siftUp(entry: Expiring): void {
+    let index = entry.heapIndex;
+    while (index > 0) {
+      const parent = this.#heap[(index - 1) >>> 1]!;
       if (parent.deadlineMs <= entry.deadlineMs) break;
-      const above = parent.deadlinePlace;
-      this.#put(parent, place);
-      place = above;
+      const parentIndex = parent.heapIndex;
+      this.#put(parent, index);
+      index = parentIndex;
     }
-    this.#put(entry, place);
+    this.#put(entry, index);
   }
 
-  #sink(entry: Expiring): void {
-    let place = entry.deadlinePlace;
+  #siftDown(entry: Expiring): void {
+    let index = entry.heapIndex;
     for (;;) {
-      let child = 2 * place + 1;
+      let child = 2 * index + 1;
       if (child >= this.#heap.length) break;
       const right = this.#heap[child + 1];
       if (right !== undefined && right.deadlineMs < this.#heap[child]!.deadlineMs) child += 1;
       const smaller = this.#heap[child]!;
       if (smaller.deadlineMs >= entry.deadlineMs) break;
-      this.#put(smaller, place);
-      place = child;
+      this.#put(smaller, index);
+      index = child;
     }
-    this.#put(entry, place);
+    this.#put(entry, index);
   }
 
   #setTimer(atMs: number): void {

@@ -12,7 +12,7 @@ import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 /** Reading from the HTTP/1 server pauses while a response has more unsent bytes than this. */
 const QUEUED_BYTES_MAX = 64 * 1024;
 /** Connection-specific HTTP/1 headers, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
-const OF_CONNECTION: ReadonlySet<string> = new Set([
+const CONNECTION_HEADERS: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",
@@ -31,7 +31,7 @@ function responseFields({ statusCode, rawHeaders }: IncomingMessage): OutgoingFi
   const fields = [new OutgoingField(":status", String(statusCode))];
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const name = rawHeaders[index]!.toLowerCase();
-    if (!OF_CONNECTION.has(name)) fields.push(new OutgoingField(name, rawHeaders[index + 1]!));
+    if (!CONNECTION_HEADERS.has(name)) fields.push(new OutgoingField(name, rawHeaders[index + 1]!));
   }
   return fields;
 }
@@ -53,7 +53,7 @@ export class ForwardedRequest implements StreamOwner {
     const headers = requestHeaders(head);
     this.#request = httpRequest({ method, path, headers, createConnection: connect });
     this.#request.once("continue", () => stream.host.sendHeaders(stream, CONTINUE));
-    this.#request.once("response", (response) => this.#answer(response));
+    this.#request.once("response", (response) => this.#relayResponse(response));
     this.#request.on("error", this.#fail);
     // Send the headers immediately: a client may wait for `100 Continue` before it sends the body.
     if (!stream.isRemoteClosed) this.#request.flushHeaders();
@@ -79,7 +79,7 @@ export class ForwardedRequest implements StreamOwner {
     if (this.#stream.queuedBytes <= QUEUED_BYTES_MAX) this.#response?.resume();
   }
 
-  #answer(response: IncomingMessage): void {
+  #relayResponse(response: IncomingMessage): void {
     const stream = this.#stream;
     const { host } = stream;
     this.#response = response;

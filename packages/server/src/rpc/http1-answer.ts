@@ -5,7 +5,7 @@ import { countUnsent } from "./http1-memory.ts";
  * Sends a complete response. Without `content-length`, Node would use chunked encoding, which HTTP/1.0 does
  * not support.
  */
-export function answerWhole(
+export function sendResponse(
   response: ServerResponse,
   status: number,
   headers: OutgoingHttpHeaders,

@@ -32,17 +32,17 @@ export class Http1Delivery implements Delivery {
   }
 
   /** Sends the chunks as fast as the client reads them, then ends the response. */
-  endWith(pieces: Iterator<string>): void {
+  endWith(chunks: Iterator<string>): void {
     let text = "";
     while (text.length < SLICE_LENGTH) {
-      const piece = pieces.next();
-      if (piece.done === true) {
+      const chunk = chunks.next();
+      if (chunk.done === true) {
         this.#response.end(text);
         return;
       }
-      text += piece.value;
+      text += chunk.value;
     }
-    this.write(text, () => this.#clock.defer(() => this.endWith(pieces)));
+    this.write(text, () => this.#clock.defer(() => this.endWith(chunks)));
   }
 
   progress(): number {

@@ -41,7 +41,7 @@ async function serve(
 }
 
 /** Returns everything received until the server closes the connection. */
-async function hearAll(socket: Socket): Promise<string> {
+async function readAll(socket: Socket): Promise<string> {
   let text = "";
   socket.on("data", (chunk: Buffer) => (text += chunk.toString()));
   await once(socket, "close");
@@ -50,7 +50,7 @@ async function hearAll(socket: Socket): Promise<string> {
 
 test("an absolute-form request target is accepted and overrides the Host header", () =>
   serve(async (open) => {
-    for (const [target, understood] of [
+    for (const [target, parsed] of [
       [
         "http://db.example:2379/health?serializable=true",
         "/health?serializable=true at db.example:2379",
@@ -61,26 +61,26 @@ test("an absolute-form request target is accepted and overrides the Host header"
     ]) {
       const socket = await open();
       socket.write(`GET ${target} HTTP/1.1\r\nhost: other.example\r\nconnection: close\r\n\r\n`);
-      const answer = await hearAll(socket);
-      assert.equal(answer.split("\r\n\r\n", 2)[1], understood);
+      const reply = await readAll(socket);
+      assert.equal(reply.split("\r\n\r\n", 2)[1], parsed);
     }
   }));
 
 test("an oversized header gets 431, no matter how much data follows", () =>
   serve(async (open) => {
     const socket = await open();
-    const answer = hearAll(socket);
+    const reply = readAll(socket);
     socket.write(`GET / HTTP/1.1\r\nhost: a\r\nx-long: ${"x".repeat(20_000)}`);
     for (let count = 0; count < 100; count++) socket.write("x".repeat(20_000));
     socket.end();
-    assert.match(await answer, /^HTTP\/1\.1 431 .*\r\n\r\nthe request line and the headers .*\n$/s);
+    assert.match(await reply, /^HTTP\/1\.1 431 .*\r\n\r\nthe request line and the headers .*\n$/s);
   }));
 
 test("a malformed HTTP/1.1 request gets 400", () =>
   serve(async (open) => {
     const socket = await open();
     socket.write("GET / HTTP/1.1\r\nhost: a\r\ncontent-length: many\r\n\r\n");
-    assert.match(await hearAll(socket), /^HTTP\/1\.1 400 Bad Request\r\n/);
+    assert.match(await readAll(socket), /^HTTP\/1\.1 400 Bad Request\r\n/);
   }));
 
 test("incomplete request headers get 408 after the timeout", () =>
@@ -88,10 +88,10 @@ test("incomplete request headers get 408 after the timeout", () =>
     async (open) => {
       const socket = await open();
       socket.write("GET / HTTP/1.1\r\nhost: a\r\n");
-      assert.match(await hearAll(socket), /^HTTP\/1\.1 408 Request Timeout\r\n/);
+      assert.match(await readAll(socket), /^HTTP\/1\.1 408 Request Timeout\r\n/);
     },
     echoTarget,
-    { headTimeoutMs: 50 },
+    { headerTimeoutMs: 50 },
   ));
 
 test("a connection with an unread response is closed, but one with an idle response stays open", () => {

@@ -18,10 +18,10 @@ import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "
  */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
 /** How many times per header timeout Node checks for expired requests. */
-const CHECKS = 5;
+const CHECKS_PER_TIMEOUT = 5;
 
 /** Responses to unparsable requests, by Node error code. */
-const COMPLAINTS: Readonly<Record<string, readonly [status: string, text: string]>> = {
+const CLIENT_ERRORS: Readonly<Record<string, readonly [status: string, text: string]>> = {
   HPE_HEADER_OVERFLOW: [
     "431 Request Header Fields Too Large",
     "the request line and headers exceed 16 KiB",
@@ -39,13 +39,13 @@ function responseOn(socket: Duplex): ServerResponse | undefined {
  * Responds to an unparsable request and closes the connection gracefully, because a TCP reset could discard
  * the response while the client is still sending. Data that arrives in the meantime triggers further calls.
  */
-function complain(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
+function handleClientError(error: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
   if (socket.writableEnded) return;
   if (!socket.writable || responseOn(socket)?.headersSent === true) {
     socket.destroy();
     return;
   }
-  const [status, text] = COMPLAINTS[error.code ?? ""] ?? MALFORMED;
+  const [status, text] = CLIENT_ERRORS[error.code ?? ""] ?? MALFORMED;
   const head = `HTTP/1.1 ${status}\r\ncontent-type: text/plain; charset=utf-8\r\n`;
   socket.end(`${head}content-length: ${text.length + 1}\r\nconnection: close\r\n\r\n${text}\n`);
   const timer = clock.setTimer(CLOSE_TIMEOUT_MS, () => socket.destroy());
@@ -69,7 +69,7 @@ function readAbsoluteForm(request: IncomingMessage): void {
  * Called when a connection has had no traffic for a while. Closes it if it is idle or the client is not
  * reading its response. A watch with no events stays open.
  */
-function cutUnlessWaiting(socket: Socket): void {
+function handleTimeout(socket: Socket): void {
   if (responseOn(socket) === undefined || socket.writableLength > 0) socket.destroy();
 }
 
@@ -93,7 +93,7 @@ function closeWithSocket(response: ServerResponse, socket: Socket): void {
 export interface Http1ServerOptions {
   readonly clock: Clock;
   /** Timeout for receiving the request headers. Defaults to 10 seconds. */
-  readonly headTimeoutMs?: number;
+  readonly headerTimeoutMs?: number;
   /** How long a response may go unread before its connection is closed. Defaults to one minute. */
   readonly unreadTimeoutMs?: number;
 }
@@ -102,16 +102,16 @@ export function createHttp1Server(
   listener: RequestListener,
   {
     clock,
-    headTimeoutMs = PREFACE_TIMEOUT_MS,
+    headerTimeoutMs = PREFACE_TIMEOUT_MS,
     unreadTimeoutMs = STALLED_WRITE_TIMEOUT_MS,
   }: Http1ServerOptions,
 ): Server {
   const options = {
-    headersTimeout: headTimeoutMs,
+    headersTimeout: headerTimeoutMs,
     // No limit: a stream of requests to the JSON gateway may stay open indefinitely.
     requestTimeout: 0,
     keepAliveTimeout: IDLE_TIMEOUT_MS,
-    connectionsCheckingInterval: headTimeoutMs / CHECKS,
+    connectionsCheckingInterval: headerTimeoutMs / CHECKS_PER_TIMEOUT,
   };
   const server = createServer(options, (request, response) => {
     trackRequest(request, response, clock.monotonicMs());
@@ -120,8 +120,8 @@ export function createHttp1Server(
     listener(request, response);
   });
   server.timeout = unreadTimeoutMs;
-  server.on("timeout", cutUnlessWaiting);
-  server.on("clientError", (error, socket) => complain(error, socket, clock));
+  server.on("timeout", handleTimeout);
+  server.on("clientError", (error, socket) => handleClientError(error, socket, clock));
   // This event makes Node start its timeout checks and track idle connections.
   server.emit("listening");
   return server;

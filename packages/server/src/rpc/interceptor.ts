@@ -8,5 +8,5 @@ export interface Interceptor {
    * Called exactly once for each call that `begin` accepted, however it ends. `message` is the status message
    * if the status is not OK.
    */
-  end?(call: Call, code: number, message: string, tookMs: number): void;
+  end?(call: Call, code: number, message: string, durationMs: number): void;
 }

@@ -19,7 +19,7 @@ export interface ListenAddress {
   /** ALPN protocols in order of preference. Defaults to HTTP/2 and HTTP/1.1. */
   readonly protocols?: readonly string[] | undefined;
   /** Also accept plaintext connections on the same port. */
-  readonly isPlainToo?: boolean;
+  readonly allowsPlaintext?: boolean;
   readonly limit?: ConnectionLimit;
   readonly onRejection?: OnRejection;
 }
@@ -78,7 +78,7 @@ function start(server: Server, address: ListenAddress): Promise<void> {
   });
 }
 
-function isListenedOn(socketPath: string): Promise<boolean> {
+function hasLiveListener(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(socketPath);
     probe.once("error", () => resolve(false));
@@ -90,14 +90,14 @@ function isListenedOn(socketPath: string): Promise<boolean> {
 }
 
 /** A killed process leaves its socket file behind, which must not prevent the next process from starting. */
-async function startOverStaleSocket(server: Server, address: ListenAddress): Promise<void> {
+async function startReplacingStaleSocket(server: Server, address: ListenAddress): Promise<void> {
   const { removeSocket, socketPath } = address;
   try {
     await start(server, address);
   } catch (error) {
-    const isTaken = error instanceof ListenError && error.code === "EADDRINUSE";
-    if (!isTaken || socketPath === "" || removeSocket === undefined) throw error;
-    if (await isListenedOn(socketPath)) throw error;
+    const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
+    if (!isInUse || socketPath === "" || removeSocket === undefined) throw error;
+    if (await hasLiveListener(socketPath)) throw error;
     await removeSocket(socketPath);
     await start(server, address);
   }
@@ -111,10 +111,10 @@ function closeServer(server: Server): Promise<void> {
   });
 }
 
-function secured(address: ListenAddress, onConnection: (socket: Socket) => void) {
-  const { secure: port, isPlainToo, protocols, onRejection } = address;
+function withTls(address: ListenAddress, onConnection: (socket: Socket) => void) {
+  const { secure: port, allowsPlaintext, protocols, onRejection } = address;
   if (port === undefined) return onConnection;
-  const onPlain = isPlainToo === true ? onConnection : undefined;
+  const onPlain = allowsPlaintext === true ? onConnection : undefined;
   const acceptor = new TlsAcceptor({
     port,
     protocols,
@@ -133,13 +133,13 @@ export async function listen(
   address: ListenAddress,
   onConnection: (socket: Socket) => void,
 ): Promise<Listener> {
-  const accept = secured(address, onConnection);
+  const accept = withTls(address, onConnection);
   const server = createServer({ noDelay: true, ...TCP_KEEP_ALIVE }, (socket) => {
     socket.on("error", () => undefined);
     address.limit?.add(socket);
     accept(socket);
   });
-  await startOverStaleSocket(server, address);
+  await startReplacingStaleSocket(server, address);
   // A failed accept affects only one client. Without this listener, the error would crash the process.
   server.on("error", (error) => address.onRejection?.("accept", "unknown", error.message));
   const bound = server.address();

@@ -63,10 +63,10 @@ export class MessageReader {
   /** Stops reading and frees the buffer; may be called from inside `onMessage`. */
   stop(): void {
     this.#isStopped = true;
-    this.#letGo();
+    this.#releaseBuffer();
   }
 
-  #letGo(): void {
+  #releaseBuffer(): void {
     if (this.#buffer !== undefined) this.#call.connection.hold(-this.#buffer.length);
     this.#buffer = undefined;
     this.#bytes = 0;
@@ -91,12 +91,12 @@ export class MessageReader {
   #collect(chunk: Buffer, start: number, end: number): number {
     const count = Math.min(end - start, this.#length - this.#bytes);
     const needed = this.#bytes + count;
-    const buffer = this.#room(needed);
+    const buffer = this.#ensureCapacity(needed);
     chunk.copy(buffer, this.#bytes, start, start + count);
     this.#bytes = needed;
     if (needed === this.#length) {
       const message = buffer.subarray(0, needed);
-      this.#letGo();
+      this.#releaseBuffer();
       this.#prefixBytes = PREFIX_BYTES;
       this.#emit(message);
     } else {
@@ -106,7 +106,7 @@ export class MessageReader {
     return start + count;
   }
 
-  #room(bytes: number): Buffer {
+  #ensureCapacity(bytes: number): Buffer {
     const old = this.#buffer;
     if (old !== undefined && old.length >= bytes) return old;
     const doubled = Math.max(bytes, FIRST_BUFFER_BYTES, (old?.length ?? 0) * 2);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { decodeBinary, findBadBase64, firstValue } from "./metadata.ts";
 
 /** The error index that grpc-go 1.82 reports for each input. */
-const PLACES: readonly [text: string, at: number][] = [
+const ERROR_INDEXES: readonly [text: string, at: number][] = [
   ["", -1],
   ["AAEC", -1],
   ["AA", -1],
@@ -22,7 +22,7 @@ const PLACES: readonly [text: string, at: number][] = [
 ];
 
 test("base64 is accepted with or without padding, and rejected at the first invalid byte", () => {
-  for (const [text, at] of PLACES) assert.equal(findBadBase64(text), at, text);
+  for (const [text, at] of ERROR_INDEXES) assert.equal(findBadBase64(text), at, text);
 });
 
 test("only the first value of a binary field is used", () => {

@@ -18,10 +18,10 @@ import { Setting } from "./http2/settings.ts";
 import { bidi, type Call, type MethodRegistration, serverStream, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import { turn } from "./testing/attack.ts";
+import { nextIteration } from "./testing/attack.ts";
 import { heldSocketPair } from "./testing/held-socket.ts";
-import { GRPC_HEADERS, grpcMessage, type HeardFrame, RawClient } from "./testing/raw-client.ts";
-import { ask, LONG_ECHO, startToy, Toy, type ToyServer } from "./testing/toy-service.ts";
+import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "./testing/raw-client.ts";
+import { callUnary, LONG_ECHO, startToy, Toy, type ToyServer } from "./testing/toy-service.ts";
 import type { RpcServerOptions } from "./server.ts";
 
 const echo = unary(Toy.echo, (request) => request);
@@ -32,7 +32,7 @@ const count = serverStream(Toy.count, (request, _call, sink) => {
 const MIB = 1024 * 1024;
 const CHAT = { ...GRPC_HEADERS, ":path": Toy.chat.path };
 
-async function converse(
+async function roundTrip(
   body: (client: RawClient, toy: ToyServer) => Promise<void>,
   methods: readonly MethodRegistration[] = [echo, count],
   options: Partial<RpcServerOptions> = {},
@@ -45,7 +45,7 @@ async function converse(
 const without = (name: string): Record<string, string> =>
   Object.fromEntries(Object.entries(GRPC_HEADERS).filter(([key]) => key !== name));
 
-const REFUSED: [what: string, headers: Record<string, string>, status: string[]][] = [
+const REJECTED: [what: string, headers: Record<string, string>, status: string[]][] = [
   [
     "no content-type",
     without("content-type"),
@@ -127,9 +127,9 @@ const REFUSED: [what: string, headers: Record<string, string>, status: string[]]
   ],
 ];
 
-for (const [what, headers, expected] of REFUSED) {
+for (const [what, headers, expected] of REJECTED) {
   test(`rejected with a Trailers-Only response that closes the stream: ${what}`, () =>
-    converse(async (client) => {
+    roundTrip(async (client) => {
       client.headers(1, headers);
       const fields = await client.trailers(1);
       assert.deepEqual(
@@ -154,14 +154,14 @@ const MALFORMED: [what: string, headers: Record<string, string>][] = [
 
 for (const [what, headers] of MALFORMED) {
   test(`a malformed request is reset: ${what}`, () =>
-    converse(async (client) => {
+    roundTrip(async (client) => {
       client.headers(1, headers);
       assert.equal(await client.resetCode(1), Http2Code.PROTOCOL_ERROR);
     }));
 }
 
 test("a status sent before the request has ended closes the stream without an error", () =>
-  converse(
+  roundTrip(
     async (client) => {
       client.headers(1);
       client.data(1, grpcMessage("x".repeat(2000)).subarray(0, 10), false);
@@ -177,7 +177,7 @@ test("a status sent before the request has ended closes the stream without an er
   ));
 
 test("messages are reassembled regardless of frame boundaries", () =>
-  converse(async (client) => {
+  roundTrip(async (client) => {
     const message = grpcMessage("the quick brown fox");
     for (let cut = 0, id = 1; cut <= message.length; cut++, id += 2) {
       client.headers(id);
@@ -192,7 +192,7 @@ test("messages are reassembled regardless of frame boundaries", () =>
   }));
 
 test("padding is not part of the message, and its window is restored", () =>
-  converse(async (client) => {
+  roundTrip(async (client) => {
     for (let id = 1; id < 400; id += 2) {
       client.headers(id);
       const padded = Buffer.concat([Buffer.from([255]), grpcMessage("p"), Buffer.alloc(255)]);
@@ -202,7 +202,7 @@ test("padding is not part of the message, and its window is restored", () =>
   }));
 
 test("gzip: requests are inflated, within the limit", () =>
-  converse(
+  roundTrip(
     async (client) => {
       const gzipped = { ...GRPC_HEADERS, "grpc-encoding": "gzip" };
       const table: [Buffer, Record<string, string>, string, string | undefined][] = [
@@ -248,7 +248,7 @@ test("gzip: requests are inflated, within the limit", () =>
   ));
 
 test("gzip: a client that sends gzip gets compressed responses, one that only accepts it does not", () =>
-  converse(async (client) => {
+  roundTrip(async (client) => {
     const text = "long ".repeat(1000);
     const gzip = { "grpc-encoding": "gzip" };
     const table: [string, Record<string, string>, boolean][] = [
@@ -261,11 +261,11 @@ test("gzip: a client that sends gzip gets compressed responses, one that only ac
       const id = 2 * index + 1;
       client.call(id, text, { ...GRPC_HEADERS, ":path": path, ...headers });
       assert.equal((await client.trailers(id))["grpc-status"], "0");
-      const heard = client.frames.filter(({ streamId }) => streamId === id);
-      const [first] = heard;
+      const received = client.frames.filter(({ streamId }) => streamId === id);
+      const [first] = received;
       assert.equal(first?.fields["grpc-encoding"], isGzipped ? "gzip" : undefined);
       const body = Buffer.concat(
-        heard.filter(({ type }) => type === FrameType.DATA).map(({ payload }) => payload),
+        received.filter(({ type }) => type === FrameType.DATA).map(({ payload }) => payload),
       );
       assert.equal(body[0], isGzipped ? 1 : 0);
       assert.equal(body.readUInt32BE(1), body.length - 5);
@@ -275,7 +275,7 @@ test("gzip: a client that sends gzip gets compressed responses, one that only ac
   }));
 
 test("gzip: tiny and very long messages are sent uncompressed", () =>
-  converse(
+  roundTrip(
     async (client) => {
       for (const [id, length] of [
         [1, 10],
@@ -286,7 +286,7 @@ test("gzip: tiny and very long messages are sent uncompressed", () =>
         client.write(encodeWindowUpdate(id, length));
         client.data(id, grpcMessage(String(length)));
         assert.equal((await client.trailers(id))["grpc-status"], "0");
-        const data = await client.hear(
+        const data = await client.waitForFrame(
           ({ type, streamId }) => type === FrameType.DATA && streamId === id,
         );
         assert.equal(data.payload[0], 0);
@@ -322,7 +322,7 @@ const CARDINALITY: [what: string, path: string, body: Buffer, status: [string, s
 
 for (const [what, path, body, [status, text]] of CARDINALITY) {
   test(`cardinality violation: ${what}`, () =>
-    converse(async (client) => {
+    roundTrip(async (client) => {
       client.headers(1, { ...GRPC_HEADERS, ":path": path });
       client.data(1, body);
       const fields = await client.trailers(1);
@@ -331,13 +331,13 @@ for (const [what, path, body, [status, text]] of CARDINALITY) {
 }
 
 test("a server stream resumes after every period of backpressure", () =>
-  converse(
+  roundTrip(
     async (client) => {
       client.call(1, "go", { ...GRPC_HEADERS, ":path": Toy.count.path });
       client.write(encodeWindowUpdate(0, 1_000_000));
       for (let given = 0; given < 10; given++) {
         client.write(encodeWindowUpdate(1, 100_000));
-        await client.hear(
+        await client.waitForFrame(
           () => client.frames.filter(({ type }) => type === FrameType.DATA).length > given,
         );
       }
@@ -359,32 +359,32 @@ test("a server stream resumes after every period of backpressure", () =>
   ));
 
 test("data that follows a request that ended its call is not retained", () =>
-  converse(
+  roundTrip(
     async (client, toy) => {
       client.headers(1, CHAT);
       const bad = grpcMessage(Buffer.from([0xff]));
       client.data(1, Buffer.concat([bad, grpcMessage("x".repeat(1000)).subarray(0, 500)]), false);
       assert.equal((await client.trailers(1))["grpc-status"], "13");
       await client.settled();
-      assert.equal(toy.server.keptBytes, 0);
+      assert.equal(toy.server.retainedBytes, 0);
     },
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
 
 test("unary: any amount of data after the request is ignored", () =>
-  converse(async (client) => {
+  roundTrip(async (client) => {
     client.headers(1);
     client.data(1, grpcMessage("first"), false);
-    const isWindow = ({ type, streamId }: HeardFrame): boolean =>
+    const isWindow = ({ type, streamId }: ReceivedFrame): boolean =>
       type === FrameType.WINDOW_UPDATE && streamId === 1;
     for (let sent = 1; sent <= 5; sent++) {
       client.data(1, Buffer.alloc(16_384), false);
       client.data(1, Buffer.alloc(16_384), false);
-      await client.hear(() => client.frames.filter(isWindow).length >= sent);
+      await client.waitForFrame(() => client.frames.filter(isWindow).length >= sent);
     }
     client.data(1, Buffer.alloc(0));
     assert.equal((await client.trailers(1))["grpc-status"], "0");
-    const data = await client.hear(({ type }) => type === FrameType.DATA);
+    const data = await client.waitForFrame(({ type }) => type === FrameType.DATA);
     assert.equal(data.payload.toString("utf8", 5), "first");
   }));
 
@@ -429,11 +429,11 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
 });
 
 test("metadata: handlers can set headers and trailers, with text and bytes", () =>
-  converse(
+  roundTrip(
     async (client) => {
       client.call(1, "x", { ...GRPC_HEADERS, "in-bin": "AAH/,ignored" });
       const trailers = await client.trailers(1);
-      const headers = await client.hear(({ type }) => type === FrameType.HEADERS);
+      const headers = await client.waitForFrame(({ type }) => type === FrameType.HEADERS);
       assert.equal(headers.fields["x-first"], "one");
       assert.equal(trailers["x-last-bin"], "AAH/");
       assert.equal(trailers["grpc-status"], "5");
@@ -448,10 +448,10 @@ test("metadata: handlers can set headers and trailers, with text and bytes", () 
   ));
 
 test("a status message longer than a frame arrives intact", () =>
-  converse(
+  roundTrip(
     async (_client, toy) => {
-      const answer = await ask(toy.client, Toy.echo.path, "x");
-      assert.deepEqual([answer.code, answer.details.length], [5, 12_000]);
+      const reply = await callUnary(toy.client, Toy.echo.path, "x");
+      assert.deepEqual([reply.code, reply.details.length], [5, 12_000]);
     },
     [
       unary(Toy.echo, () => {
@@ -461,22 +461,22 @@ test("a status message longer than a frame arrives intact", () =>
   ));
 
 test("messages larger than every window arrive in both directions as the windows open", () =>
-  converse(
+  roundTrip(
     async (_client, toy) => {
       const text = "long".repeat(950_000);
-      const answers = [1, 2, 3].map(() => ask(toy.client, Toy.echo.path, text));
-      for (const { response } of await Promise.all(answers)) assert.ok(response === text);
+      const replies = [1, 2, 3].map(() => callUnary(toy.client, Toy.echo.path, text));
+      for (const { response } of await Promise.all(replies)) assert.ok(response === text);
     },
     [echo],
     { receiveBytesMax: 4_000_000 },
   ));
 
 test("concurrent messages that are encoded incrementally arrive intact", () =>
-  converse(
+  roundTrip(
     async (_client, toy) => {
       const texts = ["long".repeat(700_000), "", "x", "longer".repeat(500_000)];
-      const answers = await Promise.all(texts.map((text) => ask(toy.client, LONG_ECHO.path, text)));
-      answers.forEach(({ response }, at) => assert.ok(response === texts[at]));
+      const replies = await Promise.all(texts.map((text) => callUnary(toy.client, LONG_ECHO.path, text)));
+      replies.forEach(({ response }, at) => assert.ok(response === texts[at]));
     },
     [unary(LONG_ECHO, (request) => request)],
     { receiveBytesMax: 4_000_000 },
@@ -486,18 +486,18 @@ test("concurrent messages that are encoded incrementally arrive intact", () =>
  * Sends a large response to a client with unlimited windows. Returns the most bytes written in one event-loop
  * iteration.
  */
-async function largestTurn(turnMs: number): Promise<number> {
+async function maxBytesPerIteration(iterationMs: number): Promise<number> {
   const clock = new ManualClock();
   const toy = await startToy([unary(LONG_ECHO, () => "x".repeat(4 * MIB))], { clock });
   const [ours, theirs] = heldSocketPair();
   toy.server.accept(theirs.asSocket());
-  const client = RawClient.greet(ours.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
+  const client = RawClient.handshake(ours.asSocket(), [[Setting.INITIAL_WINDOW_SIZE, 2 ** 30]]);
   client.write(encodeWindowUpdate(0, 2 ** 30));
   client.call(1, "go");
   let most = 0;
   for (let before = 0; before < 4 * MIB; ) {
-    await turn();
-    clock.advance(turnMs);
+    await nextIteration();
+    clock.advance(iterationMs);
     most = Math.max(most, theirs.bytesWritten - before);
     before = theirs.bytesWritten;
   }
@@ -507,12 +507,12 @@ async function largestTurn(turnMs: number): Promise<number> {
 }
 
 test("one event-loop iteration sends only part of the queued data, even if the windows allow more", async () => {
-  const most = await largestTurn(1);
+  const most = await maxBytesPerIteration(1);
   assert.ok(most < MIB / 2, `${most} bytes in a turn`);
 });
 
 test("slow event-loop iterations send more data, up to a limit", async () => {
-  const most = await largestTurn(50);
+  const most = await maxBytesPerIteration(50);
   assert.ok(most > MIB / 2 && most < 2 * MIB, `${most} bytes in a turn`);
 });
 
@@ -527,11 +527,11 @@ test("a long message arrives while many short requests are being handled", () =>
     await longArrived.promise;
     return "done";
   });
-  return converse(
+  return roundTrip(
     async (_client, toy) => {
-      const short = shortTexts.map((text) => ask(toy.client, Toy.echo.path, text));
+      const short = shortTexts.map((text) => callUnary(toy.client, Toy.echo.path, text));
       await allStarted.promise;
-      const long = ask(toy.client, Toy.echo.path, "x".repeat(2 * MIB));
+      const long = callUnary(toy.client, Toy.echo.path, "x".repeat(2 * MIB));
       for (const { response } of await Promise.all([long, ...short])) {
         assert.equal(response, "done");
       }
@@ -543,11 +543,11 @@ test("a long message arrives while many short requests are being handled", () =>
 
 test("a stream that the client resets is discarded along with its queued data", () => {
   const canceled = createDeferred<void>();
-  return converse(
+  return roundTrip(
     async (client, toy) => {
       client.headers(1, CHAT);
       client.data(1, grpcMessage("go"), false);
-      await client.hear(({ type }) => type === FrameType.DATA);
+      await client.waitForFrame(({ type }) => type === FrameType.DATA);
       assert.equal(toy.server.openCalls, 1);
       client.write(encodeRstStream(1, Http2Code.CANCEL));
       await canceled.promise;
@@ -574,13 +574,13 @@ test("draining: the last stream is served to completion, and later streams are r
   client.call(1, "x");
   await client.settled();
   const stopped = toy.server.stop(60_000);
-  const first = await client.hear(({ type }) => type === FrameType.GOAWAY);
+  const first = await client.waitForFrame(({ type }) => type === FrameType.GOAWAY);
   assert.equal(readUint32(first.payload, 0), 0x7fff_ffff);
-  const ping = await client.hear(({ type, flags }) => type === FrameType.PING && flags === 0);
+  const ping = await client.waitForFrame(({ type, flags }) => type === FrameType.PING && flags === 0);
   client.call(3, "after the first GOAWAY");
   assert.equal((await client.trailers(3))["grpc-message"], "server stopped");
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
-  const last = await client.hear(
+  const last = await client.waitForFrame(
     ({ type, payload }) => type === FrameType.GOAWAY && payload[0] === 0,
   );
   assert.equal(readUint32(last.payload, 0), 3);
@@ -603,7 +603,7 @@ test("keepalive: an idle client is pinged, and disconnected if it does not respo
   const client = await RawClient.open(toy.port);
   await client.settled();
   clock.advance(10_000);
-  const ping = await client.hear(({ type, flags }) => type === FrameType.PING && flags === 0);
+  const ping = await client.waitForFrame(({ type, flags }) => type === FrameType.PING && flags === 0);
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
   client.call(1, "still here");
   await client.trailers(1);
@@ -622,7 +622,7 @@ test("HTTP/1 on the same port is handed to its listener", async () => {
       response.end(`${request.method} ${request.url}`);
     },
   });
-  const answer = await new Promise<string>((resolve, reject) => {
+  const reply = await new Promise<string>((resolve, reject) => {
     const request = httpRequest(
       { port: toy.port, host: "127.0.0.1", path: "/health" },
       (response) => {
@@ -635,16 +635,16 @@ test("HTTP/1 on the same port is handed to its listener", async () => {
     request.on("error", reject);
     request.end();
   });
-  assert.equal(answer, "GET /health");
+  assert.equal(reply, "GET /health");
   // This request arrives byte by byte, and shares its first letter with the HTTP/2 preface.
   const socket = connect(toy.port, "127.0.0.1");
-  let heard = "";
-  socket.on("data", (chunk: Buffer) => (heard += chunk.toString()));
+  let received = "";
+  socket.on("data", (chunk: Buffer) => (received += chunk.toString()));
   for (const byte of "PUT /x HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n") {
     socket.write(byte);
     await new Promise((resolve) => setImmediate(resolve));
   }
   await once(socket, "close");
-  assert.match(heard, /PUT \/x$/);
-  assert.equal((await ask(toy.client, Toy.echo.path, "both")).response, "both");
+  assert.match(received, /PUT \/x$/);
+  assert.equal((await callUnary(toy.client, Toy.echo.path, "both")).response, "both");
 });

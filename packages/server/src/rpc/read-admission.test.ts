@@ -4,7 +4,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { whenAdmitted } from "../lib/read-memory.ts";
 import { ReadAdmission, STALL_MS } from "./read-admission.ts";
 import type { CallClient } from "./service.ts";
-import { turn } from "./testing/attack.ts";
+import { nextIteration } from "./testing/attack.ts";
 
 const MIB = 1024 * 1024;
 const newClient = (): CallClient => ({ address: "client:1", certificateName: undefined });
@@ -33,7 +33,7 @@ function setUp() {
       read.state = "sending";
     });
     Promise.resolve(done).catch(() => (read.state = "failed"));
-    await turn();
+    await nextIteration();
     return read;
   };
   return { admission, clock, rejections, start };
@@ -50,7 +50,7 @@ function idleDelivery() {
 }
 
 async function statesOf(...reads: readonly { state: string }[]): Promise<string> {
-  await turn();
+  await nextIteration();
   return reads.map(({ state }) => state).join();
 }
 

@@ -24,7 +24,7 @@ const LANES = [
   { share: 10 / 16, readBytesMax: Infinity, isForStreams: false },
 ] as const;
 /** Each kind of long-running call has its own additional lane, because it may hold memory for minutes. */
-const LONG_LANE_SHARE = 1 / 4;
+const LONG_LANE_FRACTION = 1 / 4;
 /** Enough for a client that merges several history streams, which would otherwise block each other. */
 const LONG_LANE_BYTES_MIN = 32 * MIB;
 
@@ -54,11 +54,11 @@ export class ReadAdmission {
   readonly #lanes: readonly Lane[];
 
   constructor(options: ReadAdmissionOptions) {
-    const lane = (share: number, bytesMin = 0): Lane =>
-      new Lane({ ...options, bytesMax: Math.max(options.bytesMax * share, bytesMin) });
-    const longLane = (): Lane => lane(LONG_LANE_SHARE, LONG_LANE_BYTES_MIN);
+    const lane = (fraction: number, bytesMin = 0): Lane =>
+      new Lane({ ...options, bytesMax: Math.max(options.bytesMax * fraction, bytesMin) });
+    const longLane = (): Lane => lane(LONG_LANE_FRACTION, LONG_LANE_BYTES_MIN);
     this.#options = options;
-    this.#readLanes = LANES.map(({ share }) => lane(share));
+    this.#readLanes = LANES.map(({ share: fraction }) => lane(fraction));
     this.#longLanes = { backup: longLane(), scan: longLane(), upload: longLane() };
     this.#lanes = [...this.#readLanes, ...Object.values(this.#longLanes)];
   }
@@ -130,7 +130,7 @@ export class Reservation implements Holder {
 
   /** Grows the reservation to `bytes`, or releases it and throws `ReadQueued`. See `ReadMemory`. */
   reserve(bytes: number, certainBytes = 0): void {
-    if (certainBytes > this.#lanes.options.readBytesMax) throw this.#refuse();
+    if (certainBytes > this.#lanes.options.readBytesMax) throw this.#rejectTooLarge();
     // Each chunk of a stream is admitted separately, so that streams interleave fairly.
     if (this.#isSending) this.release();
     if (bytes <= Math.max(SMALL_READ_BYTES, this.#lane?.heldBy(this) ?? 0)) return;
@@ -184,7 +184,7 @@ export class Reservation implements Holder {
     this.#slowBytes = 0;
   }
 
-  #refuse(): RpcError {
+  #rejectTooLarge(): RpcError {
     const { onRejection, readBytesMax } = this.#lanes.options;
     onRejection("read_too_large", this.client.address);
     return new RpcError(

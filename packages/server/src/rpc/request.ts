@@ -17,7 +17,7 @@ import {
 } from "./metadata.ts";
 import type { MethodRegistration } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
-import { explainTimeout, parseTimeoutMs } from "./timeout.ts";
+import { timeoutErrorMessage, parseTimeoutMs } from "./timeout.ts";
 
 const INVALID_ARGUMENT = 3;
 
@@ -25,7 +25,7 @@ export class GrpcRequest {
   readonly head: RequestHead;
   readonly registration: MethodRegistration | undefined;
   /** The complete response, if the request is rejected. */
-  readonly refusal: Fields | undefined;
+  readonly rejection: Fields | undefined;
   /** Infinity if the client set no timeout. */
   readonly timeoutMs: number;
   /** The encoding of messages that are flagged as compressed; empty if the client specified none. */
@@ -35,11 +35,11 @@ export class GrpcRequest {
 
   constructor(
     head: RequestHead,
-    outcome: { registration?: MethodRegistration; refusal?: Fields; timeoutMs?: number },
+    outcome: { registration?: MethodRegistration; rejection?: Fields; timeoutMs?: number },
   ) {
     this.head = head;
     this.registration = outcome.registration;
-    this.refusal = outcome.refusal;
+    this.rejection = outcome.rejection;
     this.timeoutMs = outcome.timeoutMs ?? Infinity;
     this.encoding = head.get("grpc-encoding") ?? "";
     this.responseHeaders = this.isGzip ? GZIP_RESPONSE_HEADERS : RESPONSE_HEADERS;
@@ -51,7 +51,7 @@ export class GrpcRequest {
   }
 }
 
-function refuse(code: number, message: string, httpStatus = 200): Fields {
+function errorResponse(code: number, message: string, httpStatus = 200): Fields {
   return trailersOnly(new RpcError(code, message), httpStatus);
 }
 
@@ -78,25 +78,25 @@ export class MethodTable {
   }
 
   #prepare(head: RequestHead): GrpcRequest {
-    if (head.isTruncated) return new GrpcRequest(head, { refusal: tooLarge(head) });
+    if (head.isTruncated) return new GrpcRequest(head, { rejection: tooLarge(head) });
     const malformed = checkContentType(head) ?? checkBinary(head);
-    if (malformed !== undefined) return new GrpcRequest(head, { refusal: malformed });
+    if (malformed !== undefined) return new GrpcRequest(head, { rejection: malformed });
     const timeout = head.get("grpc-timeout");
     const timeoutMs = timeout === undefined ? Infinity : parseTimeoutMs(timeout);
     if (timeoutMs === undefined) {
-      const text = `malformed grpc-timeout: ${explainTimeout(timeout ?? "")}`;
-      return new GrpcRequest(head, { refusal: refuse(StatusCode.Internal, text, 400) });
+      const text = `malformed grpc-timeout: ${timeoutErrorMessage(timeout ?? "")}`;
+      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, text, 400) });
     }
     if (head.method !== "POST") {
       const text = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
-      return new GrpcRequest(head, { refusal: refuse(StatusCode.Internal, text, 405) });
+      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, text, 405) });
     }
     const registration = this.#methods.get(head.path);
     if (registration === undefined) {
-      return new GrpcRequest(head, { refusal: this.#unknownMethod(head.path) });
+      return new GrpcRequest(head, { rejection: this.#unknownMethod(head.path) });
     }
     const encoding = checkEncoding(head);
-    if (encoding !== undefined) return new GrpcRequest(head, { refusal: encoding });
+    if (encoding !== undefined) return new GrpcRequest(head, { rejection: encoding });
     return new GrpcRequest(head, { registration, timeoutMs });
   }
 
@@ -104,13 +104,13 @@ export class MethodTable {
     const slash = path.lastIndexOf("/");
     if (!path.startsWith("/") || slash === 0) {
       const text = `malformed method name: ${JSON.stringify(path)}`;
-      return refuse(StatusCode.Unimplemented, text);
+      return errorResponse(StatusCode.Unimplemented, text);
     }
     const service = path.slice(1, slash);
     const text = this.#services.has(service)
       ? `unknown method ${path.slice(slash + 1)} for service ${service}`
       : `unknown service ${service}`;
-    return refuse(StatusCode.Unimplemented, text);
+    return errorResponse(StatusCode.Unimplemented, text);
   }
 }
 
@@ -124,13 +124,13 @@ const CONTENT_TYPE = /^application\/grpc(?:$|[+;])/;
 function checkContentType(head: RequestHead): Fields | undefined {
   if (isGrpc(head)) return undefined;
   const text = `invalid gRPC request content-type ${JSON.stringify(head.get("content-type") ?? "")}`;
-  return refuse(INVALID_ARGUMENT, text, 415);
+  return errorResponse(INVALID_ARGUMENT, text, 415);
 }
 
 /** gRPC clients read the gRPC status, all others the HTTP status. */
 function tooLarge(head: RequestHead): Fields {
   const text = `received metadata larger than max (${HEADER_LIST_BYTES_MAX} bytes, ${HEADER_FIELDS_MAX} fields)`;
-  return refuse(StatusCode.ResourceExhausted, text, isGrpc(head) ? 200 : 431);
+  return errorResponse(StatusCode.ResourceExhausted, text, isGrpc(head) ? 200 : 431);
 }
 
 function checkBinary(head: RequestHead): Fields | undefined {
@@ -140,7 +140,7 @@ function checkBinary(head: RequestHead): Fields | undefined {
     if (at < 0) continue;
     const where = `${JSON.stringify(value)} in header ${JSON.stringify(name)}`;
     const text = `malformed binary metadata ${where}: illegal base64 data at input byte ${at}`;
-    return refuse(StatusCode.Internal, text, 400);
+    return errorResponse(StatusCode.Internal, text, 400);
   }
   return undefined;
 }
@@ -150,7 +150,7 @@ function checkEncoding(head: RequestHead): Fields | undefined {
   if (encoding === undefined || isKnownEncoding(encoding)) return undefined;
   const text = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
   return [
-    ...refuse(StatusCode.Unimplemented, text),
+    ...errorResponse(StatusCode.Unimplemented, text),
     new OutgoingField("grpc-accept-encoding", ACCEPTED_ENCODINGS),
   ];
 }

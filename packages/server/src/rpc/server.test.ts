@@ -14,7 +14,7 @@ import { ListenError } from "./listener.ts";
 import { bidi, type Call, type ResponseSink, serverStream, unary } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "./testing/raw-client.ts";
-import { ask, openChat, openCount, startToy, Toy } from "./testing/toy-service.ts";
+import { callUnary, openChat, openCount, startToy, Toy } from "./testing/toy-service.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const echo = unary(Toy.echo, (request) => request);
@@ -25,9 +25,9 @@ test("unary calls: respond synchronously or asynchronously", async () => {
     return request;
   });
   const toy = await startToy([echo, slow]);
-  assert.equal((await ask(toy.client, Toy.echo.path, "a")).response, "a");
-  assert.equal((await ask(toy.client, "/toy.Toy/Later", "b")).response, "b");
-  assert.equal((await ask(toy.client, Toy.echo.path, "")).response, "");
+  assert.equal((await callUnary(toy.client, Toy.echo.path, "a")).response, "a");
+  assert.equal((await callUnary(toy.client, "/toy.Toy/Later", "b")).response, "b");
+  assert.equal((await callUnary(toy.client, Toy.echo.path, "")).response, "");
 });
 
 test("unary calls: end with the status a handler throws, or with Unknown and the message for any other error", async () => {
@@ -46,14 +46,14 @@ test("unary calls: end with the status a handler throws, or with Unknown and the
     ["other", 2, "broken \ufffd"],
   ];
   for (const [request, code, details] of table) {
-    const answer = await ask(toy.client, Toy.echo.path, request);
+    const answer = await callUnary(toy.client, Toy.echo.path, request);
     assert.deepEqual([answer.code, answer.details], [code, details]);
   }
 });
 
 test("unary calls: reject malformed messages", async () => {
   const toy = await startToy([echo]);
-  const answer = await ask(toy.client, Toy.echo.path, Buffer.from([0xff]));
+  const answer = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
   assert.equal(answer.code, StatusCode.Internal);
   assert.equal(
     answer.details,
@@ -63,15 +63,15 @@ test("unary calls: reject malformed messages", async () => {
 
 test("unary calls: reject messages over the limit, and accept those at the limit", async () => {
   const toy = await startToy([echo], { receiveBytesMax: 1000 });
-  assert.equal((await ask(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
-  const answer = await ask(toy.client, Toy.echo.path, "x".repeat(1001));
+  assert.equal((await callUnary(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
+  const answer = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
   assert.equal(answer.code, StatusCode.ResourceExhausted);
   assert.equal(answer.details, "grpc: received message larger than max (1001 vs. 1000)");
 });
 
 test("unary calls: an unknown method is unimplemented", async () => {
   const toy = await startToy([echo]);
-  const answer = await ask(toy.client, "/toy.Toy/Nope", "");
+  const answer = await callUnary(toy.client, "/toy.Toy/Nope", "");
   assert.equal(answer.code, StatusCode.Unimplemented);
 });
 
@@ -84,7 +84,7 @@ test("unary calls: expose their metadata, peer, path and deadline", async () => 
       return `${request} ${call.get("hasleader")} ${call.get("nope")}`;
     }),
   ]);
-  const answer = await ask(toy.client, Toy.echo.path, "x", { hasleader: "true" });
+  const answer = await callUnary(toy.client, Toy.echo.path, "x", { hasleader: "true" });
   assert.equal(answer.response, "x true undefined");
   assert.equal(seen?.path, Toy.echo.path);
   assert.match(seen.peer, /^127\.0\.0\.1:\d+$/);
@@ -129,22 +129,22 @@ test("interceptors: run in order, can reject calls, and see each call end exactl
     end: (_call, code) => void log.push(`second saw ${code}`),
   };
   const toy = await startToy([echo], { interceptors: [first, second] });
-  await ask(toy.client, Toy.echo.path, "x");
-  const refused = await ask(toy.client, Toy.echo.path, "x", { refuse: "1" });
-  assert.deepEqual([refused.code, refused.details], [14, "no leader"]);
+  await callUnary(toy.client, Toy.echo.path, "x");
+  const rejected = await callUnary(toy.client, Toy.echo.path, "x", { refuse: "1" });
+  assert.deepEqual([rejected.code, rejected.details], [14, "no leader"]);
   const start = `start ${Toy.echo.path}`;
   assert.deepEqual(log, [start, "end 0 ", "second saw 0", start, "end 14 no leader"]);
 });
 
 test("interceptors: can reject streams too", async () => {
-  const refuse: Interceptor = {
+  const rejecting: Interceptor = {
     begin() {
       throw new RpcError(14, "no leader");
     },
   };
   const toy = await startToy(
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
-    { interceptors: [refuse] },
+    { interceptors: [rejecting] },
   );
   const chat = openChat(toy.client, Toy.chat.path);
   const [error] = (await once(chat, "error")) as [{ code: number; details: string }];
@@ -240,14 +240,14 @@ test("bidi streams: deliver requests in order, one at a time while a promise is 
 
 test("bidi streams: deliver requests up to the handler's concurrency, and the end of the stream last", async () => {
   const replies: Reply<void>[] = [];
-  const told = createDeferred<void>();
+  const notified = createDeferred<void>();
   let hasEnded = false;
   const toy = await startToy([
     bidi(Toy.chat, (_call, sink) => ({
       concurrency: 2,
       onMessage: () => {
         const reply = new Reply<void>();
-        if (replies.push(reply) >= 2) told.resolve();
+        if (replies.push(reply) >= 2) notified.resolve();
         return reply;
       },
       onEnd: () => {
@@ -260,8 +260,8 @@ test("bidi streams: deliver requests up to the handler's concurrency, and the en
   chat.resume();
   for (const text of ["a", "b", "c"]) chat.write(text);
   chat.end();
-  await told.promise;
-  await ask(toy.client, "/toy.Toy/Nope", "");
+  await notified.promise;
+  await callUnary(toy.client, "/toy.Toy/Nope", "");
   assert.equal(replies.length, 2);
   replies[1]!.resolve();
   assert.equal(replies.length, 3, "in the same turn");
@@ -369,7 +369,7 @@ test("stopping: ends open streams with the stop status and waits for unary calls
   chat.resume();
   const ended = once(chat, "error");
   await once(chat, "metadata");
-  const answer = ask(toy.client, Toy.echo.path, "x");
+  const answer = callUnary(toy.client, Toy.echo.path, "x");
   await started.promise;
   const stopped = toy.server.stop(60_000);
   const [error] = (await ended) as [{ code: number; details: string }];
@@ -388,7 +388,7 @@ test("stopping: aborts the remaining calls after the grace period", async () => 
       return new Promise<string>(() => undefined);
     }),
   ]);
-  const answer = ask(toy.client, Toy.echo.path, "x");
+  const answer = callUnary(toy.client, Toy.echo.path, "x");
   await started.promise;
   await toy.server.stop(1);
   assert.equal((await answer).code, StatusCode.Unavailable);
@@ -425,7 +425,7 @@ test("listening: serves unix sockets alongside TCP", async () => {
   assert.equal(listener.port, 0);
   const client = new Client(`unix:${socketPath}`, credentials.createInsecure());
   closeAfterTest(() => client.close());
-  assert.equal((await ask(client, Toy.echo.path, "u")).response, "u");
+  assert.equal((await callUnary(client, Toy.echo.path, "u")).response, "u");
   await toy.close();
   rmSync(directory, { recursive: true });
 });
@@ -470,5 +470,5 @@ test("listening: survives connections that do not speak HTTP/2", async () => {
   socket.write("GET / HTTP/1.1\r\n\r\n");
   socket.resume();
   await once(socket, "close");
-  assert.equal((await ask(toy.client, Toy.echo.path, "a")).response, "a");
+  assert.equal((await callUnary(toy.client, Toy.echo.path, "a")).response, "a");
 });

@@ -58,7 +58,7 @@ export interface RpcServerOptions {
 }
 
 /** The owner of a stream whose response was sent as soon as it was opened. */
-const ANSWERED: StreamOwner = {
+const NOOP_OWNER: StreamOwner = {
   onData: () => undefined,
   onEnd: () => undefined,
   onCanceled: () => undefined,
@@ -73,7 +73,7 @@ function forward(stream: Http2Stream, head: RequestHead, connect: () => Duplex):
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     stream.host.sendTrailers(stream, BAD_REQUEST);
-    return ANSWERED;
+    return NOOP_OWNER;
   }
 }
 
@@ -123,8 +123,8 @@ export class RpcServer {
   }
 
   /** Bytes retained for clients: requests, header blocks and unsent responses. */
-  get keptBytes(): number {
-    return this.#connections.keptBytes;
+  get retainedBytes(): number {
+    return this.#connections.retainedBytes;
   }
 
   /** Rejects with `ListenError`. Several addresses may be added, at any time before `stop`. */
@@ -152,16 +152,16 @@ export class RpcServer {
   async #shutDown(graceMs: number): Promise<void> {
     const listeners = this.#listeners.map((listener) => listener.close());
     for (const call of this.#calls()) if (call.isOpenEnded) call.abort(this.#options.stopStatus);
-    const timer = this.#options.clock.setTimer(graceMs, () => this.#cut());
+    const timer = this.#options.clock.setTimer(graceMs, () => this.#forceStop());
     await this.#connections.drain();
     timer.cancel();
     this.#context.deadlines.stop();
     await Promise.all(listeners);
   }
 
-  #cut(): void {
+  #forceStop(): void {
     for (const call of this.#calls()) call.abort(this.#options.stopStatus);
-    this.#connections.cut();
+    this.#connections.closeAll();
   }
 
   #calls(): ServerCall[] {
@@ -179,8 +179,8 @@ export class RpcServer {
         connection.load.streamGrew(stream, FORWARDED_BYTES);
         return forward(stream, head, () => this.#connections.connectHttp1(client));
       }
-      stream.host.sendTrailers(stream, request.refusal ?? this.#stopFields);
-      return ANSWERED;
+      stream.host.sendTrailers(stream, request.rejection ?? this.#stopFields);
+      return NOOP_OWNER;
     }
     const parts: CallParts = { stream, connection, request, context: this.#context };
     if (registration.kind === "unary") return new UnaryCall(registration, parts);

@@ -7,7 +7,7 @@
  */
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { Later } from "../lib/reply.ts";
+import type { AsyncResult } from "../lib/reply.ts";
 import { MethodCounts } from "./method-counts.ts";
 import type { RpcError } from "./status.ts";
 
@@ -120,7 +120,7 @@ export interface RequestReceiver<Request> {
   /** Default 1. */
   readonly concurrency?: number;
   /** Byte fields of the request are views of a larger buffer; copy any that you retain. */
-  onMessage(request: Request): void | Later<void>;
+  onMessage(request: Request): void | AsyncResult<void>;
   /**
    * Called once the client has half-closed and all its requests have been processed. The handler decides
    * whether to end the call.
@@ -132,7 +132,7 @@ export interface RequestReceiver<Request> {
 export type UnaryHandler<Request, Response> = (
   request: Request,
   call: Call,
-) => Response | Later<Response>;
+) => Response | AsyncResult<Response>;
 
 /** The handler ends the call with `sink.end()`; returning or resolving does not end it. */
 export type ServerStreamHandler<Request, Response> = (

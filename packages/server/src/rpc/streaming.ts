@@ -1,7 +1,7 @@
 import type { LongMessage } from "../lib/long-message.ts";
-import { isLater, type Later, listenTo, type ReplyListener } from "../lib/reply.ts";
+import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type CallParts, ServerCall } from "./call.ts";
-import { CROWDED_SINK_BYTES_MAX, WAITING_MESSAGE_BYTES } from "./http2/limits.ts";
+import { CONGESTED_SINK_BYTES_MAX, QUEUED_MESSAGE_OVERHEAD_BYTES } from "./http2/limits.ts";
 import type { EndedRequest } from "./http2/connection.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { MessageReader, type MessageSink } from "./message-reader.ts";
@@ -13,7 +13,7 @@ import type {
 } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
-interface Waiting {
+interface QueuedMessage {
   readonly bytes: Buffer;
   readonly wireBytes: number;
 }
@@ -26,7 +26,7 @@ const MANY_REQUESTS = `${CARDINALITY} multiple request messages for non-client-s
  * Copies `bytes` if it is a view of a much larger buffer, because the decoded message may live as long as the
  * call.
  */
-function ownBytes(bytes: Buffer): Buffer {
+function detach(bytes: Buffer): Buffer {
   return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
 }
 
@@ -46,14 +46,14 @@ export class StreamingCall
   readonly #registration: BidiRegistration | ServerStreamRegistration;
   readonly #reader: MessageReader;
   #receiver: RequestReceiver<unknown> | undefined = undefined;
-  #waiting: Waiting[] = [];
+  #queue: QueuedMessage[] = [];
   /** The number of requests that the receiver is still processing. */
   #pending = 0;
   #isDelivering = false;
   #hasEnded = false;
   /** For a server stream: true once its single request has been received. */
   #isStarted = false;
-  #mustDrain = false;
+  #needsDrain = false;
   #drained: (() => void) | undefined = undefined;
 
   constructor(registration: BidiRegistration | ServerStreamRegistration, parts: CallParts) {
@@ -69,7 +69,7 @@ export class StreamingCall
   }
 
   get isWritable(): boolean {
-    return this.isOpen && !this.#mustDrain;
+    return this.isOpen && !this.#needsDrain;
   }
 
   write(message: unknown): boolean {
@@ -79,8 +79,8 @@ export class StreamingCall
   writeEncoded(message: Uint8Array | LongMessage): boolean {
     if (!this.isOpen) return false;
     this.send(message);
-    if (this.bufferedBytes >= this.#markBytes) this.#mustDrain = true;
-    return !this.#mustDrain;
+    if (this.bufferedBytes >= this.#highWaterMark) this.#needsDrain = true;
+    return !this.#needsDrain;
   }
 
   onDrain(listener: () => void): void {
@@ -92,8 +92,8 @@ export class StreamingCall
   }
 
   onSent(): void {
-    if (!this.#mustDrain || this.bufferedBytes > this.#markBytes / 2) return;
-    this.#mustDrain = false;
+    if (!this.#needsDrain || this.bufferedBytes > this.#highWaterMark / 2) return;
+    this.#needsDrain = false;
     this.#drained?.();
     this.#deliver();
   }
@@ -111,13 +111,13 @@ export class StreamingCall
 
   onMessage(bytes: Buffer, wireBytes: number): void {
     if (!this.isOpen) return;
-    if (this.#waiting.length === 0 && this.#registration.kind === "bidi" && this.#isReady) {
+    if (this.#queue.length === 0 && this.#registration.kind === "bidi" && this.#isReady) {
       this.#deliverOne(bytes, wireBytes);
       return;
     }
-    const own = ownBytes(bytes);
-    this.#waiting.push({ bytes: own, wireBytes });
-    this.connection.hold(own.length + WAITING_MESSAGE_BYTES);
+    const detached = detach(bytes);
+    this.#queue.push({ bytes: detached, wireBytes });
+    this.connection.hold(detached.length + QUEUED_MESSAGE_OVERHEAD_BYTES);
     this.#deliver();
   }
 
@@ -135,21 +135,21 @@ export class StreamingCall
     if (this.isOpen) this.#deliver();
   }
 
-  protected released(): void {
+  protected releaseRequest(): void {
     this.#reader.stop();
-    for (const next of this.#waiting) this.#letGo(next);
-    this.#waiting = [];
+    for (const next of this.#queue) this.#release(next);
+    this.#queue = [];
   }
 
-  #letGo(next: Waiting): void {
-    this.connection.hold(-next.bytes.length - WAITING_MESSAGE_BYTES);
+  #release(next: QueuedMessage): void {
+    this.connection.hold(-next.bytes.length - QUEUED_MESSAGE_OVERHEAD_BYTES);
   }
 
   /** The sink's high-water mark. It is lowered while the connection has a lot of unsent output. */
-  get #markBytes(): number {
+  get #highWaterMark(): number {
     const { sinkBytesMax } = this.context;
-    if (!this.connection.load.isCrowded) return sinkBytesMax;
-    return Math.min(sinkBytesMax, CROWDED_SINK_BYTES_MAX);
+    if (!this.connection.load.isCongested) return sinkBytesMax;
+    return Math.min(sinkBytesMax, CONGESTED_SINK_BYTES_MAX);
   }
 
   /** A bidi handler starts with the call; a server-stream handler starts when its request arrives. */
@@ -169,15 +169,15 @@ export class StreamingCall
   }
 
   #deliver(): void {
-    if (this.#registration.kind === "server-stream" && !this.#isOnly()) return;
+    if (this.#registration.kind === "server-stream" && !this.#checkSingleRequest()) return;
     // Prevent reentrancy: an immediate reply would otherwise deliver the next request from inside this one.
     if (this.#isDelivering) return;
-    while (this.#waiting.length > 0 && this.#isReady) {
-      const next = this.#waiting.shift()!;
-      this.#letGo(next);
+    while (this.#queue.length > 0 && this.#isReady) {
+      const next = this.#queue.shift()!;
+      this.#release(next);
       this.#deliverOne(next.bytes, next.wireBytes);
     }
-    if (!this.#hasEnded || this.#pending > 0 || this.#waiting.length > 0 || !this.isOpen) return;
+    if (!this.#hasEnded || this.#pending > 0 || this.#queue.length > 0 || !this.isOpen) return;
     this.#hasEnded = false;
     try {
       this.#receiver?.onEnd();
@@ -189,7 +189,7 @@ export class StreamingCall
   /** True if the next request may be delivered. */
   get #isReady(): boolean {
     const concurrency = this.#receiver?.concurrency ?? 1;
-    return this.isOpen && this.#pending < concurrency && !this.#mustDrain;
+    return this.isOpen && this.#pending < concurrency && !this.#needsDrain;
   }
 
   #deliverOne(bytes: Buffer, wireBytes: number): void {
@@ -203,10 +203,10 @@ export class StreamingCall
    * Reports whether the single request of a server stream is ready. Ends the call if the client sent none or
    * more than one.
    */
-  #isOnly(): boolean {
+  #checkSingleRequest(): boolean {
     if (this.#isStarted) return true;
     if (!this.#hasEnded) return false;
-    const { length } = this.#waiting;
+    const { length } = this.#queue;
     this.#isStarted = length === 1;
     if (this.#isStarted) return true;
     this.finish(new RpcError(StatusCode.Internal, length === 0 ? NO_REQUEST : MANY_REQUESTS));
@@ -218,7 +218,7 @@ export class StreamingCall
       const request = this.#decode(bytes);
       this.onRequest?.(request);
       const result = this.#receiver?.onMessage(request);
-      if (isLater(result)) this.#await(result, bytes.length);
+      if (isAsyncResult(result)) this.#await(result, bytes.length);
     } catch (error) {
       this.#fail(error);
     }
@@ -240,7 +240,7 @@ export class StreamingCall
     }
   }
 
-  #await(result: Later<void>, bytes: number): void {
+  #await(result: AsyncResult<void>, bytes: number): void {
     this.handlerStarted(bytes);
     this.#pending += 1;
     listenTo(result, new PendingRequest(this, bytes));

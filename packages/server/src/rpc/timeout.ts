@@ -12,18 +12,18 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 
 /** A shorter timeout would expire before any work could start. */
-const LEAST_MS = 1e-3;
+const TIMEOUT_MIN_MS = 1e-3;
 
 /** Returns milliseconds, 0 for a timeout too short to be met, or `undefined` for a malformed one. */
 export function parseTimeoutMs(text: string): number | undefined {
   const match = TIMEOUT.exec(text);
   if (match === null) return undefined;
   const timeoutMs = Number(match[1]) * UNIT_MS[match[2]!]!;
-  return timeoutMs < LEAST_MS ? 0 : timeoutMs;
+  return timeoutMs < TIMEOUT_MIN_MS ? 0 : timeoutMs;
 }
 
 /** Returns grpc-go's error message for a malformed timeout. */
-export function explainTimeout(text: string): string {
+export function timeoutErrorMessage(text: string): string {
   const quoted = JSON.stringify(text);
   if (text.length < 2) return `transport: timeout string is too short: ${quoted}`;
   if (text.length > DIGITS_MAX + 1) return `transport: timeout string is too long: ${quoted}`;

@@ -23,9 +23,9 @@ import { RpcServer } from "./server.ts";
 import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
 import { Toy } from "./testing/toy-service.ts";
-import { Authority } from "../tls/testing/authority.ts";
+import { TestCa } from "../tls/testing/authority.ts";
 
-const authority = new Authority();
+const authority = new TestCa();
 const { cert, key } = authority.issue();
 const ca = authority.cert;
 
@@ -37,7 +37,7 @@ function describeClient({ socket }: IncomingMessage): unknown[] {
   return [address.replace(/\d+$/, "port"), isSecure, certificateName ?? "nobody"];
 }
 
-function answerHttp1(request: IncomingMessage, response: ServerResponse): void {
+function serveHttp1(request: IncomingMessage, response: ServerResponse): void {
   if (request.url === "/long") response.end(LONG);
   else if (request.url === "/who") response.end(JSON.stringify(describeClient(request)));
   else if (request.url === "/break") response.write("half", () => response.destroy());
@@ -67,7 +67,7 @@ async function serve(
     keepaliveIntervalMs: 0,
     keepaliveTimeoutMs: 0,
     stopStatus: new RpcError(14, "server stopped"),
-    onHttp1: answerHttp1,
+    onHttp1: serveHttp1,
   });
   const stop = closeAfterTest(() => server.stop(0));
   const address = { url: "https://127.0.0.1:0", hostname: "127.0.0.1", port: 0, socketPath: "" };
@@ -75,13 +75,13 @@ async function serve(
   const { port } = await server.listen({
     ...address,
     secure: { clock: nodeClock, options: () => tls },
-    isPlainToo,
+    allowsPlaintext: isPlainToo,
   });
   await body(port, server);
   await stop();
 }
 
-function askHttps(port: number, open = httpsRequest, more: RequestOptions = {}): Promise<string> {
+function getHttps(port: number, open = httpsRequest, more: RequestOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
     const options = { host: "127.0.0.1", port, path: "/health", ca, ...more };
     const request = open(options, (response) => {
@@ -116,7 +116,7 @@ test("Node's http2 client can make a call, and its https client a request", () =
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(session), "hi");
     session.close();
-    assert.equal(await askHttps(port), "plain old /health");
+    assert.equal(await getHttps(port), "plain old /health");
   }));
 
 test("a call exposes its client's certificate name, even after the client has disconnected", async () => {
@@ -136,13 +136,13 @@ test("a call exposes its client's certificate name, even after the client has di
   assert.deepEqual(names, ["ann", undefined]);
 });
 
-interface Heard {
+interface Http2Response {
   readonly status: number | undefined;
   readonly body: Buffer;
 }
 
 /** Sends a non-gRPC request over HTTP/2. Rejects if the stream is reset. */
-function ask(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body = ""): Promise<Heard> {
+function requestHttp2(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body = ""): Promise<Http2Response> {
   return new Promise((resolve, reject) => {
     const request = session.request(headers, { endStream: body === "" });
     const chunks: Buffer[] = [];
@@ -159,20 +159,20 @@ test("non-gRPC requests over HTTP/2 get the same responses as over HTTP/1", () =
   serve(async (port) => {
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const [health, endless, echoed] = await Promise.all([
-      ask(session, { ":path": "/health" }),
-      ask(session, { ":path": "/long" }),
-      ask(session, { ":path": "/echo", ":method": "POST" }, LONG.toString()),
+      requestHttp2(session, { ":path": "/health" }),
+      requestHttp2(session, { ":path": "/long" }),
+      requestHttp2(session, { ":path": "/echo", ":method": "POST" }, LONG.toString()),
     ]);
     assert.deepEqual([health.status, health.body.toString()], [200, "plain old /health"]);
     assert.ok(endless.body.equals(LONG));
     assert.ok(echoed.body.equals(LONG));
-    await assert.rejects(ask(session, { ":path": "/break" }), /INTERNAL_ERROR/);
-    assert.equal((await ask(session, { ":path": "/a b" })).status, 400);
+    await assert.rejects(requestHttp2(session, { ":path": "/break" }), /INTERNAL_ERROR/);
+    assert.equal((await requestHttp2(session, { ":path": "/a b" })).status, 400);
     const long = { ":path": "/health", "x-long": "y".repeat(20_000) };
-    assert.equal((await ask(session, long)).status, 431);
+    assert.equal((await requestHttp2(session, long)).status, 431);
     const many = Object.fromEntries(Array.from({ length: 600 }, (_, index) => [`x-${index}`, "y"]));
-    assert.equal((await ask(session, { ":path": "/health", ...many })).status, 431);
-    assert.equal((await ask(session, { ":path": "/", ":method": "A B" })).status, 400);
+    assert.equal((await requestHttp2(session, { ":path": "/health", ...many })).status, 431);
+    assert.equal((await requestHttp2(session, { ":path": "/", ":method": "A B" })).status, 400);
     assert.equal(await echo(session), "hi");
     session.close();
   }));
@@ -195,11 +195,11 @@ test("the HTTP/1 listener can identify the client with either HTTP version", () 
   return serve(
     async (port) => {
       const session = connectHttp2(`https://127.0.0.1:${port}`, { ca, ...ann });
-      assert.equal((await ask(session, { ":path": "/who" })).body.toString(), known);
+      assert.equal((await requestHttp2(session, { ":path": "/who" })).body.toString(), known);
       session.close();
-      assert.equal(await askHttps(port, httpsRequest, { path: "/who", ...ann }), known);
+      assert.equal(await getHttps(port, httpsRequest, { path: "/who", ...ann }), known);
       const plain = JSON.stringify(["127.0.0.1:port", false, "nobody"]);
-      assert.equal(await askHttps(port, httpRequest, { path: "/who" }), plain);
+      assert.equal(await getHttps(port, httpRequest, { path: "/who" }), plain);
     },
     options,
     true,
@@ -211,18 +211,18 @@ test("a forwarded request is charged for the memory that the HTTP/1 server holds
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     const requests = Array.from({ length: 5 }, () => session.request({ ":method": "POST" }));
     for (const request of requests) request.on("error", () => undefined).write("a beginning");
-    const turn = (): Promise<void> => new Promise((next) => setImmediate(next));
-    while (server.keptBytes < requests.length * FORWARDED_BYTES) await turn();
+    const iteration = (): Promise<void> => new Promise((next) => setImmediate(next));
+    while (server.retainedBytes < requests.length * FORWARDED_BYTES) await iteration();
     for (const request of requests) request.close();
-    while (server.keptBytes >= FORWARDED_BYTES) await turn();
+    while (server.retainedBytes >= FORWARDED_BYTES) await iteration();
     session.close();
   }));
 
 test("a TLS port can also serve plaintext connections", () =>
   serve(
     async (port) => {
-      assert.equal(await askHttps(port), "plain old /health");
-      assert.equal(await askHttps(port, httpRequest), "plain old /health");
+      assert.equal(await getHttps(port), "plain old /health");
+      assert.equal(await getHttps(port, httpRequest), "plain old /health");
       const session = connectHttp2(`http://127.0.0.1:${port}`);
       assert.equal(await echo(session), "hi");
       session.close();
@@ -235,13 +235,13 @@ test("the first bytes of a plaintext connection are buffered for its receiver", 
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const secure = { clock: nodeClock, options: () => ({ cert, key }) };
   const { promise, resolve } = createDeferred<Socket>();
-  const listener = await listen({ ...address, secure, isPlainToo: true }, resolve);
+  const listener = await listen({ ...address, secure, allowsPlaintext: true }, resolve);
   closeAfterTest(() => listener.close());
   const client = connect(listener.port, "127.0.0.1");
   closeAfterTest(() => client.destroy());
   client.write("hello");
   const socket = await promise;
-  for (let turn = 0; turn < 10; turn++) await new Promise((next) => setImmediate(next));
+  for (let iteration = 0; iteration < 10; iteration++) await new Promise((next) => setImmediate(next));
   const [bytes] = (await once(socket, "data")) as [Buffer];
   assert.equal(bytes.toString(), "hello");
 });
@@ -253,11 +253,11 @@ test("a client that does not start a handshake is dropped, and others are served
     socket.write("GET / HTTP/1.1\r\n\r\n");
     socket.resume();
     await once(socket, "close");
-    assert.equal(await askHttps(port), "plain old /health");
+    assert.equal(await getHttps(port), "plain old /health");
   }));
 
 /** Returns a ClientHello. */
-function sayHello(): Promise<Buffer> {
+function captureClientHello(): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket = new Duplex({ read: () => undefined, write: (bytes: Buffer) => resolve(bytes) });
     connectTls({ socket }).on("error", () => undefined);
@@ -265,37 +265,37 @@ function sayHello(): Promise<Buffer> {
 }
 
 test("concurrent handshakes start in separate event-loop iterations, with other work in between", async () => {
-  let turn = 0;
-  let isOver = false;
+  let iteration = 0;
+  let isDone = false;
   const count = (): void => {
-    turn += 1;
-    if (!isOver) setImmediate(count);
+    iteration += 1;
+    if (!isDone) setImmediate(count);
   };
   count();
-  closeAfterTest(() => (isOver = true));
-  const begun: number[] = [];
+  closeAfterTest(() => (isDone = true));
+  const started: number[] = [];
   const tls = { cert, key };
   const options = (): TlsOptions => {
-    begun.push(turn);
+    started.push(iteration);
     return tls;
   };
   const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
   const secure = { clock: nodeClock, options };
   const listener = await listen({ ...address, secure }, (socket) => socket.destroy());
   closeAfterTest(() => listener.close());
-  begun.length = 0;
-  const hello = await sayHello();
+  started.length = 0;
+  const hello = await captureClientHello();
   const clients = Array.from({ length: 50 }, () => connect(listener.port, "127.0.0.1"));
   closeAfterTest(() => clients.forEach((client) => client.destroy()));
   await Promise.all(clients.map((client) => once(client, "connect")));
-  const answers = clients.map((client) => once(client, "data"));
+  const responses = clients.map((client) => once(client, "data"));
   // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
-  for (const since = turn; turn < since + 10; ) await new Promise((next) => setImmediate(next));
-  assert.equal(begun.length, 0);
+  for (const since = iteration; iteration < since + 10; ) await new Promise((next) => setImmediate(next));
+  assert.equal(started.length, 0);
   for (const client of clients) client.write(hello.subarray(100));
-  await Promise.all(answers);
-  assert.equal(new Set(begun).size, clients.length);
+  await Promise.all(responses);
+  assert.equal(new Set(started).size, clients.length);
 });
 
 test("half-open: an unresponsive client is dropped after the handshake timeout", () =>
@@ -320,7 +320,7 @@ test("half-open: with too many pending handshakes, a new client evicts the oldes
       mute.push(connect(port, "127.0.0.1"));
       await once(mute.at(-1)!, "connect");
     }
-    await Promise.all([once(mute[0]!.resume(), "close"), askHttps(port)]);
+    await Promise.all([once(mute[0]!.resume(), "close"), getHttps(port)]);
     assert.equal(await echo(bystander), "hi");
     bystander.close();
     for (const socket of mute) socket.destroy();

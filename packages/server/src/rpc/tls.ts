@@ -6,7 +6,7 @@ import type { Clock } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { ClientCertificates } from "./client-certificates.ts";
-import { HANDSHAKE_RECORD, isHelloWhole } from "./client-hello.ts";
+import { HANDSHAKE_RECORD, isHelloComplete } from "./client-hello.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
 
@@ -39,7 +39,7 @@ export interface SecurePort {
    * Performs additional checks on a client with a valid certificate. Resolves to the reason for rejecting it,
    * or to undefined to accept it.
    */
-  readonly refusal?: ((client: SecureClient) => Promise<Error | undefined>) | undefined;
+  readonly checkClient?: ((client: SecureClient) => Promise<Error | undefined>) | undefined;
   readonly onRejected?: (rejection: Rejection) => void;
 }
 
@@ -53,7 +53,7 @@ export interface TlsAcceptorOptions {
   readonly onRejection?: OnRejection | undefined;
 }
 
-interface ClientPlace {
+interface RemoteAddress {
   readonly host: string | undefined;
   readonly address: string;
 }
@@ -78,33 +78,33 @@ export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #server: Server;
   readonly #certificates: ClientCertificates | undefined;
-  #used: TlsOptions;
+  #tlsOptions: TlsOptions;
   /** Raw sockets whose handshake is not complete, oldest first. */
   readonly #pending = new Set<Socket>();
   /** Sockets whose ClientHello has arrived but whose handshake has not started. */
   readonly #waiting: Socket[] = [];
-  readonly #beginNext = (): void => {
+  readonly #startNext = (): void => {
     const socket = this.#waiting.shift();
-    if (this.#waiting.length > 0) this.#options.port.clock.defer(this.#beginNext);
-    if (socket?.destroyed === false) this.#shakeHands(socket);
-    else if (socket !== undefined) this.#settled(socket);
+    if (this.#waiting.length > 0) this.#options.port.clock.defer(this.#startNext);
+    if (socket?.destroyed === false) this.#startHandshake(socket);
+    else if (socket !== undefined) this.#removePending(socket);
   };
   /**
    * Client addresses by raw socket, saved at accept time: a socket that the client has reset loses its
    * address, although a request may still be readable from it.
    */
-  readonly #places = new WeakMap<Socket, ClientPlace>();
+  readonly #addresses = new WeakMap<Socket, RemoteAddress>();
 
   constructor(options: TlsAcceptorOptions) {
     this.#options = options;
-    this.#used = options.port.options();
+    this.#tlsOptions = options.port.options();
     this.#server = createServer({
       ALPNProtocols: [...(options.protocols ?? ["h2", "http/1.1"])],
       handshakeTimeout: PREFACE_TIMEOUT_MS,
-      ...this.#used,
+      ...this.#tlsOptions,
     });
-    applyPartialTrust(this.#server, this.#used);
-    this.#certificates = options.port.refusal && new ClientCertificates(this.#server);
+    applyPartialTrust(this.#server, this.#tlsOptions);
+    this.#certificates = options.port.checkClient && new ClientCertificates(this.#server);
     // Every handshake ends with one of these two events, even if the connection is lost.
     this.#server.on("secureConnection", (socket) => this.#admit(socket));
     this.#server.on("tlsClientError", (error, socket) => this.#reject(socket, error));
@@ -114,50 +114,50 @@ export class TlsAcceptor {
     if (this.#pending.size >= PENDING_CONNECTIONS_MAX) {
       const oldest = this.#pending.values().next().value!;
       this.#options.onRejection?.("handshakes", clientAddress(oldest));
-      this.#settled(oldest);
+      this.#removePending(oldest);
       oldest.destroy();
     }
     this.#pending.add(socket);
-    this.#places.set(socket, { host: clientHost(socket), address: clientAddress(socket) });
+    this.#addresses.set(socket, { host: clientHost(socket), address: clientAddress(socket) });
     this.#awaitHello(socket);
   }
 
   #awaitHello(socket: Socket): void {
     const { onPlain } = this.#options;
-    const onClose = (): void => this.#settled(socket);
+    const onClose = (): void => this.#removePending(socket);
     const onTimeout = (): void => void socket.destroy();
-    let said: Buffer = Buffer.alloc(0);
+    let received: Buffer = Buffer.alloc(0);
     const onReadable = (): void => {
       const bytes = socket.read() as Buffer | null;
       // Null means that the client has disconnected.
       if (bytes === null) return;
-      said = Buffer.concat([said, bytes]);
-      if (!isHelloWhole(said)) {
-        if (said.length > HELLO_BYTES_MAX) socket.destroy();
+      received = Buffer.concat([received, bytes]);
+      if (!isHelloComplete(received)) {
+        if (received.length > HELLO_BYTES_MAX) socket.destroy();
         return;
       }
       socket.off("readable", onReadable);
       socket.off("close", onClose);
       socket.setTimeout(0, onTimeout);
-      socket.unshift(said);
-      if (said[0] === HANDSHAKE_RECORD || onPlain === undefined) return this.#waitForTurn(socket);
-      this.#settled(socket);
+      socket.unshift(received);
+      if (received[0] === HANDSHAKE_RECORD || onPlain === undefined) return this.#enqueueHandshake(socket);
+      this.#removePending(socket);
       onPlain(socket);
     };
     socket.once("close", onClose);
-    socket.setTimeout(this.#used.handshakeTimeout ?? PREFACE_TIMEOUT_MS, onTimeout);
+    socket.setTimeout(this.#tlsOptions.handshakeTimeout ?? PREFACE_TIMEOUT_MS, onTimeout);
     socket.on("readable", onReadable);
   }
 
-  #waitForTurn(socket: Socket): void {
+  #enqueueHandshake(socket: Socket): void {
     this.#waiting.push(socket);
-    if (this.#waiting.length === 1) this.#options.port.clock.defer(this.#beginNext);
+    if (this.#waiting.length === 1) this.#options.port.clock.defer(this.#startNext);
   }
 
-  #shakeHands(socket: Socket): void {
+  #startHandshake(socket: Socket): void {
     const options = this.#options.port.options();
-    if (options !== this.#used) {
-      this.#used = options;
+    if (options !== this.#tlsOptions) {
+      this.#tlsOptions = options;
       this.#server.setSecureContext(options);
       applyPartialTrust(this.#server, options);
     }
@@ -168,16 +168,16 @@ export class TlsAcceptor {
     // Ignore errors until the receiver of the socket attaches its own listener.
     socket.on("error", () => undefined);
     const { port, onSecure } = this.#options;
-    if (port.refusal === undefined) {
-      this.#settled(socket);
+    if (port.checkClient === undefined) {
+      this.#removePending(socket);
       onSecure(socket);
       return;
     }
     const certificate = this.#certificates?.take(socket);
-    port.refusal({ certificate, host: this.#placeOf(socket)?.host }).then(
+    port.checkClient({ certificate, host: this.#addressOf(socket)?.host }).then(
       (reason) => {
         if (reason !== undefined) return this.#reject(socket, reason);
-        this.#settled(socket);
+        this.#removePending(socket);
         // The client may have disconnected during the check.
         if (!socket.destroyed) onSecure(socket);
       },
@@ -186,17 +186,17 @@ export class TlsAcceptor {
   }
 
   #reject(socket: TLSSocket, reason: Error): void {
-    this.#settled(socket);
-    const address = this.#placeOf(socket)?.address ?? "unknown";
+    this.#removePending(socket);
+    const address = this.#addressOf(socket)?.address ?? "unknown";
     this.#options.port.onRejected?.({ socket, address, reason });
     socket.destroy();
   }
 
-  #placeOf(socket: TLSSocket): ClientPlace | undefined {
-    return this.#places.get(rawSocketOf(socket));
+  #addressOf(socket: TLSSocket): RemoteAddress | undefined {
+    return this.#addresses.get(rawSocketOf(socket));
   }
 
-  #settled(socket: Socket): void {
+  #removePending(socket: Socket): void {
     this.#pending.delete(rawSocketOf(socket));
   }
 }

@@ -1,5 +1,5 @@
 import type { LongMessage } from "../lib/long-message.ts";
-import { isLater, type Later, listenTo, type ReplyListener } from "../lib/reply.ts";
+import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type CallParts, ServerCall } from "./call.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { checkPrefix, MessageReader, type MessageSink, PREFIX_BYTES } from "./message-reader.ts";
@@ -44,7 +44,7 @@ export class UnaryCall
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     if (!this.isOpen) return;
     try {
-      if (isLast && this.#reader === undefined && this.#isWhole(bytes, start, end)) {
+      if (isLast && this.#reader === undefined && this.#isSingleMessage(bytes, start, end)) {
         this.#call(bytes.subarray(start + PREFIX_BYTES, end));
         return;
       }
@@ -83,12 +83,12 @@ export class UnaryCall
     return undefined;
   }
 
-  protected released(): void {
+  protected releaseRequest(): void {
     this.#reader?.stop();
-    if (this.#message !== undefined) this.#letGo();
+    if (this.#message !== undefined) this.#releaseMessage();
   }
 
-  #letGo(): void {
+  #releaseMessage(): void {
     this.connection.hold(-this.#message!.length);
     this.#message = undefined;
   }
@@ -99,7 +99,7 @@ export class UnaryCall
   }
 
   /** Reports whether the bytes are exactly one uncompressed message. */
-  #isWhole(bytes: Buffer, start: number, end: number): boolean {
+  #isSingleMessage(bytes: Buffer, start: number, end: number): boolean {
     if (end - start < PREFIX_BYTES || bytes[start] !== 0) return false;
     const length = bytes.readUInt32BE(start + 1);
     if (length !== end - start - PREFIX_BYTES) return false;
@@ -108,14 +108,14 @@ export class UnaryCall
   }
 
   #call(bytes: Buffer): void {
-    if (this.#message !== undefined) this.#letGo();
+    if (this.#message !== undefined) this.#releaseMessage();
     try {
       const request = this.#decode(bytes);
       this.onRequest?.(request);
       // Open-ended calls can last for hours: don't retain their request.
       if (!this.isOpenEnded) this.#decoded = request;
       const result = this.#registration.handler(request, this);
-      if (isLater(result)) this.#await(result, bytes.length);
+      if (isAsyncResult(result)) this.#await(result, bytes.length);
       else this.#respond(result);
     } catch (error) {
       this.endWith(error);
@@ -132,7 +132,7 @@ export class UnaryCall
     }
   }
 
-  #await(result: Later<unknown>, bytes: number): void {
+  #await(result: AsyncResult<unknown>, bytes: number): void {
     this.#bytes = bytes;
     this.handlerStarted(bytes);
     listenTo(result, this);

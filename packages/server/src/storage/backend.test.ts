@@ -310,9 +310,9 @@ test("random changes and reads agree with a plain map", async () => {
     const choice = prng.nextInt(5);
     const name = (at: number): string => `r${String(at).padStart(6, "0")}`;
     if (choice === 0) {
-      const gone = bucket === keyValue ? name(1 + prng.nextInt(revision || 1)) : key;
-      backend.delete(bucket, bytes(gone));
-      model.delete(`${bucket}/${gone}`);
+      const deleted = bucket === keyValue ? name(1 + prng.nextInt(revision || 1)) : key;
+      backend.delete(bucket, bytes(deleted));
+      model.delete(`${bucket}/${deleted}`);
     } else if (choice === 1) {
       revision += 1;
       const value = `v${revision}`.repeat(1 + prng.nextInt(400));
@@ -332,10 +332,10 @@ test("random changes and reads agree with a plain map", async () => {
   }
   await Promise.all(running);
   await backend.checkpoint(appliedAt(3000));
-  const left = (await collect(backend.iterate(keyValue))).map((each) => `${keyValue}/${each}`);
+  const remaining = (await collect(backend.iterate(keyValue))).map((each) => `${keyValue}/${each}`);
   const records = [...model].filter(([key]) => key.startsWith(`${keyValue}/`));
   assert.deepEqual(
-    left,
+    remaining,
     records.map(([key, value]) => `${key}=${value}`),
   );
   await backend.close();
@@ -343,15 +343,15 @@ test("random changes and reads agree with a plain map", async () => {
 
 test("checkpoints and views queued behind the same checkpoint run one at a time", async () => {
   const { backend } = await setUp();
-  const noted: number[] = [];
+  const written: number[] = [];
   const checkAll = (): void => {
-    for (const index of noted) {
+    for (const index of written) {
       assert.equal(text(backend.get(lease, bytes(`k${index}`))), "noted", `k${index} is readable`);
     }
   };
   const source = (index: number) => (): AppliedState => {
     checkAll();
-    noted.push(index);
+    written.push(index);
     backend.put(lease, bytes(`k${index}`), bytes("noted"));
     return appliedAt(index)();
   };
@@ -363,7 +363,7 @@ test("checkpoints and views queued behind the same checkpoint run one at a time"
   const first = backend.checkpoint(source(1));
   const views = [backend.frozenView(source(2)), backend.frozenView(source(3))];
   await Promise.all([first, ...views, backend.checkpoint(source(4))]);
-  assert.deepEqual(durable, noted);
+  assert.deepEqual(durable, written);
   for (const view of views) await (await view).close();
   await backend.close();
 });

@@ -22,7 +22,7 @@ export interface BucketIterator {
 }
 
 /** Scans the records of the `keyValue` bucket in order. */
-export interface RecordWalk {
+export interface RecordScanner {
   /**
    * Buffers the next records, which is about a millisecond of work. Call it once `take` has returned all
    * earlier ones. Resolves to false at the end.
@@ -34,7 +34,7 @@ export interface RecordWalk {
    */
   take(): EntrySlice | undefined;
   /** True if any corrupt record has been skipped. */
-  readonly hasDamaged: boolean;
+  readonly hasCorrupt: boolean;
   close(): Promise<void>;
 }
 
@@ -47,7 +47,7 @@ export interface BucketRange extends KeyBounds {
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
   /** Returns an empty value on a checksum mismatch instead of throwing. Not allowed for `keyValue`. */
-  readonly damagedAsEmpty?: boolean;
+  readonly corruptAsEmpty?: boolean;
 }
 
 /** A durable snapshot of the whole store, unaffected by later writes. The caller must close it. */
@@ -57,7 +57,7 @@ export interface FrozenView {
   /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
   /** Scans the `keyValue` bucket. Some records beyond `below` may also be returned. */
-  records(below?: Uint8Array): RecordWalk;
+  records(below?: Uint8Array): RecordScanner;
   close(): Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 import { assert, fail } from "../lib/assert.ts";
-import type { BucketIterator, BucketRange, BucketSpan, RecordWalk } from "./backend.ts";
-import { EngineRecordWalk } from "./blocks/record-walk.ts";
+import type { BucketIterator, BucketRange, BucketSpan, RecordScanner } from "./backend.ts";
+import { EngineRecordScanner } from "./blocks/record-walk.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
 import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";
@@ -37,9 +37,9 @@ class EngineBucketIterator implements BucketIterator {
   }
 
   #valueOf(key: Uint8Array, stored: Uint8Array): Uint8Array {
-    const { keysOnly, damagedAsEmpty } = this.#range;
+    const { keysOnly, corruptAsEmpty } = this.#range;
     if (keysOnly === true) return stored;
-    return damagedAsEmpty === true && !isSealed(key, stored)
+    return corruptAsEmpty === true && !isSealed(key, stored)
       ? new Uint8Array(0)
       : unsealValue(key, stored);
   }
@@ -51,30 +51,30 @@ class EngineBucketIterator implements BucketIterator {
 
 /** Adapts the key-value bucket to the ordinary iterator interface. */
 class RecordIterator implements BucketIterator {
-  readonly #walk: RecordWalk;
+  readonly #scanner: RecordScanner;
   readonly #below: Uint8Array | undefined;
 
-  constructor(walk: RecordWalk, below: Uint8Array | undefined) {
-    this.#walk = walk;
+  constructor(scanner: RecordScanner, below: Uint8Array | undefined) {
+    this.#scanner = scanner;
     this.#below = below;
   }
 
   async next(maxItems: number): Promise<readonly EngineEntry[]> {
     const entries: EngineEntry[] = [];
     do {
-      for (let record = this.#walk.take(); record !== undefined; record = this.#walk.take()) {
+      for (let record = this.#scanner.take(); record !== undefined; record = this.#scanner.take()) {
         const { key, value } = record;
         // The last block may extend beyond the bound.
         if (this.#below !== undefined && Buffer.compare(key, this.#below) >= 0) return entries;
         entries.push([key, value]);
         if (entries.length === maxItems) return entries;
       }
-    } while (entries.length === 0 && (await this.#walk.read()));
+    } while (entries.length === 0 && (await this.#scanner.read()));
     return entries;
   }
 
   close(): Promise<void> {
-    return this.#walk.close();
+    return this.#scanner.close();
   }
 }
 
@@ -85,8 +85,8 @@ export function iterateBucket(
   snapshot?: EngineSnapshot,
 ): BucketIterator {
   if (bucket === buckets.keyValue) {
-    assert(isUpTo(range), "record iteration supports only an upper bound");
-    return new RecordIterator(walkRecords(engine, range.lt, snapshot), range.lt);
+    assert(hasOnlyUpperBound(range), "record iteration supports only an upper bound");
+    return new RecordIterator(scanRecords(engine, range.lt, snapshot), range.lt);
   }
   const inner = engine.iterate({
     ...engineRange({ ...range, bucket }),
@@ -98,11 +98,11 @@ export function iterateBucket(
 }
 
 /** Scans the blocks whose first key is below `below`, or all blocks if it is undefined. */
-export function walkRecords(
+export function scanRecords(
   engine: Engine,
   below: Uint8Array | undefined,
   snapshot?: EngineSnapshot,
-): RecordWalk {
+): RecordScanner {
   const bucket = buckets.keyValue;
   const inner = engine.iterate({
     gte: Uint8Array.of(bucket),
@@ -111,10 +111,10 @@ export function walkRecords(
     valuesOnly: true,
     ...(snapshot === undefined ? {} : { snapshot }),
   });
-  return new EngineRecordWalk(inner);
+  return new EngineRecordScanner(inner);
 }
 
-function isUpTo({ gte, reverse, keysOnly }: BucketRange): boolean {
+function hasOnlyUpperBound({ gte, reverse, keysOnly }: BucketRange): boolean {
   return gte === undefined && reverse !== true && keysOnly !== true;
 }
 

@@ -31,13 +31,13 @@ export type Bucket = (typeof buckets)[BucketName];
  * The key prefix of revision metadata in the `meta` bucket. These are the only entries in that bucket whose
  * loss affects nothing but the history.
  */
-export const originsPrefix: Uint8Array = Buffer.from("origins/");
+export const revisionMetaPrefix: Uint8Array = Buffer.from("origins/");
 
 /** The bucket in which older builds stored each value as a separate entry. */
-export const formerKeyValue = 3;
+export const legacyKeyValue = 3;
 
 /** True for the buckets that the backend uses internally. */
-export function isOfBackend(bucket: number): boolean {
+export function isInternalBucket(bucket: number): boolean {
   return bucket === buckets.backend || bucket === buckets.keyValueBlocks;
 }
 

@@ -8,9 +8,9 @@ import type {
   BucketIterator,
   BucketRange,
   FrozenView,
-  RecordWalk,
+  RecordScanner,
 } from "./backend.ts";
-import { engineKey, iterateBucket, walkRecords } from "./bucket-iterator.ts";
+import { engineKey, iterateBucket, scanRecords } from "./bucket-iterator.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { unsealValue } from "./checked-value.ts";
 import type { Engine, EngineSnapshot } from "./engine.ts";
@@ -62,8 +62,8 @@ export class EngineView implements FrozenView {
     return iterateBucket(this.#engine, bucket, range, this.#snapshot);
   }
 
-  records(below?: Uint8Array): RecordWalk {
-    return walkRecords(this.#engine, below, this.#snapshot);
+  records(below?: Uint8Array): RecordScanner {
+    return scanRecords(this.#engine, below, this.#snapshot);
   }
 
   close(): Promise<void> {

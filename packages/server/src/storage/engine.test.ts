@@ -7,7 +7,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
-import { JoinedBatch, ListBatch } from "./engine.ts";
+import { ConcatBatch, ListBatch } from "./engine.ts";
 import { classicLevelOpener } from "./level/classic-level.ts";
 import { MemoryEngines } from "./memory.ts";
 import { engineConformance } from "./testing/engine-conformance.ts";
@@ -32,13 +32,13 @@ test("concatenated batches read as one, in any access order", () => {
     return batch;
   });
   parts[2]!.delete(Buffer.from("d"));
-  const joined = new JoinedBatch(parts);
+  const joined = new ConcatBatch(parts);
   assert.equal(joined.size, 4);
-  for (const places of [
+  for (const indexes of [
     [0, 1, 2, 3],
     [3, 0, 2, 1],
   ]) {
-    for (const at of places) {
+    for (const at of indexes) {
       const key = "abcd"[at]!;
       assert.equal(String(joined.keyAt(at)), key);
       const value = joined.valueAt(at);

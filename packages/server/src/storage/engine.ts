@@ -81,7 +81,7 @@ export class ListBatch implements EngineBatch {
 }
 
 /** Concatenates batches. Access is fast when it is sequential. */
-export class JoinedBatch implements EngineBatch {
+export class ConcatBatch implements EngineBatch {
   readonly size: number;
   readonly #parts: readonly EngineBatch[];
   /** The most recently accessed part and its start index. */
@@ -134,7 +134,7 @@ export interface Engine {
    * Like `getMany`, but a value may be stale, and it is a view into `memory`. Undefined can also mean that
    * the caller must fall back to `getMany`.
    */
-  readonly getFormer?: (
+  readonly getManyStale?: (
     keys: readonly Uint8Array[],
     memory: SlabArena,
   ) => Promise<(Uint8Array | undefined)[]>;
@@ -177,25 +177,25 @@ export type EngineOpener = (directory: string) => Promise<Engine>;
  * resolves to undefined. Throws `CorruptionError`, or `EngineError` `engine/locked` if another process has
  * `from` or a clone of it open.
  */
-export type EngineTwinOpener = (from: string, into: string) => Promise<Engine | undefined>;
+export type EngineCloneOpener = (from: string, into: string) => Promise<Engine | undefined>;
 
 /** Opens directories with one kind of engine. */
 export interface Engines {
   readonly open: EngineOpener;
-  readonly openTwin: EngineTwinOpener;
+  readonly openClone: EngineCloneOpener;
   /**
    * Like `openClone`, but for an engine that this process has open in `from`. That engine must receive no
    * writes meanwhile. Rejects if its background compaction changes the files. The two engines have separate
    * locks.
    */
-  readonly openSuccessor: EngineTwinOpener;
+  readonly openLiveClone: EngineCloneOpener;
 }
 
 /**
  * Bulk-loads the files of a new engine. This is much cheaper than writing to an open engine, which must
  * accept entries in any order and survive a crash at any time.
  */
-export interface EngineFill {
+export interface EngineBulkLoader {
   /**
    * Writes a batch that contains only puts. Keys with the same first byte must be strictly increasing. Calls
    * must not overlap. The batch may be modified once the call resolves.

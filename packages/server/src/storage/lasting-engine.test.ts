@@ -1,16 +1,16 @@
 /** Tests a store on a disk that is temporarily full. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskRoom } from "../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../env/disk-room.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../env/node-env.ts";
-import { CrowdedFileSystem } from "../env/testing/crowded-file-system.ts";
-import { hastyClock } from "../env/testing/hasty-clock.ts";
+import { LimitedSpaceFileSystem } from "../env/testing/crowded-file-system.ts";
+import { immediateClock } from "../env/testing/hasty-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { buckets } from "./buckets.ts";
 import { type Engine, ListBatch } from "./engine.ts";
-import { LastingEngine, type LastingEngineOptions } from "./lasting-engine.ts";
+import { ReopeningEngine, type ReopeningEngineOptions } from "./lasting-engine.ts";
 import { MemoryEngines } from "./memory.ts";
 import { openStoreDir, type StoreDir } from "./store-dir.ts";
 
@@ -18,29 +18,29 @@ const applied = (index: number) => () => ({ index, term: 1, confState: new Uint8
 const key = (name: string): Uint8Array => Buffer.from(name);
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function openOn(fs: CrowdedFileSystem): Promise<StoreDir> {
-  const env = { clock: hastyClock, fs, log: silentLog, random: nodeRandom };
-  const room = new DiskRoom({ env, directory: "/data" });
-  const store = await openStoreDir({ env, dataDir: "/data", engines: new MemoryEngines(fs), room });
+async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
+  const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
+  const room = new DiskSpaceMonitor({ env, directory: "/data" });
+  const store = await openStoreDir({ env, dataDir: "/data", engines: new MemoryEngines(fs), diskSpace: room });
   await store.accept();
   return store;
 }
 
-function crowded(): CrowdedFileSystem {
-  return new CrowdedFileSystem(new MemoryFileSystem({ clock: nodeClock }));
+function crowded(): LimitedSpaceFileSystem {
+  return new LimitedSpaceFileSystem(new MemoryFileSystem({ clock: nodeClock }));
 }
 
 /** Makes the next write fail in the engine, which then accepts no more writes. */
-async function failWrite(fs: CrowdedFileSystem, store: StoreDir, name: string): Promise<void> {
+async function failWrite(fs: LimitedSpaceFileSystem, store: StoreDir, name: string): Promise<void> {
   // Writes reach the engine only while there is free space, so make the disk reject this one anyway.
-  fs.refuses = true;
+  fs.rejectsWrites = true;
   fs.freeMib = 20;
   store.backend.put(buckets.lease, key(name), key(name));
-  const { refused } = fs;
+  const { rejectedCalls: rejected } = fs;
   const written = store.backend.checkpoint(applied(2));
-  while (fs.refused < refused + 2) await turn();
+  while (fs.rejectedCalls < rejected + 2) await turn();
   assert.equal(Buffer.from(store.backend.get(buckets.lease, key("a"))!).toString(), "a");
-  fs.refuses = false;
+  fs.rejectsWrites = false;
   await written;
 }
 
@@ -49,10 +49,10 @@ test("a store recovers from a full disk and has all data after a restart", async
   const store = await openOn(fs);
   store.backend.put(buckets.lease, key("a"), key("a"));
   await store.backend.checkpoint(applied(1));
-  const former = store.directory;
+  const old = store.directory;
   const view = await store.backend.frozenView(applied(1));
   await failWrite(fs, store, "b");
-  assert.notEqual(store.directory, former);
+  assert.notEqual(store.directory, old);
   assert.equal(view.get(buckets.lease, key("b")), undefined, "the view is of the former engine");
   await view.close();
   store.backend.put(buckets.lease, key("c"), key("c"));
@@ -102,38 +102,38 @@ test("a store can be replaced while it waits for free space", async () => {
 });
 
 /** Wraps an engine on a disk that has just been full, with the given write behavior. */
-function enduring(
+function reopeningEngine(
   engine: Partial<Engine>,
-  succeed: LastingEngineOptions["succeed"],
-): LastingEngine {
+  succeed: ReopeningEngineOptions["openReplacement"],
+): ReopeningEngine {
   const fs = crowded();
   fs.freeMib = 100;
-  const env = { clock: hastyClock, fs, log: silentLog, random: nodeRandom };
+  const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
   const full = Object.assign(new Error("full"), { code: "ENOSPC" });
-  const former = { write: () => Promise.reject(full), close: async () => undefined, ...engine };
-  return new LastingEngine({
-    engine: former as unknown as Engine,
-    room: new DiskRoom({ env, directory: "/" }),
-    standing: () => "live",
-    succeed,
+  const old = { write: () => Promise.reject(full), close: async () => undefined, ...engine };
+  return new ReopeningEngine({
+    engine: old as unknown as Engine,
+    diskSpace: new DiskSpaceMonitor({ env, directory: "/" }),
+    status: () => "live",
+    openReplacement: succeed,
   });
 }
 
 test("a replacement is opened only after compactions have stopped changing the files", async () => {
   const compaction = createDeferred<void>();
   const steps: string[] = [];
-  const successor = { write: async () => void steps.push("written") } as unknown as Engine;
-  const engine = enduring({ compact: () => compaction.promise }, async () => {
+  const replacement = { write: async () => void steps.push("written") } as unknown as Engine;
+  const engine = reopeningEngine({ compact: () => compaction.promise }, async () => {
     steps.push("succeeded");
     return {
-      engine: successor,
+      engine: replacement,
       commit: async () => undefined,
-      removeFormer: async () => undefined,
+      removeOld: async () => undefined,
     };
   });
   const compacted = engine.compact();
   const written = engine.write(new ListBatch());
-  for (let turns = 0; turns < 20; turns++) await turn();
+  for (let iterations = 0; iterations < 20; iterations++) await turn();
   steps.push("compacted");
   compaction.resolve();
   await Promise.all([compacted, written]);
@@ -141,6 +141,6 @@ test("a replacement is opened only after compactions have stopped changing the f
 });
 
 test("a store that cannot be cloned requires a restart", async () => {
-  const engine = enduring({}, async () => undefined);
+  const engine = reopeningEngine({}, async () => undefined);
   await assert.rejects(engine.write(new ListBatch()), /only a start opens the store anew/);
 });

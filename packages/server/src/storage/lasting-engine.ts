@@ -5,7 +5,7 @@
  *
  * `reopen` uses the same mechanism.
  */
-import type { DiskRoom } from "../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../env/disk-room.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { Mutex } from "../lib/mutex.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
@@ -18,10 +18,10 @@ import {
   type IterateOptions,
   type KeyBounds,
 } from "./engine.ts";
-import type { Standing } from "./store-pointer.ts";
+import type { StoreStatus } from "./store-pointer.ts";
 
 /** An engine with the contents of the one that it replaces, and independent of that engine's files. */
-export interface Successor {
+export interface ReplacementEngine {
   readonly engine: Engine;
   /**
    * Makes this the engine that the next startup opens. On failure it is closed, and startup may open either
@@ -29,16 +29,16 @@ export interface Successor {
    */
   readonly commit: () => Promise<void>;
   /** Call this after the old engine is closed. */
-  readonly removeFormer: () => Promise<void>;
+  readonly removeOld: () => Promise<void>;
 }
 
-export interface LastingEngineOptions {
+export interface ReopeningEngineOptions {
   readonly engine: Engine;
-  readonly room: DiskRoom;
+  readonly diskSpace: DiskSpaceMonitor;
   /** Only the live store waits for free space. Others must not block their own removal, which frees space. */
-  readonly standing: () => Standing;
+  readonly status: () => StoreStatus;
   /** Opens a replacement from the current files. Resolves to undefined if the file system does not support it. */
-  readonly succeed: () => Promise<Successor | undefined>;
+  readonly openReplacement: () => Promise<ReplacementEngine | undefined>;
 }
 
 /**
@@ -51,36 +51,36 @@ const WRITE_BYTES = 8 * 1024 * 1024;
 const COMPACTION_BYTES = 256 * 1024 * 1024;
 
 /** Each retry opens an engine, so retries are limited on a disk that rejects writes despite having free space. */
-const REFUSALS_MAX = 1;
+const RETRIES_MAX = 1;
 
-const NEEDS_START =
+const RESTART_REQUIRED =
   "disk space is available again, but this file system requires a restart to reopen the store";
 
 /** One engine instance and a reference count of its open views and iterators. */
-class Reign {
+class Generation {
   readonly engine: Engine;
   readonly #unused = createDeferred<void>();
   #views = 0;
-  #isOver = false;
+  #isRetired = false;
 
   constructor(engine: Engine) {
     this.engine = engine;
   }
 
   /** Adds a reference for a view. Call the returned function when the view is closed. */
-  hold(): () => void {
+  ref(): () => void {
     this.#views += 1;
     let isHeld = true;
     return () => {
       if (isHeld) this.#views -= 1;
       isHeld = false;
-      if (this.#isOver && this.#views === 0) this.#unused.resolve();
+      if (this.#isRetired && this.#views === 0) this.#unused.resolve();
     };
   }
 
   /** Resolves when the last view is closed. No new views may be opened afterward. */
   end(): Promise<void> {
-    this.#isOver = true;
+    this.#isRetired = true;
     if (this.#views === 0) this.#unused.resolve();
     return this.#unused.promise;
   }
@@ -92,14 +92,14 @@ class Reign {
 }
 
 class View implements EngineSnapshot {
-  readonly reign: Reign;
+  readonly generation: Generation;
   readonly inner: EngineSnapshot;
   readonly #release: () => void;
 
-  constructor(reign: Reign) {
-    this.reign = reign;
-    this.inner = reign.engine.snapshot();
-    this.#release = reign.hold();
+  constructor(generation: Generation) {
+    this.generation = generation;
+    this.inner = generation.engine.snapshot();
+    this.#release = generation.ref();
   }
 
   async close(): Promise<void> {
@@ -108,9 +108,9 @@ class View implements EngineSnapshot {
   }
 }
 
-export class LastingEngine implements Engine {
-  readonly #options: LastingEngineOptions;
-  #reign: Reign;
+export class ReopeningEngine implements Engine {
+  readonly #options: ReopeningEngineOptions;
+  #generation: Generation;
   /** True if the engine accepts no more writes. */
   #isBroken = false;
   #isClosed = false;
@@ -122,20 +122,20 @@ export class LastingEngine implements Engine {
   /** Serializes manual compactions and engine replacements, because a compaction changes the files. */
   readonly #compactions = new Mutex();
   /** Replaced engines that are still open, each with a promise that resolves when it is closed. */
-  readonly #former = new Map<Reign, Promise<void>>();
-  readonly getFormer?: NonNullable<Engine["getFormer"]>;
+  readonly #retired = new Map<Generation, Promise<void>>();
+  readonly getManyStale?: NonNullable<Engine["getManyStale"]>;
 
-  constructor(options: LastingEngineOptions) {
+  constructor(options: ReopeningEngineOptions) {
     this.#options = options;
-    this.#reign = new Reign(options.engine);
-    if (options.engine.getFormer !== undefined) {
-      this.getFormer = (keys: readonly Uint8Array[], memory: SlabArena) =>
-        this.#reign.engine.getFormer!(keys, memory);
+    this.#generation = new Generation(options.engine);
+    if (options.engine.getManyStale !== undefined) {
+      this.getManyStale = (keys: readonly Uint8Array[], memory: SlabArena) =>
+        this.#generation.engine.getManyStale!(keys, memory);
     }
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
-    const [{ engine }, inner] = this.#at(snapshot);
+    const [{ engine }, inner] = this.#resolve(snapshot);
     return engine.get(key, inner);
   }
 
@@ -143,7 +143,7 @@ export class LastingEngine implements Engine {
     keys: readonly Uint8Array[],
     snapshot?: EngineSnapshot,
   ): Promise<(Uint8Array | undefined)[]> {
-    const [{ engine }, inner] = this.#at(snapshot);
+    const [{ engine }, inner] = this.#resolve(snapshot);
     return engine.getMany(keys, inner);
   }
 
@@ -152,13 +152,13 @@ export class LastingEngine implements Engine {
   }
 
   snapshot(): EngineSnapshot {
-    return new View(this.#reign);
+    return new View(this.#generation);
   }
 
   iterate({ snapshot, ...options }: IterateOptions = {}): EngineIterator {
-    const [reign, inner] = this.#at(snapshot);
-    const iterator = reign.engine.iterate(inner ? { ...options, snapshot: inner } : options);
-    const release = reign.hold();
+    const [generation, inner] = this.#resolve(snapshot);
+    const iterator = generation.engine.iterate(inner ? { ...options, snapshot: inner } : options);
+    const release = generation.ref();
     return {
       next: (maxItems) => iterator.next(maxItems),
       close: async () => {
@@ -169,7 +169,7 @@ export class LastingEngine implements Engine {
   }
 
   flush(): Promise<void> {
-    return this.#compactions.run(() => this.#reign.engine.flush());
+    return this.#compactions.run(() => this.#generation.engine.flush());
   }
 
   compact(range?: KeyBounds): Promise<void> {
@@ -177,7 +177,7 @@ export class LastingEngine implements Engine {
   }
 
   async snapshotsClosed(): Promise<void> {
-    await Promise.all([this.#reign.engine.snapshotsClosed?.(), ...this.#former.values()]);
+    await Promise.all([this.#generation.engine.snapshotsClosed?.(), ...this.#retired.values()]);
   }
 
   expunge(): Promise<void> {
@@ -185,13 +185,13 @@ export class LastingEngine implements Engine {
   }
 
   obsoleteFiles(): Promise<string[]> {
-    return this.#compactions.run(async () => (await this.#reign.engine.obsoleteFiles?.()) ?? []);
+    return this.#compactions.run(async () => (await this.#generation.engine.obsoleteFiles?.()) ?? []);
   }
 
   #compact(compact: (engine: Engine) => Promise<void>): Promise<void> {
     return this.#compactions.run(async () => {
-      const hasSpace = (this.#options.room.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
-      const compaction = compact(this.#reign.engine);
+      const hasSpace = (this.#options.diskSpace.space?.freeBytes ?? Infinity) > COMPACTION_BYTES;
+      const compaction = compact(this.#generation.engine);
       // LevelDB crashes if a write or a flush fails during a manual compaction.
       if (!hasSpace) this.#lowDiskCompaction = compaction.catch(() => undefined);
       await compaction;
@@ -199,83 +199,83 @@ export class LastingEngine implements Engine {
   }
 
   get needsReopen(): boolean {
-    return this.#canReopen && this.#reign.engine.needsReopen === true;
+    return this.#canReopen && this.#generation.engine.needsReopen === true;
   }
 
   async reopen(): Promise<void> {
     // Flushing first shortens the write stall, because the replacement has less log to replay.
     await this.flush();
     await this.#writes.run(async () => {
-      if (this.#isClosed || this.#isBroken || this.#options.standing() !== "live") return;
-      this.#canReopen = await this.#succeed();
+      if (this.#isClosed || this.#isBroken || this.#options.status() !== "live") return;
+      this.#canReopen = await this.#replace();
     });
   }
 
   sizeBytes(): Promise<number> {
-    return this.#reign.engine.sizeBytes();
+    return this.#generation.engine.sizeBytes();
   }
 
   rangeBytes(range: KeyBounds): Promise<number> {
-    return this.#reign.engine.rangeBytes(range);
+    return this.#generation.engine.rangeBytes(range);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writes.idle;
     await this.#compactions.idle;
-    await this.#reign.engine.close();
-    for (const [reign, closed] of this.#former) {
-      reign.abandon();
+    await this.#generation.engine.close();
+    for (const [generation, closed] of this.#retired) {
+      generation.abandon();
       await closed;
     }
   }
 
-  #at(snapshot: EngineSnapshot | undefined): readonly [Reign, EngineSnapshot | undefined] {
-    return snapshot instanceof View ? [snapshot.reign, snapshot.inner] : [this.#reign, undefined];
+  #resolve(snapshot: EngineSnapshot | undefined): readonly [Generation, EngineSnapshot | undefined] {
+    return snapshot instanceof View ? [snapshot.generation, snapshot.inner] : [this.#generation, undefined];
   }
 
   async #write(batch: EngineBatch): Promise<void> {
-    const { room, standing } = this.#options;
-    if (standing() === "staged") return this.#reign.engine.write(batch);
-    await room.outlast(async () => {
-      if (standing() === "replaced") {
+    const { diskSpace, status } = this.#options;
+    if (status() === "staged") return this.#generation.engine.write(batch);
+    await diskSpace.retryWhileFull(async () => {
+      if (status() === "replaced") {
         throw new EngineError("engine/closed", "the store was replaced");
       }
-      await room.requireFree(WRITE_BYTES);
-      if (this.#isBroken && !(await this.#succeed())) {
-        throw new EngineError("engine/io", NEEDS_START);
+      await diskSpace.requireFree(WRITE_BYTES);
+      if (this.#isBroken && !(await this.#replace())) {
+        throw new EngineError("engine/io", RESTART_REQUIRED);
       }
       await this.#lowDiskCompaction;
       try {
-        await this.#reign.engine.write(batch);
+        await this.#generation.engine.write(batch);
       } catch (error) {
         this.#isBroken = true;
         throw error;
       }
-    }, REFUSALS_MAX);
+    }, RETRIES_MAX);
   }
 
   /** Resolves to false if the file system does not support opening a replacement. */
-  #succeed(): Promise<boolean> {
+  #replace(): Promise<boolean> {
     return this.#compactions.run(async () => {
-      const successor = await this.#options.succeed();
-      if (successor === undefined) return false;
+      const replacement = await this.#options.openReplacement();
+      if (replacement === undefined) return false;
       // If the commit fails, a write to the old engine could be lost.
       this.#isBroken = true;
-      await successor.commit();
-      const former = this.#reign;
-      this.#reign = new Reign(successor.engine);
+      await replacement.commit();
+      const old = this.#generation;
+      this.#generation = new Generation(replacement.engine);
       this.#isBroken = false;
-      this.#former.set(former, this.#retire(former, successor.removeFormer));
+      this.#retired.set(old, this.#retire(old, replacement.removeOld));
       return true;
     });
   }
 
   /** Never rejects, because the next startup removes any leftovers of the old engine. */
-  async #retire(former: Reign, remove: () => Promise<void>): Promise<void> {
-    await former.end();
-    await former.engine.close().catch(() => undefined);
+  async #retire(old: Generation, remove: () => Promise<void>): Promise<void> {
+    await old.end();
+    await old.engine.close().catch(() => undefined);
     await remove().catch(() => undefined);
-    this.#former.delete(former);
+    this.#retired.delete(old);
   }
 }

@@ -16,7 +16,7 @@ import type {
   EngineOpener,
   Engines,
   EngineSnapshot,
-  EngineTwinOpener,
+  EngineCloneOpener,
   IterateOptions,
   KeyBounds,
 } from "./engine.ts";
@@ -67,7 +67,7 @@ class MemoryIterator implements EngineIterator {
   readonly #valuesOnly: boolean;
   readonly #step: number;
   #at: number;
-  #left: number;
+  #remaining: number;
 
   constructor(state: MemoryState, options: IterateOptions) {
     this.#state = state;
@@ -76,7 +76,7 @@ class MemoryIterator implements EngineIterator {
     const start = options.gte === undefined ? 0 : lowerBound(state.sorted, options.gte);
     const end =
       options.lt === undefined ? state.sorted.length : lowerBound(state.sorted, options.lt);
-    this.#left = Math.max(0, end - start);
+    this.#remaining = Math.max(0, end - start);
     this.#step = options.reverse === true ? -1 : 1;
     this.#at = options.reverse === true ? end - 1 : start;
   }
@@ -84,7 +84,7 @@ class MemoryIterator implements EngineIterator {
   async next(maxItems: number): Promise<readonly EngineEntry[]> {
     await Promise.resolve();
     const entries: EngineEntry[] = [];
-    for (; entries.length < maxItems && this.#left > 0; this.#left -= 1) {
+    for (; entries.length < maxItems && this.#remaining > 0; this.#remaining -= 1) {
       const key = this.#state.sorted[this.#at]!;
       this.#at += this.#step;
       const value = this.#keysOnly ? new Uint8Array(0) : Buffer.from(this.#state.map.get(key)!);
@@ -94,19 +94,19 @@ class MemoryIterator implements EngineIterator {
   }
 
   close(): Promise<void> {
-    this.#left = 0;
+    this.#remaining = 0;
     return Promise.resolve();
   }
 }
 
 /** Returns the index of the first key that is ≥ `bound`. */
 function lowerBound(keys: readonly string[], bound: Uint8Array): number {
-  const wanted = bytesToKey(bound);
+  const target = bytesToKey(bound);
   let low = 0;
   let high = keys.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (keys[middle]! < wanted) {
+    if (keys[middle]! < target) {
       low = middle + 1;
     } else {
       high = middle;
@@ -141,12 +141,12 @@ export class MemoryEngines implements Engines {
     }
   };
 
-  readonly openTwin: EngineTwinOpener = async (from, into) => {
+  readonly openClone: EngineCloneOpener = async (from, into) => {
     await copyFiles(this.#fs, from, into);
     return this.open(into);
   };
 
-  readonly openSuccessor: EngineTwinOpener = this.openTwin;
+  readonly openLiveClone: EngineCloneOpener = this.openClone;
 }
 
 /** Copies an engine's files. Opening the copy syncs their directory entries. */

@@ -3,7 +3,7 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import type { Backend, BucketRange } from "./backend.ts";
 import { BlockStore } from "./blocks/block-store.ts";
 import { engineKey, iterateBucket } from "./bucket-iterator.ts";
-import { type Bucket, bucketName, buckets, originsPrefix } from "./buckets.ts";
+import { type Bucket, bucketName, buckets, revisionMetaPrefix } from "./buckets.ts";
 import { loadStored } from "./engine-view.ts";
 import type { Engine } from "./engine.ts";
 import { entryBatches } from "./entry-batches.ts";
@@ -18,7 +18,7 @@ export async function openBackend(engine: Engine): Promise<Backend> {
   try {
     const stored = loadStored(engine);
     if (stored !== undefined) verifyRing(await readRing(engine), stored.checkpoint);
-    for (const [bucket, range] of ASKED_BY_KEY) await checkFindable(engine, bucket, range);
+    for (const [bucket, range] of POINT_LOOKUP_BUCKETS) await verifyLookups(engine, bucket, range);
     const blocks = await BlockStore.open(engine);
     return new WriteBehindBackend({ engine, stored, blocks });
   } catch (error) {
@@ -31,12 +31,12 @@ export async function openBackend(engine: Engine): Promise<Backend> {
  * The buckets that are read by point lookups and in which a missing entry is meaningful. The other buckets
  * are scanned, or the entry is known to exist.
  */
-const ASKED_BY_KEY: readonly (readonly [Bucket, BucketRange])[] = [
+const POINT_LOOKUP_BUCKETS: readonly (readonly [Bucket, BucketRange])[] = [
   [buckets.backend, {}],
-  [buckets.meta, { lt: originsPrefix }],
+  [buckets.meta, { lt: revisionMetaPrefix }],
   // Corrupt values are left to their reader, which tolerates them.
-  [buckets.meta, { gte: originsPrefix, lt: prefixEnd(originsPrefix), keysOnly: true }],
-  [buckets.meta, { gte: prefixEnd(originsPrefix) }],
+  [buckets.meta, { gte: revisionMetaPrefix, lt: prefixEnd(revisionMetaPrefix), keysOnly: true }],
+  [buckets.meta, { gte: prefixEnd(revisionMetaPrefix) }],
   [buckets.cluster, {}],
   [buckets.auth, {}],
 ];
@@ -45,12 +45,12 @@ const ASKED_BY_KEY: readonly (readonly [Bucket, BucketRange])[] = [
  * The engine does not verify the checksums of its tables' Bloom filters, so a bit flip there can make it
  * report that a key does not exist. An iterator does not use the filters and therefore finds all keys.
  */
-async function checkFindable(engine: Engine, bucket: Bucket, range: BucketRange): Promise<void> {
+async function verifyLookups(engine: Engine, bucket: Bucket, range: BucketRange): Promise<void> {
   for await (const entries of entryBatches(iterateBucket(engine, bucket, range))) {
     const found = await engine.getMany(entries.map(([key]) => engineKey(bucket, key)));
-    const denied = entries.find((_entry, at) => found[at] === undefined);
-    if (denied !== undefined) {
-      const key = `key ${Buffer.from(denied[0]).toString("hex")}`;
+    const missing = entries.find((_entry, at) => found[at] === undefined);
+    if (missing !== undefined) {
+      const key = `key ${Buffer.from(missing[0]).toString("hex")}`;
       throw new CorruptionError(
         `bucket ${bucketName(bucket)}`,
         key,

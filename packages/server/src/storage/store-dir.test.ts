@@ -81,7 +81,7 @@ test("a startup that fails after STORE points to its clone keeps the clone", asy
   });
   const failed = await openStoreDir(optionsOn(fs));
   await assert.rejects(failed.accept(), /EIO/);
-  await failed.refuse(new Error("refused"));
+  await failed.reject(new Error("refused"));
   const again = await openAccepted(optionsOn(memory));
   assert.equal(nameIn(again), "kept");
   await again.close();
@@ -211,17 +211,17 @@ test("a data directory in the legacy record format is rejected with a specific e
   await fill(store, "old", 1);
   await store.close();
   const engine = await options.engines.open("/data/node1/member/store-0000000000000001");
-  const former = new ListBatch();
-  former.put(Buffer.from([3, 0, 0]), Buffer.from("a record"));
-  await engine.write(former);
+  const legacy = new ListBatch();
+  legacy.put(Buffer.from([3, 0, 0]), Buffer.from("a record"));
+  await engine.write(legacy);
   await engine.close();
-  const refusal = {
+  const rejection = {
     name: "StoreFormatError",
     message: /^data directory \/data\/node1 is of an older build/,
   };
-  await assert.rejects(openStoreDir(options), refusal);
+  await assert.rejects(openStoreDir(options), rejection);
   // The directory is not left locked.
-  await assert.rejects(openStoreDir(options), refusal);
+  await assert.rejects(openStoreDir(options), rejection);
 });
 
 const opener = `
@@ -234,7 +234,7 @@ const opener = `
 `;
 
 /** Opens the directory in another process and resolves to the outcome. */
-async function openElsewhere(dataDir: string): Promise<string> {
+async function openInOtherProcess(dataDir: string): Promise<string> {
   const args = [...process.execArgv, "--input-type=module", "--eval", opener, dataDir];
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
@@ -251,7 +251,7 @@ test("on a real disk: exclusive locking, private modes, swap and reopen", async 
   });
   const before = await readdir(join(root, "a", "data", "member"), { recursive: true });
   assert.match(
-    await openElsewhere(options.dataDir),
+    await openInOtherProcess(options.dataDir),
     /^engine\/locked data directory .*\/a\/data is in use by another process$/,
   );
   assert.deepEqual(await readdir(join(root, "a", "data", "member"), { recursive: true }), before);
@@ -263,11 +263,11 @@ test("on a real disk: exclusive locking, private modes, swap and reopen", async 
   // Files that another process is writing can look corrupt.
   const current = join(store.directory, "CURRENT");
   await rename(current, `${current}.away`);
-  assert.match(await openElsewhere(options.dataDir), /^engine\/locked /);
+  assert.match(await openInOtherProcess(options.dataDir), /^engine\/locked /);
   await rename(`${current}.away`, current);
   await store.close();
   store = await openAccepted(options);
-  assert.match(await openElsewhere(options.dataDir), /^engine\/locked /);
+  assert.match(await openInOtherProcess(options.dataDir), /^engine\/locked /);
   assert.equal(nameIn(store), "new");
 });
 
@@ -306,7 +306,7 @@ test("a rejected startup leaves all files unchanged, even if it wrote to the sto
   const before = await contentOf(fs, "/data/node1");
   const store = await openStoreDir(optionsOn(fs));
   await fill(store, "second", 2);
-  const reason = await store.refuse(new Error(`damage in ${store.directory}`));
+  const reason = await store.reject(new Error(`damage in ${store.directory}`));
   assert.equal(reason.message, "damage in /data/node1/member/store-0000000000000001");
   assert.deepEqual(await contentOf(fs, "/data/node1"), before);
   const again = await openAccepted(optionsOn(fs));

@@ -15,7 +15,7 @@
  * to. The engine's lock, which clones share, also locks the data directory, so open the engine before
  * touching the log.
  */
-import type { DiskRoom } from "../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../env/disk-room.ts";
 import type { Env } from "../env/env.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { tryStat } from "../env/file-io.ts";
@@ -28,15 +28,15 @@ import { assert } from "../lib/assert.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import type { Backend } from "./backend.ts";
-import { formerKeyValue } from "./buckets.ts";
+import { legacyKeyValue } from "./buckets.ts";
 import { type Engine, EngineError, type Engines } from "./engine.ts";
-import { EngineMoves } from "./engine-moves.ts";
+import { EngineRelocator } from "./engine-moves.ts";
 import { openBackend } from "./open-backend.ts";
 import {
   createStore,
   LivePointer,
   parseStoreName,
-  type Place,
+  type StoreHandle,
   POINTER,
   readPointer,
   storeName,
@@ -48,10 +48,10 @@ class StoreFormatError extends Error {
   override readonly name = "StoreFormatError";
 }
 
-const OF_OLDER_BUILD =
+const OLDER_BUILD_MESSAGE =
   "was written by an older build in a format that is no longer supported: " +
   "save a snapshot with that build and restore it, or let the member rejoin the cluster";
-const OF_ETCD =
+const ETCD_MESSAGE =
   "was written by etcd, whose files Kvorum cannot read: " +
   "start etcd on it, save a snapshot, and restore that with kvorumctl snapshot restore";
 /** The directory of etcd's database. */
@@ -64,7 +64,7 @@ export interface StoreDirOptions {
   readonly dataDir: string;
   readonly engines: Engines;
   /** If set, the store recovers from a full disk. Otherwise the first ENOSPC is fatal. */
-  readonly room?: DiskRoom | undefined;
+  readonly diskSpace?: DiskSpaceMonitor | undefined;
 }
 
 /** A store that is being loaded and is not live yet. */
@@ -89,7 +89,7 @@ interface OpenedEngine {
 
 interface OpenedStore {
   readonly backend: Backend;
-  readonly place: Place;
+  readonly handle: StoreHandle;
 }
 
 interface StoreDirParts {
@@ -107,7 +107,7 @@ export class StoreDir {
   readonly #pointer: LivePointer;
   /** The live store, or a clone of it until `accept`. */
   #store: OpenedStore;
-  readonly #formerLive: number;
+  readonly #originalLive: number;
   #isAccepted = false;
 
   constructor(parts: StoreDirParts) {
@@ -115,7 +115,7 @@ export class StoreDir {
     this.#memberDir = parts.memberDir;
     this.#pointer = parts.pointer;
     this.#store = parts.store;
-    this.#formerLive = parts.live;
+    this.#originalLive = parts.live;
   }
 
   /** The live store. */
@@ -143,39 +143,39 @@ export class StoreDir {
    */
   async accept(): Promise<void> {
     const { fs } = this.#options.env;
-    const { place } = this.#store;
-    if (this.#isTwin) {
+    const { handle } = this.#store;
+    if (this.#isClone) {
       await fs.syncDirectory(this.directory);
       await fs.syncDirectory(this.#memberDir);
     }
-    await this.#pointer.pointTo(place);
+    await this.#pointer.pointTo(handle);
     this.#isAccepted = true;
-    await removeLeftovers(fs, this.#memberDir, place.number);
+    await removeLeftovers(fs, this.#memberDir, handle.number);
   }
 
   /**
    * The alternative to `accept`: closes the store without modifying any file of the live one. Returns the
    * error, with the clone's directory name replaced by the live store's.
    */
-  async refuse(reason: unknown): Promise<Error> {
-    const [trial, live] = [storeName(this.#store.place.number), storeName(this.#formerLive)];
+  async reject(reason: unknown): Promise<Error> {
+    const [clone, live] = [storeName(this.#store.handle.number), storeName(this.#originalLive)];
     // The original error matters more than one from closing. The next successful startup removes any
     // leftovers.
     await this.close().catch(() => undefined);
-    return renamed(toError(reason), trial, live);
+    return withLiveName(toError(reason), clone, live);
   }
 
   /** Creates a store next to the live one. It is empty unless `fill` writes engine files to its directory. */
   async stageStore(fill?: (directory: string) => Promise<void>): Promise<StagedStore> {
     assert(this.#isAccepted, "the store is being replaced before it was accepted");
     const { env, engines } = this.#options;
-    const number = await createStore(env.fs, this.#memberDir, this.#store.place.number + 1);
+    const number = await createStore(env.fs, this.#memberDir, this.#store.handle.number + 1);
     await env.fs.syncDirectory(this.#memberDir);
     const path = `${this.#memberDir}/${storeName(number)}`;
     await fill?.(path);
     const engine = await engines.open(path);
-    const place: Place = { number, standing: "staged" };
-    const store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, place);
+    const handle: StoreHandle = { number, status: "staged" };
+    const store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
     return {
       backend: store.backend,
       activate: () => this.#activate(store),
@@ -190,38 +190,38 @@ export class StoreDir {
    * Removes older store directories left by a failed removal, unless `isInUse` reports that one may be
    * staged. Returns the names of the remaining directories other than the live one.
    */
-  async removeEarlier(isInUse: () => boolean): Promise<string[]> {
+  async removeOlderStores(isInUse: () => boolean): Promise<string[]> {
     const { fs } = this.#options.env;
     const names = await fs.readdir(this.#memberDir);
-    const { number: live } = this.#store.place;
+    const { number: live } = this.#store.handle;
     const others = names.filter((name) => (parseStoreName(name) ?? live) !== live);
-    const earlier = isInUse() ? [] : others.filter((name) => parseStoreName(name)! < live);
-    for (const name of earlier) await fs.remove(`${this.#memberDir}/${name}`);
+    const older = isInUse() ? [] : others.filter((name) => parseStoreName(name)! < live);
+    for (const name of older) await fs.remove(`${this.#memberDir}/${name}`);
     await fs.syncDirectory(this.#memberDir);
-    return others.filter((name) => !earlier.includes(name));
+    return others.filter((name) => !older.includes(name));
   }
 
   /** Closes the live store, which unlocks the data directory. */
   async close(): Promise<void> {
     await this.#store.backend.close();
-    if (this.#isAccepted || !this.#isTwin) return;
+    if (this.#isAccepted || !this.#isClone) return;
     const { fs } = this.#options.env;
     // A failed `accept` may already have replaced `STORE`.
-    const named = await readPointer(fs, this.#memberDir);
-    if (named !== this.#store.place.number) await fs.remove(this.directory);
+    const pointedTo = await readPointer(fs, this.#memberDir);
+    if (pointedTo !== this.#store.handle.number) await fs.remove(this.directory);
   }
 
-  get #isTwin(): boolean {
-    return this.#store.place.number !== this.#formerLive;
+  get #isClone(): boolean {
+    return this.#store.handle.number !== this.#originalLive;
   }
 
-  #pathOf({ place }: OpenedStore): string {
-    return `${this.#memberDir}/${storeName(place.number)}`;
+  #pathOf({ handle }: OpenedStore): string {
+    return `${this.#memberDir}/${storeName(handle.number)}`;
   }
 
   async #activate(store: OpenedStore): Promise<void> {
     const { fs } = this.#options.env;
-    await this.#pointer.pointTo(store.place);
+    await this.#pointer.pointTo(store.handle);
     const old = this.#store;
     this.#store = store;
     await old.backend.close();
@@ -231,22 +231,22 @@ export class StoreDir {
 }
 
 async function openStore(
-  { engines, env, room }: StoreDirOptions,
+  { engines, env, diskSpace }: StoreDirOptions,
   memberDir: string,
   pointer: LivePointer,
   engine: Engine,
-  place: Place,
+  handle: StoreHandle,
 ): Promise<OpenedStore> {
-  if (room === undefined) return { backend: await openBackend(engine), place };
-  const moves = new EngineMoves({
+  if (diskSpace === undefined) return { backend: await openBackend(engine), handle };
+  const relocator = new EngineRelocator({
     clock: env.clock,
     fs: env.fs,
     memberDir,
     engines,
     pointer,
-    room,
+    diskSpace,
   });
-  return { backend: await openBackend(moves.lasting(engine, place)), place };
+  return { backend: await openBackend(relocator.wrap(engine, handle)), handle };
 }
 
 /**
@@ -258,26 +258,26 @@ async function openStore(
 export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> {
   const { env, dataDir } = options;
   const memberDir = `${dataDir}/member`;
-  await refuseOfEtcd(env.fs, dataDir);
+  await rejectEtcdDirectory(env.fs, dataDir);
   await prepareDirectories(options, memberDir);
   const live = await readPointer(env.fs, memberDir);
-  if (live !== undefined) await warnOfEtcdFiles(options, memberDir);
+  if (live !== undefined) await warnAboutEtcdFiles(options, memberDir);
   const opened =
     live === undefined
       ? await createFirst(options, memberDir)
       : await openLive(options, memberDir, live);
   try {
-    if (await hasFormerRecords(opened.engine)) {
+    if (await hasLegacyRecords(opened.engine)) {
       await opened.engine.close();
-      throw new StoreFormatError(`data directory ${dataDir} ${OF_OLDER_BUILD}`);
+      throw new StoreFormatError(`data directory ${dataDir} ${OLDER_BUILD_MESSAGE}`);
     }
-    const files = options.room?.files ?? env.fs;
+    const files = options.diskSpace?.files ?? env.fs;
     const pointer = new LivePointer(files, memberDir, opened.live);
-    const place: Place = { number: opened.number, standing: "live" };
-    const store = await openStore(options, memberDir, pointer, opened.engine, place);
+    const handle: StoreHandle = { number: opened.number, status: "live" };
+    const store = await openStore(options, memberDir, pointer, opened.engine, handle);
     return new StoreDir({ options, memberDir, pointer, store, live: opened.live });
   } catch (error) {
-    throw await discardTwin(env.fs, memberDir, opened, error);
+    throw await discardClone(env.fs, memberDir, opened, error);
   }
 }
 
@@ -292,7 +292,7 @@ async function openLive(
   const number = await createStore(env.fs, memberDir, live + 1);
   const into = `${memberDir}/${storeName(number)}`;
   try {
-    const engine = await engines.openTwin(from, into);
+    const engine = await engines.openClone(from, into);
     if (engine !== undefined) return { engine, number, live };
     await env.fs.remove(into);
     return { engine: await engines.open(from), number: live, live };
@@ -302,7 +302,7 @@ async function openLive(
       const message = `data directory ${dataDir} is in use by another process`;
       throw new EngineError("engine/locked", message, error);
     }
-    throw await discardTwin(env.fs, memberDir, { number, live }, error);
+    throw await discardClone(env.fs, memberDir, { number, live }, error);
   }
 }
 
@@ -310,18 +310,18 @@ async function openLive(
  * Removes an unusable clone whose engine is closed. Returns the error, with the clone's directory name
  * replaced by the live store's.
  */
-async function discardTwin(
+async function discardClone(
   fs: FileSystem,
   memberDir: string,
   { number, live }: Pick<OpenedEngine, "number" | "live">,
   reason: unknown,
 ): Promise<Error> {
   if (number !== live) await fs.remove(`${memberDir}/${storeName(number)}`).catch(() => undefined);
-  return renamed(toError(reason), storeName(number), storeName(live));
+  return withLiveName(toError(reason), storeName(number), storeName(live));
 }
 
-function renamed(error: Error, trial: string, live: string): Error {
-  error.message = error.message.replaceAll(trial, live);
+function withLiveName(error: Error, clone: string, live: string): Error {
+  error.message = error.message.replaceAll(clone, live);
   return error;
 }
 
@@ -332,7 +332,7 @@ function renamed(error: Error, trial: string, live: string): Error {
  */
 export async function requireStore(fs: FileSystem, dataDir: string): Promise<void> {
   const memberDir = `${dataDir}/member`;
-  await refuseOfEtcd(fs, dataDir);
+  await rejectEtcdDirectory(fs, dataDir);
   const hasMember = (await tryStat(fs, memberDir)) !== undefined;
   if (!hasMember || (await readPointer(fs, memberDir)) === undefined) {
     throw new ValueError(`${dataDir} is not a member's data directory`);
@@ -343,14 +343,14 @@ export async function requireStore(fs: FileSystem, dataDir: string): Promise<voi
  * etcd creates its database before it reads the log, so even a failed etcd start leaves one next to our
  * store.
  */
-async function refuseOfEtcd(fs: FileSystem, dataDir: string): Promise<void> {
+async function rejectEtcdDirectory(fs: FileSystem, dataDir: string): Promise<void> {
   if ((await tryStat(fs, `${dataDir}/member/${POINTER}`)) !== undefined) return;
   if ((await tryStat(fs, `${dataDir}/member/${ETCD_STORE}`)) === undefined) return;
-  throw new StoreFormatError(`data directory ${dataDir} ${OF_ETCD}`);
+  throw new StoreFormatError(`data directory ${dataDir} ${ETCD_MESSAGE}`);
 }
 
 /** The files are kept, because etcd may have accepted writes. They may be unreadable if etcd ran as root. */
-async function warnOfEtcdFiles({ env }: StoreDirOptions, memberDir: string): Promise<void> {
+async function warnAboutEtcdFiles({ env }: StoreDirOptions, memberDir: string): Promise<void> {
   const path = `${memberDir}/${ETCD_DIRECTORY}`;
   if ((await tryStat(env.fs, path)) === undefined) return;
   env.log.warn(
@@ -359,8 +359,8 @@ async function warnOfEtcdFiles({ env }: StoreDirOptions, memberDir: string): Pro
   );
 }
 
-async function hasFormerRecords(engine: Engine): Promise<boolean> {
-  const range = { gte: Uint8Array.of(formerKeyValue), lt: Uint8Array.of(formerKeyValue + 1) };
+async function hasLegacyRecords(engine: Engine): Promise<boolean> {
+  const range = { gte: Uint8Array.of(legacyKeyValue), lt: Uint8Array.of(legacyKeyValue + 1) };
   const iterator = engine.iterate({ ...range, keysOnly: true });
   try {
     return (await iterator.next(1)).length > 0;

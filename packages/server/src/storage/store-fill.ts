@@ -2,24 +2,24 @@ import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import { blockSlabs } from "./blocks/appended-blocks.ts";
 import { directoryEntry } from "./blocks/block-directory.ts";
-import { FilledBlocks } from "./blocks/filled-blocks.ts";
+import { BulkBlocks } from "./blocks/filled-blocks.ts";
 import { PackedPages } from "./blocks/packed-pages.ts";
 import { engineKey } from "./bucket-iterator.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { sealValue } from "./checked-value.ts";
-import { type EngineFill, JoinedBatch, ListBatch } from "./engine.ts";
+import { type EngineBulkLoader, ConcatBatch, ListBatch } from "./engine.ts";
 
 /**
  * Bulk-loads the initial contents of a new store into an engine, in the backend's format. Keys must increase
  * within each bucket. The store has no checkpoint yet.
  */
-export class StoreFill {
-  readonly #engine: EngineFill;
+export class StoreBulkLoader {
+  readonly #engine: EngineBulkLoader;
   readonly #slabs = blockSlabs();
-  readonly #records = new FilledBlocks();
+  readonly #records = new BulkBlocks();
   #pending = new Pending(this.#slabs);
 
-  constructor(engine: EngineFill) {
+  constructor(engine: EngineBulkLoader) {
     this.#engine = engine;
   }
 
@@ -50,7 +50,7 @@ export class StoreFill {
   /** Passes all buffered entries to the engine, including partial pages. Rejects if an earlier write failed. */
   async flush(): Promise<void> {
     const { blocks, meta, others } = this.#pending;
-    await this.#engine.write(new JoinedBatch([meta, others, this.#records, blocks]));
+    await this.#engine.write(new ConcatBatch([meta, others, this.#records, blocks]));
     this.#records.clear();
     blocks.release();
     meta.release();

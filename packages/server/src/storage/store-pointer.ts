@@ -11,7 +11,7 @@ export const POINTER = "STORE";
 export async function readPointer(fs: FileSystem, memberDir: string): Promise<number | undefined> {
   const path = `${memberDir}/${POINTER}`;
   if ((await tryStat(fs, path)) === undefined) {
-    await refuseContent(fs, memberDir);
+    await requireNoData(fs, memberDir);
     return undefined;
   }
   const text = Buffer.from(await readFile(fs, path)).toString("latin1");
@@ -32,51 +32,51 @@ export function writePointer(fs: FileSystem, memberDir: string, number: number):
 }
 
 /** Tracks a store's directory number, which changes when its engine is relocated after a full disk. */
-export interface Place {
+export interface StoreHandle {
   number: number;
-  standing: Standing;
+  status: StoreStatus;
 }
 
 /** A staged store is being loaded next to the live one. It will either replace the live store or be discarded. */
-export type Standing = "staged" | "live" | "replaced";
+export type StoreStatus = "staged" | "live" | "replaced";
 
 /** Keeps `STORE` in sync with the live store, which can be replaced and relocated concurrently. */
 export class LivePointer {
   readonly #fs: FileSystem;
   readonly #memberDir: string;
   /** The number that `STORE` points to. */
-  #named: number;
-  #live: Place | undefined;
+  #target: number;
+  #live: StoreHandle | undefined;
   readonly #mutex = new Mutex();
 
-  constructor(fs: FileSystem, memberDir: string, named: number) {
+  constructor(fs: FileSystem, memberDir: string, target: number) {
     this.#fs = fs;
     this.#memberDir = memberDir;
-    this.#named = named;
+    this.#target = target;
   }
 
   /** Makes this store the live one. */
-  pointTo(place: Place): Promise<void> {
+  pointTo(handle: StoreHandle): Promise<void> {
     return this.#mutex.run(async () => {
-      await this.#name(place.number);
-      if (this.#live !== undefined) this.#live.standing = "replaced";
-      place.standing = "live";
-      this.#live = place;
+      await this.#write(handle.number);
+      if (this.#live !== undefined) this.#live.status = "replaced";
+      handle.status = "live";
+      this.#live = handle;
     });
   }
 
   /** Records that a store, live or not, has been relocated. */
-  moved(place: Place, number: number): Promise<void> {
+  moved(handle: StoreHandle, number: number): Promise<void> {
     return this.#mutex.run(async () => {
-      if (this.#live === place) await this.#name(number);
-      place.number = number;
+      if (this.#live === handle) await this.#write(number);
+      handle.number = number;
     });
   }
 
-  async #name(number: number): Promise<void> {
-    if (this.#named === number) return;
+  async #write(number: number): Promise<void> {
+    if (this.#target === number) return;
     await writePointer(this.#fs, this.#memberDir, number);
-    this.#named = number;
+    this.#target = number;
   }
 }
 
@@ -110,7 +110,7 @@ export function parseStoreName(name: string): number | undefined {
 }
 
 /** Throws if there is any data. The pointer is written before any store contents and before the log. */
-async function refuseContent(fs: FileSystem, memberDir: string): Promise<void> {
+async function requireNoData(fs: FileSystem, memberDir: string): Promise<void> {
   const stores = await storesIn(fs, memberDir);
   const hasLog =
     (await tryStat(fs, `${memberDir}/wal`)) !== undefined &&

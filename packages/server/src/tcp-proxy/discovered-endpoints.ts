@@ -38,11 +38,11 @@ export async function discoveredEndpoints(
   }
   if (options.isInsecure) return found;
   const ca = options.trustedCaFile === "" ? undefined : readFileSync(options.trustedCaFile);
-  const isProven = await Promise.all(found.map((endpoint) => provesItself(endpoint, ca, log)));
-  return found.filter((_endpoint, at) => isProven[at]);
+  const isVerified = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, ca, log)));
+  return found.filter((_endpoint, at) => isVerified[at]);
 }
 
-async function provesItself(
+async function verifyEndpoint(
   endpoint: ServiceAddress,
   ca: Buffer | undefined,
   log: Log,

@@ -1,10 +1,10 @@
 import type { ServiceAddress } from "@kvorum/client";
 
 /** Picks the endpoint for the next connection in round-robin order, skipping unreachable ones. */
-export class EndpointChoice {
+export class EndpointPicker {
   readonly #all: readonly ServiceAddress[];
   readonly #unreachable = new Set<ServiceAddress>();
-  #turn = 0;
+  #cursor = 0;
 
   constructor(all: readonly ServiceAddress[]) {
     this.#all = all;
@@ -13,7 +13,7 @@ export class EndpointChoice {
   /** Returns undefined when no endpoint is reachable. */
   next(): ServiceAddress | undefined {
     for (let tried = 0; tried < this.#all.length; tried++) {
-      const endpoint = this.#all[this.#turn++ % this.#all.length]!;
+      const endpoint = this.#all[this.#cursor++ % this.#all.length]!;
       if (!this.#unreachable.has(endpoint)) return endpoint;
     }
     return undefined;

@@ -16,9 +16,9 @@ async function member(
   port = 0,
 ): Promise<{ server: Server; port: number }> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    let said = "";
-    socket.setEncoding("utf8").on("data", (more: string) => (said += more));
-    socket.once("end", () => socket.end(`${name} ${said}`));
+    let received = "";
+    socket.setEncoding("utf8").on("data", (more: string) => (received += more));
+    socket.once("end", () => socket.end(`${name} ${received}`));
   });
   server.listen({ host: HOST, port });
   await once(server, "listening");
@@ -65,8 +65,8 @@ test("an unreachable member is skipped until it is reachable again", async (t) =
   assert.deepEqual(logged, ["deactivated endpoint"]);
   await member(t, "b", gone.port);
   while (!logged.includes("activated")) await new Promise((resolve) => setImmediate(resolve));
-  const answers = new Set([await ask(port, "3"), await ask(port, "3")]);
-  assert.deepEqual(answers, new Set(["a 3", "b 3"]));
+  const responses = new Set([await ask(port, "3"), await ask(port, "3")]);
+  assert.deepEqual(responses, new Set(["a 3", "b 3"]));
 });
 
 test("without a reachable member the client is disconnected", async (t) => {

@@ -7,14 +7,14 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
-import { EndpointChoice } from "./endpoint-choice.ts";
+import { EndpointPicker } from "./endpoint-choice.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
 /**
  * Options for both sides. Keep-alive detects a dead peer, which would otherwise leave the other connection
  * open.
  */
-const SOCKET = { allowHalfOpen: true, noDelay: true, ...TCP_KEEP_ALIVE };
+const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, ...TCP_KEEP_ALIVE };
 
 export interface TcpProxyOptions {
   readonly endpoints: readonly ServiceAddress[];
@@ -26,15 +26,15 @@ export interface TcpProxyOptions {
 
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
-  readonly #endpoints: EndpointChoice;
+  readonly #endpoints: EndpointPicker;
   readonly #server: Server;
   readonly #clients = new Set<Socket>();
   #isStopped = false;
 
   constructor(options: TcpProxyOptions) {
     this.#options = options;
-    this.#endpoints = new EndpointChoice(options.endpoints);
-    this.#server = createServer(SOCKET, (client) => {
+    this.#endpoints = new EndpointPicker(options.endpoints);
+    this.#server = createServer(SOCKET_OPTIONS, (client) => {
       this.#clients.add(client);
       client.on("error", () => client.destroy());
       client.once("close", () => this.#clients.delete(client));
@@ -65,7 +65,7 @@ export class TcpProxy {
       const endpoint = this.#endpoints.next();
       if (endpoint === undefined || client.destroyed) return void client.destroy();
       try {
-        return join(client, await open(endpoint));
+        return splice(client, await dial(endpoint));
       } catch (error) {
         this.#endpoints.exclude(endpoint);
         const { retryDelayMs, log } = this.#options;
@@ -86,7 +86,7 @@ export class TcpProxy {
     await Promise.all(
       this.#endpoints.unreachable.map(async (endpoint) => {
         try {
-          (await open(endpoint)).destroy();
+          (await dial(endpoint)).destroy();
         } catch {
           return; // Logged when the endpoint was excluded.
         }
@@ -105,8 +105,8 @@ export function nameOf({ host, port }: ServiceAddress): string {
  * Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never
  * respond.
  */
-async function open({ host, port }: ServiceAddress): Promise<Socket> {
-  const socket = connect({ host, port, ...SOCKET });
+async function dial({ host, port }: ServiceAddress): Promise<Socket> {
+  const socket = connect({ host, port, ...SOCKET_OPTIONS });
   socket.setTimeout(DIAL_TIMEOUT_MS, () => socket.destroy(new Error("dial timed out")));
   try {
     await once(socket, "connect");
@@ -119,7 +119,7 @@ async function open({ host, port }: ServiceAddress): Promise<Socket> {
 }
 
 /** Pipes both directions, allowing half-close. If either socket closes, the other is destroyed. */
-function join(client: Socket, member: Socket): void {
+function splice(client: Socket, member: Socket): void {
   member.on("error", () => member.destroy());
   member.once("close", () => client.destroy());
   client.once("close", () => member.destroy());

@@ -36,27 +36,27 @@ export function datesOf(
  * expiry applies. A CA bundle may hold an expired CA next to its replacement, so the next future expiry
  * applies.
  */
-export function endOf({ use, periods }: CertificateDates, nowMs: number): number {
+export function expiryOf({ use, periods }: CertificateDates, nowMs: number): number {
   const ends = periods.map(({ endMs }) => endMs);
-  const ahead = use === "authority" ? ends.filter((endMs) => endMs > nowMs) : ends;
-  return ahead.length > 0 ? Math.min(...ahead) : Math.max(...ends);
+  const candidates = use === "authority" ? ends.filter((endMs) => endMs > nowMs) : ends;
+  return candidates.length > 0 ? Math.min(...candidates) : Math.max(...ends);
 }
 
 /** Whole days until the file expires; negative when it has expired. */
 export function daysLeft(dates: CertificateDates, nowMs: number): number {
-  return Math.floor((endOf(dates, nowMs) - nowMs) / DAY_MS);
+  return Math.floor((expiryOf(dates, nowMs) - nowMs) / DAY_MS);
 }
 
 /** Returns the reason why the file is not currently valid, or undefined if it is. */
-export function dateProblem(dates: CertificateDates, nowMs: number): string | undefined {
+export function validityProblem(dates: CertificateDates, nowMs: number): string | undefined {
   const { use, file, periods } = dates;
-  const begun = periods.filter(({ startMs }) => startMs <= nowMs);
-  const isBegun = use === "authority" ? begun.length > 0 : begun.length === periods.length;
-  if (!isBegun) {
+  const started = periods.filter(({ startMs }) => startMs <= nowMs);
+  const hasStarted = use === "authority" ? started.length > 0 : started.length === periods.length;
+  if (!hasStarted) {
     const startMs = Math.max(...periods.map((period) => period.startMs));
     return `the certificate in ${file} is not valid before ${formatTimestamp(startMs)}`;
   }
-  const endMs = endOf(dates, nowMs);
+  const endMs = expiryOf(dates, nowMs);
   if (endMs > nowMs) return undefined;
   return `the certificate in ${file} expired on ${formatTimestamp(endMs)}`;
 }

@@ -8,8 +8,8 @@ import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { daysLeft } from "./certificate-dates.ts";
-import { RenewedCertificates } from "./renewed-certificates.ts";
-import { Authority, type Issued } from "./testing/authority.ts";
+import { CertificateReloader } from "./renewed-certificates.ts";
+import { TestCa, type Issued } from "./testing/authority.ts";
 
 const DAY_MS = 24 * 3600 * 1000;
 const START_MS = Date.UTC(2030, 0, 1);
@@ -21,10 +21,10 @@ const FILES = {
   trustedCaFile: "",
   crlFile: "",
 };
-const authority = new Authority();
+const ca = new TestCa();
 /** Issues a certificate valid for `days`, starting `fromDay` days after the start of the tests. */
-const lasting = (days: number, fromDay = 0): Issued =>
-  authority.issue({ days, startMs: START_MS + fromDay * DAY_MS });
+const validFor = (days: number, fromDay = 0): Issued =>
+  ca.issue({ days, startMs: START_MS + fromDay * DAY_MS });
 
 async function open(issued: Issued, day = 0) {
   const fs = new MemoryFileSystem({ clock: nodeClock });
@@ -35,15 +35,15 @@ async function open(issued: Issued, day = 0) {
     await replaceFile(fs, "", "cert", Buffer.from(cert));
   };
   const lines: string[] = [];
-  const note = (msg: string, fields: LogFields = {}): void => {
+  const record = (msg: string, fields: LogFields = {}): void => {
     lines.push(`${msg}: ${String(fields["error"] ?? fields["days-left"])}`);
   };
   await put(issued);
-  const log = { ...silentLog, warn: note, error: note };
-  const certificates = await RenewedCertificates.open(FILES, { clock, fs, log });
+  const log = { ...silentLog, warn: record, error: record };
+  const certificates = await CertificateReloader.open(FILES, { clock, fs, log });
   const served = certificates.derive((latest) => latest.served?.cert.toString());
   /** Advances the clock and waits until the files are reloaded. */
-  const pass = async (days: number): Promise<string[]> => {
+  const advanceDays = async (days: number): Promise<string[]> => {
     clock.advance(days * DAY_MS);
     for (let turn = 0; turn < 50; turn++) {
       clock.advance(1_000);
@@ -52,18 +52,18 @@ async function open(issued: Issued, day = 0) {
     return lines.splice(0);
   };
   const left = (): number[] => certificates.dates.map((dates) => daysLeft(dates, clock.wallMs()));
-  return { put, served, pass, left, lines };
+  return { put, served, pass: advanceDays, left, lines };
 }
 
 test("a warning is logged once each at 30, 14, 7 and 1 days before expiry, and at expiry", async () => {
-  const { pass, left, lines } = await open(lasting(40));
+  const { pass: advanceDays, left, lines } = await open(validFor(40));
   assert.deepEqual(lines, []);
-  const told: Record<number, string[]> = {};
+  const reported: Record<number, string[]> = {};
   for (let day = 1; day <= 42; day++) {
-    const logged = await pass(1);
-    if (logged.length > 0) told[day] = logged;
+    const logged = await advanceDays(1);
+    if (logged.length > 0) reported[day] = logged;
   }
-  assert.deepEqual(told, {
+  assert.deepEqual(reported, {
     10: ["a certificate expires soon: 29"],
     26: ["a certificate expires soon: 13"],
     33: ["a certificate expires soon: 6"],
@@ -74,39 +74,39 @@ test("a warning is logged once each at 30, 14, 7 and 1 days before expiry, and a
 });
 
 test("startup warns immediately about a certificate with less than 30 days left", async () => {
-  assert.deepEqual((await open(lasting(40), 20)).lines, ["a certificate expires soon: 20"]);
-  assert.deepEqual((await open(lasting(40), 50)).lines, ["a certificate has expired: -10"]);
+  assert.deepEqual((await open(validFor(40), 20)).lines, ["a certificate expires soon: 20"]);
+  assert.deepEqual((await open(validFor(40), 50)).lines, ["a certificate has expired: -10"]);
 });
 
 test("an expired or not yet valid certificate does not replace a valid one", async () => {
-  const good = lasting(90);
-  const { put, served, pass } = await open(good, 10);
-  const [expired, early, next] = [lasting(5), lasting(90, 20), lasting(90, 5)];
-  const refusal = "certificate files cannot be used; what was read from them before is";
+  const good = validFor(90);
+  const { put, served, pass: advanceDays } = await open(good, 10);
+  const [expired, early, next] = [validFor(5), validFor(90, 20), validFor(90, 5)];
+  const rejection = "certificate files cannot be used; what was read from them before is";
 
   await put(expired);
-  const [told = "", ...more] = (await pass(0)).filter((line) => !line.includes("does not match"));
+  const [reported = "", ...more] = (await advanceDays(0)).filter((line) => !line.includes("does not match"));
   assert.equal(
-    told,
-    `${refusal}: the certificate in /cert has expired on 2030-01-06T00:00:00.000000Z`,
+    reported,
+    `${rejection}: the certificate in /cert has expired on 2030-01-06T00:00:00.000000Z`,
   );
   assert.deepEqual([more, served()], [[], good.cert]);
 
   await put(early);
-  assert.match((await pass(0)).join(), /\/cert is not valid before 2030-01-21T00:00:00/);
+  assert.match((await advanceDays(0)).join(), /\/cert is not valid before 2030-01-21T00:00:00/);
   assert.equal(served(), good.cert);
-  await pass(15);
+  await advanceDays(15);
   assert.equal(served(), early.cert, "it is taken on its first day");
 
   await put(next);
-  await pass(0);
+  await advanceDays(0);
   assert.equal(served(), next.cert);
 });
 
 test("if the current certificate is also invalid, the new one is loaded", async () => {
-  const { put, served, pass } = await open(lasting(5), 10);
-  const renewed = lasting(6);
+  const { put, served, pass: advanceDays } = await open(validFor(5), 10);
+  const renewed = validFor(6);
   await put(renewed);
-  await pass(0);
+  await advanceDays(0);
   assert.equal(served(), renewed.cert);
 });

@@ -6,21 +6,21 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { type CertificateFiles, readContents, toCertificates } from "./certificate-files.ts";
-import { RenewedCertificates } from "./renewed-certificates.ts";
-import { Authority, toDer } from "./testing/authority.ts";
+import { CertificateReloader } from "./renewed-certificates.ts";
+import { TestCa, toDer } from "./testing/authority.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 
-const authority = new Authority();
-const [one, other] = [authority.issue(), authority.issue()];
+const ca = new TestCa();
+const [one, other] = [ca.issue(), ca.issue()];
 const CONTENTS: Readonly<Record<string, string>> = {
   "/cert": one.cert,
   "/key": one.key,
   "/other-cert": other.cert,
   "/other-key": other.key,
-  "/ca": authority.cert,
-  "/two-authorities": authority.cert + new Authority("another").cert,
-  "/half-an-authority": authority.cert + authority.cert.slice(0, 200),
-  "/crl": authority.revoke([one.serial]),
+  "/ca": ca.cert,
+  "/two-authorities": ca.cert + new TestCa("another").cert,
+  "/half-an-authority": ca.cert + ca.cert.slice(0, 200),
+  "/crl": ca.revoke([one.serial]),
   "/encrypted-key": createPrivateKey(one.key)
     .export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "secret" })
     .toString(),
@@ -54,7 +54,7 @@ async function createFiles(): Promise<MemoryFileSystem> {
   return fs;
 }
 
-const refused: [Partial<CertificateFiles>, string][] = [
+const rejected: [Partial<CertificateFiles>, string][] = [
   [{ certFile: "/nope" }, "open /nope: no such file or directory"],
   [{ trustedCaFile: "/nope" }, "open /nope: no such file or directory"],
   [{ certFile: "/garbage" }, "tls: failed to find any PEM data in certificate input"],
@@ -73,11 +73,11 @@ const refused: [Partial<CertificateFiles>, string][] = [
   [{ keyFile: "/encrypted-key" }, "tls: failed to parse private key: it is encrypted"],
   [{ crlFile: "/ca" }, "there is no revocation list in /ca"],
 ];
-for (const [files, message] of refused) {
+for (const [files, message] of rejected) {
   test(`rejects ${Object.keys(files).join(" and ")}: ${message}`, async () => {
-    const wanted = { ...PAIR, ...files };
+    const expected = { ...PAIR, ...files };
     const read = async () =>
-      toCertificates(await readContents(await createFiles(), wanted), wanted);
+      toCertificates(await readContents(await createFiles(), expected), expected);
     await assert.rejects(read(), { name: "CertificateError", message });
   });
 }
@@ -87,15 +87,15 @@ test("accepts matching files, and dials with the server certificate unless anoth
   const files = { ...PAIR, trustedCaFile: "/two-authorities", crlFile: "/crl" };
   const certificates = toCertificates(await readContents(fs, files), files);
   assert.equal(certificates.served?.cert.toString(), one.cert);
-  assert.equal(certificates.dialled, certificates.served);
+  assert.equal(certificates.dialed, certificates.served);
   assert.equal(certificates.revoked.size, 1);
   const both = { ...PAIR, dialCertFile: "/other-cert", dialKeyFile: "/other-key" };
-  const { dialled } = toCertificates(await readContents(fs, both), both);
-  assert.equal(dialled?.cert.toString(), other.cert);
+  const { dialed } = toCertificates(await readContents(fs, both), both);
+  assert.equal(dialed?.cert.toString(), other.cert);
 });
 
 test("a CA file in DER is rejected, because no client would be trusted", () => {
-  const trustedCaFile = toDer(authority.cert);
+  const trustedCaFile = toDer(ca.cert);
   const contents = { ...NO_CONTENTS, trustedCaFile };
   const files = { ...NONE, trustedCaFile: "/ca.der" };
   assert.throws(
@@ -114,7 +114,7 @@ test("renewed files are loaded within a second; invalid ones are logged once and
     warn: (_msg: string, fields: { error?: unknown } = {}) => void lines.push(String(fields.error)),
   };
   const files = { ...PAIR, crlFile: "/crl" };
-  const certificates = await RenewedCertificates.open(files, { clock, fs, log });
+  const certificates = await CertificateReloader.open(files, { clock, fs, log });
   const served = certificates.derive((latest) => latest.served?.cert.toString());
   const revoked = certificates.derive((latest) => latest.revoked.size);
   /** Waits until the files have been read several times. */
@@ -142,7 +142,7 @@ test("renewed files are loaded within a second; invalid ones are logged once and
   assert.deepEqual(lines.splice(0), ["open /key: no such file or directory"]);
   assert.equal(served(), other.cert);
 
-  await write(fs, "/crl", authority.revoke([one.serial, other.serial]));
+  await write(fs, "/crl", ca.revoke([one.serial, other.serial]));
   await wait();
   assert.deepEqual(lines.splice(0), ["certificates were renewed"]);
   assert.deepEqual([served(), revoked()], [other.cert, 2]);

@@ -41,11 +41,11 @@ export interface CertificatePair {
 
 export interface Certificates {
   readonly served: CertificatePair | undefined;
-  readonly dialled: CertificatePair | undefined;
+  readonly dialed: CertificatePair | undefined;
   /** The trusted CA bundle, in PEM. */
   readonly ca: Buffer | undefined;
   /** The same CA certificates, parsed. */
-  readonly authorities: readonly X509Certificate[];
+  readonly caCertificates: readonly X509Certificate[];
   /** Revoked serial numbers, formatted like `X509Certificate.serialNumber`. */
   readonly revoked: ReadonlySet<string>;
   /** One entry for each configured file. */
@@ -105,7 +105,7 @@ const PEM_CERTIFICATE = /-----BEGIN (?:X509 )?CERTIFICATE-----[^-]*(?:-----END [
  * Parses the certificates one by one. After a corrupt one, OpenSSL would silently skip the rest and reject
  * the clients of those CAs.
  */
-function readAuthorities(file: Buffer | undefined, path: string): X509Certificate[] {
+function readCaCertificates(file: Buffer | undefined, path: string): X509Certificate[] {
   if (file === undefined) return [];
   const texts = file.toString("latin1").match(PEM_CERTIFICATE) ?? [];
   if (texts.length === 0) throw new CertificateError(`there is no certificate in ${path}`);
@@ -126,8 +126,8 @@ function checkedPair(
   const certificate = readCertificate(cert);
   if (certificate === undefined) {
     if (cert.includes("PRIVATE KEY-----") && readCertificate(key) !== undefined) {
-      const places = `${certPath} holds the key, ${keyPath} the certificate`;
-      throw new CertificateError(`certificate and key are swapped: ${places}`);
+      const details = `${certPath} holds the key, ${keyPath} the certificate`;
+      throw new CertificateError(`certificate and key are swapped: ${details}`);
     }
     throw new CertificateError("tls: failed to find any PEM data in certificate input");
   }
@@ -177,25 +177,25 @@ function readChain(file: Buffer | undefined): X509Certificate[] {
 function datesIn(
   { certFile, dialCertFile }: FileContents,
   files: CertificateFiles,
-  authorities: readonly X509Certificate[],
+  caCertificates: readonly X509Certificate[],
 ): CertificateDates[] {
   return [
     datesOf("server", files.certFile, readChain(certFile)),
     datesOf("client", files.dialCertFile, readChain(dialCertFile)),
-    datesOf("authority", files.trustedCaFile, authorities),
+    datesOf("authority", files.trustedCaFile, caCertificates),
   ].filter(({ periods }) => periods.length > 0);
 }
 
 /** Throws `CertificateError`. `files` are the paths that `contents` were read from. */
 export function toCertificates(contents: FileContents, files: CertificateFiles): Certificates {
   const ca = contents.trustedCaFile;
-  const authorities = readAuthorities(ca, files.trustedCaFile);
+  const caCertificates = readCaCertificates(ca, files.trustedCaFile);
   const served = checkedPair(contents.certFile, contents.keyFile, [files.certFile, files.keyFile]);
   const dialPaths = [files.dialCertFile, files.dialKeyFile] as const;
-  const dialled = checkedPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? served;
+  const dialed = checkedPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? served;
   checkUsable(served, ca);
-  checkUsable(dialled, ca);
+  checkUsable(dialed, ca);
   const revoked = revokedIn(contents.crlFile, files.crlFile);
-  const dates = datesIn(contents, files, authorities);
-  return { served, dialled, ca, authorities, revoked, dates };
+  const dates = datesIn(contents, files, caCertificates);
+  return { served, dialed, ca, caCertificates, revoked, dates };
 }

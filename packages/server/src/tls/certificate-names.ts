@@ -84,7 +84,7 @@ async function addressesOf(name: string): Promise<string[]> {
  * Reports whether one of the names resolves to `address`. Forward lookups go first: members dial these names,
  * so they are known to work, whereas a reverse lookup can be slow if no server responds.
  */
-async function leadsTo(dnsNames: readonly string[], address: string): Promise<boolean> {
+async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
   for (const name of dnsNames.filter((one) => !one.startsWith("*."))) {
     if ((await addressesOf(name)).includes(address)) return true;
   }
@@ -96,7 +96,7 @@ async function leadsTo(dnsNames: readonly string[], address: string): Promise<bo
  * Checks that the certificate covers `address`, directly or through a DNS name. Returns an error if it does
  * not, and undefined if it does or if it lists no hosts at all.
  */
-export async function addressProblem(
+export async function checkAddress(
   certificate: X509Certificate,
   address: string,
 ): Promise<Error | undefined> {
@@ -106,7 +106,7 @@ export async function addressProblem(
   if (dnsNames.length === 0) {
     return new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
   }
-  if (await leadsTo(dnsNames, address)) return undefined;
+  if (await resolvesTo(dnsNames, address)) return undefined;
   const names = dnsNames.map((name) => JSON.stringify(name)).join(" ");
   return new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${names}]`);
 }

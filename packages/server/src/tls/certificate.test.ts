@@ -6,22 +6,22 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { readFile } from "../env/file-io.ts";
 import { hostsOf } from "./certificate-names.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
-import { Authority } from "./testing/authority.ts";
+import { TestCa } from "./testing/authority.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 
 test("a certificate has the requested fields and a valid signature from its CA", () => {
-  const authority = new Authority("root");
+  const ca = new TestCa("root");
   const hosts = ["127.0.0.1", "::1", "fe80::1:2", "::ffff:10.0.0.1", "db.example", "*.db.example"];
-  const issued = authority.issue({ commonName: "Zoë", hosts });
+  const issued = ca.issue({ commonName: "Zoë", hosts });
   const certificate = new X509Certificate(issued.cert);
-  const root = new X509Certificate(authority.cert);
+  const root = new X509Certificate(ca.cert);
   assert.equal(certificate.subject, "CN=Zoë");
   assert.equal(certificate.issuer, "CN=root");
   assert.equal(certificate.ca, false);
   assert.equal(root.ca, true);
   assert.ok(certificate.checkIssued(root));
   assert.ok(certificate.verify(root.publicKey));
-  assert.ok(!certificate.verify(new X509Certificate(new Authority("root").cert).publicKey));
+  assert.ok(!certificate.verify(new X509Certificate(new TestCa("root").cert).publicKey));
   for (const host of ["127.0.0.1", "::1", "fe80::1:2", "::ffff:10.0.0.1"]) {
     assert.ok(certificate.checkIP(host), host);
   }
@@ -32,12 +32,12 @@ test("a certificate has the requested fields and a valid signature from its CA",
 
 test("a name that looks like several names is ignored", () => {
   const hosts = ["a.example", "x, DNS:victim.example, y", "10.0.0.1"];
-  const certificate = new X509Certificate(new Authority().issue({ hosts }).cert);
+  const certificate = new X509Certificate(new TestCa().issue({ hosts }).cert);
   assert.deepEqual(hostsOf(certificate), { addresses: ["10.0.0.1"], dnsNames: ["a.example"] });
 });
 
 test("certificates can be valid beyond 2050", () => {
-  const { cert } = new Authority().issue({ days: 20_000 });
+  const { cert } = new TestCa().issue({ days: 20_000 });
   const { validFrom, validTo } = new X509Certificate(cert);
   const days = (Date.parse(validTo) - Date.parse(validFrom)) / (24 * 3600 * 1000);
   assert.equal(days, 20_000);

@@ -18,7 +18,7 @@ export interface CertificateFields {
   readonly hosts: readonly string[];
   readonly usages: readonly CertificateUsage[];
   /** True for a CA certificate. */
-  readonly isAuthority: boolean;
+  readonly isCa: boolean;
   /** Additional extensions, each built with `encodeExtension`. */
   readonly extensions?: readonly Buffer[];
 }
@@ -37,8 +37,8 @@ const NAME_PARTS = { organization: "2.5.4.10", commonName: "2.5.4.3" } as const;
 const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
 const TRUE = encode(Tag.Boolean, Buffer.of(0xff));
 /** Key usage bit strings: digitalSignature, plus keyCertSign and cRLSign for a CA. */
-const SIGNS_DATA = Buffer.of(7, 0x80);
-const SIGNS_ALL = Buffer.of(1, 0x86);
+const LEAF_KEY_USAGE = Buffer.of(7, 0x80);
+const CA_KEY_USAGE = Buffer.of(1, 0x86);
 
 export function encodeName(name: CertificateName): Buffer {
   const parts = (["organization", "commonName"] as const).flatMap((part) => {
@@ -82,10 +82,10 @@ export function encodeExtension(id: string, isCritical: boolean, value: Uint8Arr
   return encodeSequence(encodeObjectId(id), ...(isCritical ? [TRUE] : []), content);
 }
 
-function encodeExtensions({ hosts, usages, isAuthority, ...others }: CertificateFields): Buffer {
-  const keyUsage = encode(Tag.BitString, isAuthority ? SIGNS_ALL : SIGNS_DATA);
+function encodeExtensions({ hosts, usages, isCa, ...others }: CertificateFields): Buffer {
+  const keyUsage = encode(Tag.BitString, isCa ? CA_KEY_USAGE : LEAF_KEY_USAGE);
   const extensions = [
-    encodeExtension("2.5.29.19", true, encodeSequence(...(isAuthority ? [TRUE] : []))),
+    encodeExtension("2.5.29.19", true, encodeSequence(...(isCa ? [TRUE] : []))),
     encodeExtension("2.5.29.15", true, keyUsage),
   ];
   if (usages.length > 0) {

@@ -4,9 +4,9 @@
  */
 import type { Clock, Log } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
-import { type CertificateDates, daysLeft, endOf } from "./certificate-dates.ts";
+import { type CertificateDates, daysLeft, expiryOf } from "./certificate-dates.ts";
 
-const LIMITS_DAYS = [0, 1, 7, 14, 30] as const;
+const THRESHOLDS_DAYS = [0, 1, 7, 14, 30] as const;
 
 export class ExpiryLog {
   readonly #env: { readonly clock: Pick<Clock, "wallMs">; readonly log: Log };
@@ -14,7 +14,7 @@ export class ExpiryLog {
    * The last threshold logged for each certificate. The key includes the expiry date, so a renewed
    * certificate starts over.
    */
-  readonly #told = new Map<string, number>();
+  readonly #logged = new Map<string, number>();
 
   constructor(env: { readonly clock: Pick<Clock, "wallMs">; readonly log: Log }) {
     this.#env = env;
@@ -24,17 +24,17 @@ export class ExpiryLog {
   check(certificates: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
     for (const dates of certificates) {
-      const endMs = endOf(dates, nowMs);
+      const endMs = expiryOf(dates, nowMs);
       const left = daysLeft(dates, nowMs);
-      const limit = LIMITS_DAYS.find((days) => left < days);
+      const threshold = THRESHOLDS_DAYS.find((days) => left < days);
       const name = `${dates.use} ${dates.file} ${endMs}`;
-      if (limit === undefined || limit >= (this.#told.get(name) ?? Infinity)) continue;
-      this.#told.set(name, limit);
-      this.#tell(dates, { left, endMs });
+      if (threshold === undefined || threshold >= (this.#logged.get(name) ?? Infinity)) continue;
+      this.#logged.set(name, threshold);
+      this.#logExpiry(dates, { left, endMs });
     }
   }
 
-  #tell(
+  #logExpiry(
     { use, file }: CertificateDates,
     { left, endMs }: { readonly left: number; readonly endMs: number },
   ): void {

@@ -31,10 +31,10 @@ const REASONS: Readonly<Record<string, string>> = {
 /** Returns undefined when the client simply disconnected. */
 export function failureReason(socket: TLSSocket, error: Error): string | undefined {
   // When Node rejects a client's certificate, it closes the connection and stores the code in this property.
-  const verdict = socket.authorizationError as unknown;
-  const code = typeof verdict === "string" ? verdict : errorCode(error);
+  const verifyError = socket.authorizationError as unknown;
+  const code = typeof verifyError === "string" ? verifyError : errorCode(error);
   if (code === "ECONNRESET") return undefined;
   // OpenSSL's full message starts with a source location.
   const { reason } = error as { reason?: string };
-  return REASONS[code ?? ""] ?? (typeof verdict === "string" ? verdict : (reason ?? error.message));
+  return REASONS[code ?? ""] ?? (typeof verifyError === "string" ? verifyError : (reason ?? error.message));
 }

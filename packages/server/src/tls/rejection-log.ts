@@ -14,7 +14,7 @@ export class RejectionLog {
   readonly #env: Pick<Env, "clock" | "log">;
   readonly #lines = new TokenBucket(BURST, LINES_PER_SECOND);
   /** Rejections suppressed since the last log line. */
-  #untold = 0;
+  #suppressed = 0;
 
   constructor(message: string, env: Pick<Env, "clock" | "log">) {
     this.#message = message;
@@ -26,7 +26,7 @@ export class RejectionLog {
     // Port scans and load balancer health checks connect and disconnect without a handshake.
     if (error === undefined) return;
     if (!this.#lines.take(this.#env.clock.monotonicMs())) {
-      this.#untold += 1;
+      this.#suppressed += 1;
       return;
     }
     const certificate = socket.getPeerX509Certificate();
@@ -35,10 +35,10 @@ export class RejectionLog {
       "remote-addr": address,
       "server-name": socket.servername || "",
       ...(hosts && { "ip-addresses": hosts.addresses, "dns-names": hosts.dnsNames }),
-      ...(this.#untold > 0 && { "rejected-before": this.#untold }),
+      ...(this.#suppressed > 0 && { "rejected-before": this.#suppressed }),
       error,
     };
     this.#env.log.warn(this.#message, fields, captureCallSite(1));
-    this.#untold = 0;
+    this.#suppressed = 0;
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { Env, Timer } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
-import { type CertificateDates, dateProblem } from "./certificate-dates.ts";
+import { type CertificateDates, validityProblem } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
 import {
   areSame,
@@ -31,11 +31,11 @@ const GROUPS: readonly (readonly FileName[])[] = [
   ["crlFile"],
 ];
 
-type RenewalEnv = Pick<Env, "clock" | "fs" | "log">;
+type ReloaderEnv = Pick<Env, "clock" | "fs" | "log">;
 
-export class RenewedCertificates {
+export class CertificateReloader {
   readonly #files: CertificateFiles;
-  readonly #env: RenewalEnv;
+  readonly #env: ReloaderEnv;
   #current: Certificates;
   /** The file contents that `#current` was built from. */
   #contents: FileContents;
@@ -45,7 +45,7 @@ export class RenewedCertificates {
   #timer: Timer | undefined;
   #isClosed = false;
 
-  private constructor(files: CertificateFiles, env: RenewalEnv, contents: FileContents) {
+  private constructor(files: CertificateFiles, env: ReloaderEnv, contents: FileContents) {
     this.#files = files;
     this.#env = env;
     this.#contents = contents;
@@ -56,19 +56,19 @@ export class RenewedCertificates {
   }
 
   /** Rejects with `CertificateError`. */
-  static async open(files: CertificateFiles, env: RenewalEnv): Promise<RenewedCertificates> {
-    return new RenewedCertificates(files, env, await readContents(env.fs, files));
+  static async open(files: CertificateFiles, env: ReloaderEnv): Promise<CertificateReloader> {
+    return new CertificateReloader(files, env, await readContents(env.fs, files));
   }
 
   /** Returns a getter for the result of `build`, which is recomputed lazily after each reload. */
-  derive<T>(make: (certificates: Certificates) => T): () => T {
+  derive<T>(build: (certificates: Certificates) => T): () => T {
     let source = this.#current;
-    let made = make(source);
+    let value = build(source);
     return () => {
-      if (source === this.#current) return made;
+      if (source === this.#current) return value;
       source = this.#current;
-      made = make(source);
-      return made;
+      value = build(source);
+      return value;
     };
   }
 
@@ -91,32 +91,32 @@ export class RenewedCertificates {
   }
 
   async #check(): Promise<void> {
-    for (const group of GROUPS) await this.#renew(group);
+    for (const group of GROUPS) await this.#reload(group);
     this.#expiry.check(this.dates);
   }
 
   /** Throws if a reloaded certificate is not currently valid but the one in use is. */
-  #refuseWorse(renewed: readonly CertificateDates[]): void {
+  #checkValidity(reloaded: readonly CertificateDates[]): void {
     const nowMs = this.#env.clock.wallMs();
-    for (const dates of renewed) {
-      const problem = dateProblem(dates, nowMs);
-      const present = this.dates.find(({ use }) => use === dates.use);
-      if (problem === undefined || present === undefined) continue;
-      if (dateProblem(present, nowMs) === undefined) throw new CertificateError(problem);
+    for (const dates of reloaded) {
+      const problem = validityProblem(dates, nowMs);
+      const inUse = this.dates.find(({ use }) => use === dates.use);
+      if (problem === undefined || inUse === undefined) continue;
+      if (validityProblem(inUse, nowMs) === undefined) throw new CertificateError(problem);
     }
   }
 
   /** Never rejects: while the files are invalid, their previous contents remain in use. */
-  async #renew(group: readonly FileName[]): Promise<void> {
+  async #reload(group: readonly FileName[]): Promise<void> {
     const paths = group.map((name) => this.#files[name]);
     if (paths.includes("")) return;
     try {
       const latest = await readSome(this.#env.fs, this.#files, group);
       const contents = { ...this.#contents, ...latest };
       if (!areSame(contents, this.#contents)) {
-        const renewed = toCertificates(contents, this.#files);
-        this.#refuseWorse(renewed.dates);
-        this.#current = renewed;
+        const reloaded = toCertificates(contents, this.#files);
+        this.#checkValidity(reloaded.dates);
+        this.#current = reloaded;
         this.#contents = contents;
         this.#env.log.info("certificates were renewed", { files: paths });
       }

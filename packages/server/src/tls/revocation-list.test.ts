@@ -3,13 +3,13 @@ import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { readRevokedSerials } from "./revocation-list.ts";
-import { Authority, toDer } from "./testing/authority.ts";
+import { TestCa, toDer } from "./testing/authority.ts";
 
-const authority = new Authority();
+const ca = new TestCa();
 
 test("reads serial numbers in Node's format, from PEM and from DER", () => {
-  const issued = Array.from({ length: 300 }, () => authority.issue());
-  const list = authority.revoke(issued.map(({ serial }) => serial));
+  const issued = Array.from({ length: 300 }, () => ca.issue());
+  const list = ca.revoke(issued.map(({ serial }) => serial));
   const expected = new Set(issued.map(({ cert }) => new X509Certificate(cert).serialNumber));
   assert.deepEqual(readRevokedSerials(Buffer.from(list)), expected);
   assert.deepEqual(readRevokedSerials(toDer(list)), expected);
@@ -17,7 +17,7 @@ test("reads serial numbers in Node's format, from PEM and from DER", () => {
 
 test("one file may hold the lists of several CAs", () => {
   const serials = [Buffer.of(1), Buffer.of(2)];
-  const lists = serials.map((serial, index) => new Authority(`${index}`).revoke([serial]));
+  const lists = serials.map((serial, index) => new TestCa(`${index}`).revoke([serial]));
   const expected = new Set(["01", "02"]);
   assert.deepEqual(readRevokedSerials(Buffer.from(lists.join(""))), expected);
   assert.deepEqual(readRevokedSerials(Buffer.concat(lists.map(toDer))), expected);
@@ -26,12 +26,12 @@ test("one file may hold the lists of several CAs", () => {
 });
 
 test("a list may be empty", () => {
-  assert.deepEqual(readRevokedSerials(Buffer.from(authority.revoke([]))), new Set());
+  assert.deepEqual(readRevokedSerials(Buffer.from(ca.revoke([]))), new Set());
 });
 
 test("any other data in the file is rejected", () => {
-  assert.throws(() => readRevokedSerials(Buffer.from(authority.cert)), RangeError);
-  const whole = toDer(authority.revoke([Buffer.of(1)]));
+  assert.throws(() => readRevokedSerials(Buffer.from(ca.cert)), RangeError);
+  const whole = toDer(ca.revoke([Buffer.of(1)]));
   fc.assert(
     fc.property(fc.nat(whole.length - 1), fc.uint8Array({ maxLength: 20 }), (cut, noise) => {
       assert.throws(() => readRevokedSerials(whole.subarray(0, cut)), RangeError);

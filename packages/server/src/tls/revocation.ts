@@ -22,16 +22,16 @@ function chainOf(certificate: ChainLink): ChainLink[] {
   return chain;
 }
 
-function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-  if (certificate.raw.equals(authority.raw)) return true;
-  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
+function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
+  if (certificate.raw.equals(ca.raw)) return true;
+  return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
 /** Reports whether the chain reaches one of the trusted CAs. */
-function isWhole(chain: readonly ChainLink[], authorities: readonly X509Certificate[]): boolean {
+function isComplete(chain: readonly ChainLink[], caCertificates: readonly X509Certificate[]): boolean {
   return chain.some(({ raw }) => {
     const certificate = new X509Certificate(raw);
-    return authorities.some((authority) => isSignedBy(certificate, authority));
+    return caCertificates.some((ca) => isSignedBy(certificate, ca));
   });
 }
 
@@ -39,10 +39,10 @@ function isWhole(chain: readonly ChainLink[], authorities: readonly X509Certific
  * `revoked` contains serial numbers. If `caCertificates` is empty, the system CAs are trusted. A certificate
  * whose full chain Node does not expose is rejected, because the missing part may be revoked.
  */
-export function revocationProblem(
+export function checkRevocation(
   certificate: ChainLink,
   revoked: ReadonlySet<string>,
-  authorities: readonly X509Certificate[],
+  caCertificates: readonly X509Certificate[],
 ): Error | undefined {
   if (revoked.size === 0) return undefined;
   const chain = chainOf(certificate);
@@ -51,6 +51,6 @@ export function revocationProblem(
     const serial = found.serialNumber.toLowerCase();
     return new Error(`transport: certificate serial ${serial} revoked`);
   }
-  if (authorities.length === 0 || isWhole(chain, authorities)) return undefined;
+  if (caCertificates.length === 0 || isComplete(chain, caCertificates)) return undefined;
   return new Error("tls: cannot tell whether an intermediate certificate is revoked");
 }

@@ -54,7 +54,7 @@ export async function ensureSelfSigned(
       hosts: options.hosts,
       usages: ["server", "client"],
       // Lets clients use the file as their trusted CA.
-      isAuthority: true,
+      isCa: true,
     },
     privateKey,
   );

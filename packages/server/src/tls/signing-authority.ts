@@ -9,11 +9,11 @@ import { readContents } from "./certificate-files.ts";
 import { contextTag, encode, readElement, readElements } from "./der.ts";
 
 const SERIAL_BYTES = 16;
-const OTHERS = 0o007;
+const OTHERS_MODE_BITS = 0o007;
 /** Certificates are backdated, because they are used immediately and clocks may be skewed. */
-const EARLIER_MS = 60 * 60 * 1000;
+const BACKDATE_MS = 60 * 60 * 1000;
 
-export interface Signing {
+export interface SigningRequest {
   readonly publicKey: KeyObject;
   readonly commonName: string;
   readonly hosts: readonly string[];
@@ -21,7 +21,7 @@ export interface Signing {
   readonly notAfterMs?: number;
 }
 
-export class SigningAuthority {
+export class SigningCa {
   readonly #certificate: X509Certificate;
   readonly #key: KeyObject;
   readonly #env: Pick<Env, "clock" | "random">;
@@ -45,16 +45,16 @@ export class SigningAuthority {
     trustedCaFiles: readonly string[],
     env: Pick<Env, "clock" | "fs" | "log" | "random">,
     { isOwnCopy = false }: { readonly isOwnCopy?: boolean } = {},
-  ): Promise<SigningAuthority> {
+  ): Promise<SigningCa> {
     const key = await readKey(keyFile, env);
     await checkPermissions(keyFile, isOwnCopy, env);
     for (const trustedCaFile of trustedCaFiles) {
       const { trustedCaFile: pem } = await readContents(env.fs, { ...NO_FILES, trustedCaFile });
       const certificates = pem?.toString().match(CERTIFICATE) ?? [];
-      const own = certificates
+      const match = certificates
         .map((text) => new X509Certificate(text))
         .find((certificate) => certificate.checkPrivateKey(key));
-      if (own !== undefined) return new SigningAuthority(own, key, env);
+      if (match !== undefined) return new SigningCa(match, key, env);
     }
     throw new CertificateError(
       `${keyFile} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,
@@ -72,20 +72,20 @@ export class SigningAuthority {
   }
 
   /** Signs a certificate for both server and client authentication, and returns it in PEM. */
-  sign({ publicKey, commonName, hosts, notAfterMs }: Signing): string {
+  sign({ publicKey, commonName, hosts, notAfterMs }: SigningRequest): string {
     const { clock, random } = this.#env;
-    const authoritysEndMs = parseOpensslTime(this.#certificate.validTo);
+    const caNotAfterMs = parseOpensslTime(this.#certificate.validTo);
     return createCertificate(
       {
         serial: random.bytes(SERIAL_BYTES),
         issuer: subjectOf(this.#certificate),
         subject: { commonName },
-        notBeforeMs: clock.wallMs() - EARLIER_MS,
-        notAfterMs: Math.min(notAfterMs ?? Infinity, authoritysEndMs),
+        notBeforeMs: clock.wallMs() - BACKDATE_MS,
+        notAfterMs: Math.min(notAfterMs ?? Infinity, caNotAfterMs),
         publicKey,
         hosts,
         usages: ["server", "client"],
-        isAuthority: false,
+        isCa: false,
       },
       this.#key,
     );
@@ -114,7 +114,7 @@ async function checkPermissions(
   const shared = sharedPermissions(await fs.stat(keyFile));
   if (shared === 0) return;
   const problem = `other users can read the CA key ${keyFile}: run chmod 600 ${keyFile}`;
-  if ((shared & OTHERS) !== 0 && !isOwnCopy) {
+  if ((shared & OTHERS_MODE_BITS) !== 0 && !isOwnCopy) {
     throw new CertificateError(`${problem} (for a Kubernetes secret, set defaultMode: 0400)`);
   }
   log.warn("check file permission", { error: problem });

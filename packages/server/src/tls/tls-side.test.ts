@@ -15,34 +15,34 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { listen } from "../rpc/listener.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
-import { Authority, type IssueOptions } from "./testing/authority.ts";
+import { TestCa, type IssueOptions } from "./testing/authority.ts";
 import { TlsSide } from "./tls-side.ts";
 
-const authority = new Authority();
-const member = authority.issue({ commonName: "member" });
-const revoked = authority.issue({ commonName: "revoked" });
-const [branch, revokedBranch, constrained] = [
-  new Authority("a branch", authority),
-  new Authority("a revoked branch", authority),
-  new Authority("a constrained branch", authority, "db.example"),
+const ca = new TestCa();
+const member = ca.issue({ commonName: "member" });
+const revoked = ca.issue({ commonName: "revoked" });
+const [intermediate, revokedIntermediate, constrained] = [
+  new TestCa("a branch", ca),
+  new TestCa("a revoked branch", ca),
+  new TestCa("a constrained branch", ca, "db.example"),
 ];
-const belowRevoked = revokedBranch.issue();
-const dialler = authority.issue({ commonName: "dialler" });
-const withRsa = authority.issue({ keys: generateKeyPairSync("rsa", { modulusLength: 2048 }) });
+const belowRevoked = revokedIntermediate.issue();
+const dialer = ca.issue({ commonName: "dialler" });
+const withRsa = ca.issue({ keys: generateKeyPairSync("rsa", { modulusLength: 2048 }) });
 const FILES: Readonly<Record<string, string>> = {
-  dialler: dialler.cert,
-  "dialler-key": dialler.key,
+  dialler: dialer.cert,
+  "dialler-key": dialer.key,
   cert: member.cert,
   key: member.key,
-  ca: authority.cert,
-  crl: authority.revoke([revoked.serial, revokedBranch.serial]),
+  ca: ca.cert,
+  crl: ca.revoke([revoked.serial, revokedIntermediate.serial]),
   rsa: withRsa.cert,
   "rsa-key": withRsa.key,
-  branch: branch.cert,
-  "expired-crl": authority.revoke([revoked.serial], -1),
-  "other-crl": new Authority("another").revoke([Buffer.of(1)]),
-  "member-crl": authority.revoke([member.serial]),
-  "below-branch": belowRevoked.cert + revokedBranch.cert,
+  branch: intermediate.cert,
+  "expired-crl": ca.revoke([revoked.serial], -1),
+  "other-crl": new TestCa("another").revoke([Buffer.of(1)]),
+  "member-crl": ca.revoke([member.serial]),
+  "below-branch": belowRevoked.cert + revokedIntermediate.cert,
   "below-branch-key": belowRevoked.key,
 };
 const SETTINGS: TlsSettings = {
@@ -57,7 +57,7 @@ const SETTINGS: TlsSettings = {
   allowedNames: [],
   allowedHostnames: [],
   checksAddress: false,
-  isSelfMade: false,
+  isSelfSigned: false,
   selfSignedYears: 1,
   ciphers: "",
   minVersion: "TLSv1.2",
@@ -65,7 +65,7 @@ const SETTINGS: TlsSettings = {
 };
 
 /** Issues a certificate from an intermediate CA, bundled with that CA's certificate. */
-function issueBelow(issuer: Authority, options: IssueOptions = {}): ConnectionOptions {
+function issueWithChain(issuer: TestCa, options: IssueOptions = {}): ConnectionOptions {
   const { cert, key } = issuer.issue(options);
   return { cert: cert + issuer.cert, key };
 }
@@ -112,12 +112,12 @@ async function open(
   });
   const greets = (options: ConnectionOptions = {}): Promise<boolean> =>
     new Promise((resolve) => {
-      const host = { host: "127.0.0.1", port: listener.port, ca: authority.cert };
+      const host = { host: "127.0.0.1", port: listener.port, ca: ca.cert };
       const socket = connect({ ...host, ...options });
-      let heard = "";
-      socket.on("data", (bytes) => (heard += bytes.toString()));
+      let received = "";
+      socket.on("data", (bytes) => (received += bytes.toString()));
       socket.on("error", () => undefined);
-      socket.once("close", () => resolve(heard === "welcome"));
+      socket.once("close", () => resolve(received === "welcome"));
     });
   const close = closeAfterTest(async () => {
     secure.close();
@@ -128,43 +128,43 @@ async function open(
 }
 
 const clients: [name: string, options: ConnectionOptions, error: RegExp | undefined][] = [
-  ["with a certificate of the authority", authority.issue(), undefined],
-  ["with a certificate of a branch", issueBelow(branch), undefined],
+  ["with a certificate of the authority", ca.issue(), undefined],
+  ["with a certificate of a branch", issueWithChain(intermediate), undefined],
   [
     "with a certificate of a revoked branch",
-    issueBelow(revokedBranch),
+    issueWithChain(revokedIntermediate),
     /^transport: certificate serial [0-9a-f]+ revoked$/,
   ],
   [
     "with a name that its branch may give",
-    issueBelow(constrained, { hosts: ["x.db.example"] }),
+    issueWithChain(constrained, { hosts: ["x.db.example"] }),
     undefined,
   ],
   [
     "with a name that its branch may not give",
-    issueBelow(constrained, { hosts: ["x.example"] }),
+    issueWithChain(constrained, { hosts: ["x.example"] }),
     /^x509: certificate has .* a forbidden name/,
   ],
   ["without a certificate", {}, /^tls: client didn't provide a certificate$/],
   [
     "with a certificate of another authority",
-    new Authority("another").issue(),
+    new TestCa("another").issue(),
     /^x509: certificate signed by unknown authority$/,
   ],
   [
     "with a certificate of an authority by the same name",
-    new Authority().issue(),
+    new TestCa().issue(),
     /^x509: certificate signed by unknown authority$/,
   ],
   ["with a revoked certificate", revoked, /^transport: certificate serial [0-9a-f]+ revoked$/],
   [
     "with a certificate that has expired",
-    authority.issue({ days: 0.5 }),
+    ca.issue({ days: 0.5 }),
     /^x509: certificate has expired or is not yet valid$/,
   ],
   [
     "with a certificate for servers only",
-    authority.issue({ usages: ["server"] }),
+    ca.issue({ usages: ["server"] }),
     /^x509: certificate specifies an incompatible key usage$/,
   ],
 ];
@@ -188,25 +188,25 @@ const RSA_PORT = { certFile: "/rsa", keyFile: "/rsa-key" };
 const RSA_EXCHANGE = { maxVersion: "TLSv1.2", ciphers: "AES128-GCM-SHA256" } as const;
 
 const restrictions: [Partial<TlsSettings>, options: ConnectionOptions, isServed: boolean][] = [
-  [{ allowedNames: ["a", "b"] }, authority.issue({ commonName: "b" }), true],
-  [{ allowedNames: ["a", "b"] }, authority.issue({ commonName: "c", hosts: ["a"] }), false],
-  [{ allowedHostnames: ["x.example"] }, authority.issue({ hosts: ["*.example"] }), false],
-  [{ allowedHostnames: ["x.db.example"] }, authority.issue({ hosts: ["*.db.example"] }), true],
-  [{ allowedHostnames: ["10.0.0.1"] }, authority.issue({ hosts: ["10.0.0.1"] }), true],
-  [{ allowedHostnames: ["a"] }, authority.issue({ commonName: "a", hosts: [] }), false],
+  [{ allowedNames: ["a", "b"] }, ca.issue({ commonName: "b" }), true],
+  [{ allowedNames: ["a", "b"] }, ca.issue({ commonName: "c", hosts: ["a"] }), false],
+  [{ allowedHostnames: ["x.example"] }, ca.issue({ hosts: ["*.example"] }), false],
+  [{ allowedHostnames: ["x.db.example"] }, ca.issue({ hosts: ["*.db.example"] }), true],
+  [{ allowedHostnames: ["10.0.0.1"] }, ca.issue({ hosts: ["10.0.0.1"] }), true],
+  [{ allowedHostnames: ["a"] }, ca.issue({ commonName: "a", hosts: [] }), false],
   [{ crlFile: "/expired-crl" }, revoked, false],
-  [{ crlFile: "/other-crl" }, authority.issue(), true],
-  [{ trustedCaFile: "/branch" }, branch.issue(), true],
-  [{ trustedCaFile: "/branch" }, authority.issue(), false],
-  [RSA_PORT, { ...authority.issue(), maxVersion: "TLSv1.2" }, true],
-  [RSA_PORT, { ...authority.issue(), ...RSA_EXCHANGE }, false],
-  [{ ciphers: "AES128-GCM-SHA256", ...RSA_PORT }, { ...authority.issue(), ...RSA_EXCHANGE }, true],
-  [{ checksAddress: true }, authority.issue(), true],
-  [{ checksAddress: true }, authority.issue({ hosts: [] }), true],
-  [{ checksAddress: true }, authority.issue({ hosts: ["10.0.0.1"] }), false],
-  [{ checksAddress: true }, authority.issue({ hosts: ["10.0.0.1", "localhost"] }), true],
-  [{ maxVersion: "TLSv1.2" }, { ...authority.issue(), minVersion: "TLSv1.3" }, false],
-  [{ minVersion: "TLSv1.3" }, { ...authority.issue(), maxVersion: "TLSv1.2" }, false],
+  [{ crlFile: "/other-crl" }, ca.issue(), true],
+  [{ trustedCaFile: "/branch" }, intermediate.issue(), true],
+  [{ trustedCaFile: "/branch" }, ca.issue(), false],
+  [RSA_PORT, { ...ca.issue(), maxVersion: "TLSv1.2" }, true],
+  [RSA_PORT, { ...ca.issue(), ...RSA_EXCHANGE }, false],
+  [{ ciphers: "AES128-GCM-SHA256", ...RSA_PORT }, { ...ca.issue(), ...RSA_EXCHANGE }, true],
+  [{ checksAddress: true }, ca.issue(), true],
+  [{ checksAddress: true }, ca.issue({ hosts: [] }), true],
+  [{ checksAddress: true }, ca.issue({ hosts: ["10.0.0.1"] }), false],
+  [{ checksAddress: true }, ca.issue({ hosts: ["10.0.0.1", "localhost"] }), true],
+  [{ maxVersion: "TLSv1.2" }, { ...ca.issue(), minVersion: "TLSv1.3" }, false],
+  [{ minVersion: "TLSv1.3" }, { ...ca.issue(), maxVersion: "TLSv1.2" }, false],
 ];
 for (const [index, [settings, options, isServed]] of restrictions.entries()) {
   const [restriction] = Object.entries(settings);
@@ -258,8 +258,8 @@ test("a member does not connect to one whose intermediate certificate is revoked
 
 test("clients cannot present a different certificate by renegotiating", async () => {
   const port = await open({}, (socket) => socket.resume());
-  const host = { host: "127.0.0.1", port: port.number, ca: authority.cert };
-  const socket = connect({ ...host, ...authority.issue(), maxVersion: "TLSv1.2" });
+  const host = { host: "127.0.0.1", port: port.number, ca: ca.cert };
+  const socket = connect({ ...host, ...ca.issue(), maxVersion: "TLSv1.2" });
   const leave = closeAfterTest(() => socket.destroy());
   await once(socket, "secureConnect");
   const error = await new Promise((resolve) => {
@@ -274,12 +274,12 @@ test("clients cannot present a different certificate by renegotiating", async ()
 for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   test(`${maxVersion}: a client must present its certificate on every connection`, async () => {
     const port = await open();
-    const client = { ...authority.issue(), maxVersion };
+    const client = { ...ca.issue(), maxVersion };
     const sessions: Buffer[] = [];
-    const socket = connect({ host: "127.0.0.1", port: port.number, ca: authority.cert, ...client });
+    const socket = connect({ host: "127.0.0.1", port: port.number, ca: ca.cert, ...client });
     socket.on("session", (session) => void sessions.push(session));
     await once(socket.resume(), "close");
-    const again = { host: "127.0.0.1", port: port.number, ca: authority.cert, ...client };
+    const again = { host: "127.0.0.1", port: port.number, ca: ca.cert, ...client };
     const second = connect({ ...again, ...(sessions[0] && { session: sessions[0] }) });
     const leave = closeAfterTest(() => second.destroy());
     await once(second, "secureConnect");
@@ -314,8 +314,8 @@ function holdBack(port: number): { readonly pipe: Duplex; readonly sendAndReset:
 test("the client's address is checked even if the client disconnects immediately", async () => {
   const port = await open({ checksAddress: true });
   const { pipe, sendAndReset } = holdBack(port.number);
-  const stranger = authority.issue({ hosts: ["10.0.0.1"] });
-  const socket = connect({ socket: pipe, ca: authority.cert, host: "127.0.0.1", ...stranger });
+  const untrusted = ca.issue({ hosts: ["10.0.0.1"] });
+  const socket = connect({ socket: pipe, ca: ca.cert, host: "127.0.0.1", ...untrusted });
   await once(socket, "secureConnect");
   socket.write("a request");
   await new Promise((next) => setImmediate(next));
@@ -330,7 +330,7 @@ test("the client's address is checked even if the client disconnects immediately
 
 test("certificates, CAs and CRLs are reloaded while clients connect", async () => {
   const port = await open();
-  const [client, other] = [authority.issue(), new Authority()];
+  const [client, other] = [ca.issue(), new TestCa()];
   const renew = async (files: Record<string, string>, until: () => Promise<boolean>) => {
     for (const [name, text] of Object.entries(files)) {
       await replaceFile(port.fs, "", name, Buffer.from(text));
@@ -339,13 +339,13 @@ test("certificates, CAs and CRLs are reloaded while clients connect", async () =
     while (!(await until()));
   };
   assert.ok(await port.greets(client));
-  const crl = authority.revoke([client.serial]);
+  const crl = ca.revoke([client.serial]);
   await renew({ crl }, async () => !(await port.greets(client)));
   const { cert, key } = other.issue();
   const trusting = { ca: other.cert };
-  await renew({ cert, key }, () => port.greets({ ...authority.issue(), ...trusting }));
+  await renew({ cert, key }, () => port.greets({ ...ca.issue(), ...trusting }));
   await renew({ ca: other.cert }, () => port.greets({ ...other.issue(), ...trusting }));
-  assert.equal(await port.greets({ ...authority.issue(), ...trusting }), false);
+  assert.equal(await port.greets({ ...ca.issue(), ...trusting }), false);
   await port.close();
 });
 

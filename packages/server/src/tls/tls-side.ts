@@ -14,10 +14,10 @@ import type { Clock, Env } from "../env/env.ts";
 import type { Rejection, SecureClient, SecurePort } from "../rpc/tls.ts";
 import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
-import { addressProblem, isAllowed } from "./certificate-names.ts";
+import { checkAddress, isAllowed } from "./certificate-names.ts";
 import { RejectionLog } from "./rejection-log.ts";
-import { RenewedCertificates } from "./renewed-certificates.ts";
-import { type ChainLink, revocationProblem } from "./revocation.ts";
+import { CertificateReloader } from "./renewed-certificates.ts";
+import { type ChainLink, checkRevocation } from "./revocation.ts";
 
 const NOT_ALLOWED = new Error("client certificate authentication failed");
 
@@ -25,12 +25,12 @@ const NOT_ALLOWED = new Error("client certificate authentication failed");
  * Node's default ciphers, minus RSA key exchange. Go excludes it too: it lacks forward secrecy, and
  * decrypting a client's random bytes costs as much as a signature.
  */
-const USUAL_CIPHERS = `${DEFAULT_CIPHERS}:!kRSA`;
+const SAFE_CIPHERS = `${DEFAULT_CIPHERS}:!kRSA`;
 
 /** Without this option, a client could renegotiate and present a different certificate that is never checked. */
-const ONE_HANDSHAKE = constants.SSL_OP_NO_RENEGOTIATION;
+const NO_RENEGOTIATION = constants.SSL_OP_NO_RENEGOTIATION;
 
-export interface CertificateLeft {
+export interface CertificateExpiry {
   readonly side: TlsSettings["side"];
   readonly use: CertificateUse;
   /** Whole days; negative once it has expired. */
@@ -40,32 +40,32 @@ export interface CertificateLeft {
 export class TlsSide implements SecurePort {
   readonly clock: Clock;
   readonly #settings: TlsSettings;
-  readonly #certificates: RenewedCertificates;
+  readonly #certificates: CertificateReloader;
   readonly #rejections: RejectionLog;
-  readonly #revocationProblem: (certificate: ChainLink) => Error | undefined;
+  readonly #checkRevocation: (certificate: ChainLink) => Error | undefined;
   /** Options for listeners. */
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
-  readonly refusal: SecurePort["refusal"];
+  readonly checkClient: SecurePort["checkClient"];
 
   private constructor(
     settings: TlsSettings,
-    certificates: RenewedCertificates,
+    certificates: CertificateReloader,
     env: Pick<Env, "clock" | "log">,
   ) {
     this.clock = env.clock;
     this.#settings = settings;
     this.#certificates = certificates;
     this.#rejections = new RejectionLog(`rejected connection on ${settings.side} endpoint`, env);
-    const latest = certificates.derive(({ revoked, authorities }) => ({ revoked, authorities }));
-    this.#revocationProblem = (certificate) => {
+    const latest = certificates.derive(({ revoked, caCertificates }) => ({ revoked, authorities: caCertificates }));
+    this.#checkRevocation = (certificate) => {
       const { revoked, authorities } = latest();
-      return revocationProblem(certificate, revoked, authorities);
+      return checkRevocation(certificate, revoked, authorities);
     };
-    this.options = certificates.derive((latest) => this.#serve(latest));
-    this.dialOptions = certificates.derive((latest) => this.#dial(latest));
-    if (this.#asksForCertificate) this.refusal = (client) => this.#refuse(client);
+    this.options = certificates.derive((latest) => this.#buildServerOptions(latest));
+    this.dialOptions = certificates.derive((latest) => this.#buildDialOptions(latest));
+    if (this.#requiresClientCertificate) this.checkClient = (client) => this.#verifyClient(client);
   }
 
   /** Rejects with `CertificateError` if the files in `settings` are unusable. */
@@ -73,7 +73,7 @@ export class TlsSide implements SecurePort {
     settings: TlsSettings,
     env: Pick<Env, "clock" | "fs" | "log">,
   ): Promise<TlsSide> {
-    const certificates = await RenewedCertificates.open(settings, env);
+    const certificates = await CertificateReloader.open(settings, env);
     const { side, certFile, trustedCaFile } = settings;
     env.log.info(`starting with ${side} TLS`, { cert: certFile, "trusted-ca": trustedCaFile });
     return new TlsSide(settings, certificates, env);
@@ -84,7 +84,7 @@ export class TlsSide implements SecurePort {
   }
 
   /** Returns the days until expiry for each certificate in use. */
-  certificatesLeft(): CertificateLeft[] {
+  certificateExpiries(): CertificateExpiry[] {
     const { side } = this.#settings;
     const nowMs = this.clock.wallMs();
     return this.#certificates.dates.map((dates) => {
@@ -96,41 +96,41 @@ export class TlsSide implements SecurePort {
     this.#certificates.close();
   }
 
-  get #asksForCertificate(): boolean {
+  get #requiresClientCertificate(): boolean {
     return this.#settings.trustedCaFile !== "";
   }
 
   #context(pair: CertificatePair | undefined, { ca }: Certificates): SecureContextOptions {
     const { ciphers, minVersion, maxVersion } = this.#settings;
     // Go trusts every certificate in the file, even an intermediate CA. By default, Node trusts only roots.
-    const trust = { ca, allowPartialTrustChain: true, secureOptions: ONE_HANDSHAKE };
-    return { ...pair, ...trust, minVersion, maxVersion, ciphers: ciphers || USUAL_CIPHERS };
+    const trust = { ca, allowPartialTrustChain: true, secureOptions: NO_RENEGOTIATION };
+    return { ...pair, ...trust, minVersion, maxVersion, ciphers: ciphers || SAFE_CIPHERS };
   }
 
-  #serve(latest: Certificates): TlsOptions {
+  #buildServerOptions(latest: Certificates): TlsOptions {
     return {
       ...this.#context(latest.served, latest),
-      requestCert: this.#asksForCertificate,
+      requestCert: this.#requiresClientCertificate,
       rejectUnauthorized: true,
       // A resumed session would skip the checks on the certificate's validity period and its intermediates.
-      ...(this.#asksForCertificate && {
-        secureOptions: ONE_HANDSHAKE | constants.SSL_OP_NO_TICKET,
+      ...(this.#requiresClientCertificate && {
+        secureOptions: NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET,
       }),
     };
   }
 
-  #dial(latest: Certificates): ConnectionOptions {
+  #buildDialOptions(latest: Certificates): ConnectionOptions {
     return {
-      secureContext: createSecureContext(this.#context(latest.dialled, latest)),
+      secureContext: createSecureContext(this.#context(latest.dialed, latest)),
       // A member's self-signed certificate has no CA to verify it against.
-      rejectUnauthorized: !this.#settings.isSelfMade,
+      rejectUnauthorized: !this.#settings.isSelfSigned,
       checkServerIdentity: (host, certificate) => {
         const parsed = new X509Certificate(certificate.raw);
         if (!isAllowed(parsed, this.#settings)) return NOT_ALLOWED;
         // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
         const isListed = isIPv6(host) && !host.includes("%") && parsed.checkIP(host) !== undefined;
         return (
-          this.#revocationProblem(certificate) ??
+          this.#checkRevocation(certificate) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))
         );
       },
@@ -138,12 +138,12 @@ export class TlsSide implements SecurePort {
   }
 
   /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */
-  async #refuse({ certificate, host }: SecureClient): Promise<Error | undefined> {
+  async #verifyClient({ certificate, host }: SecureClient): Promise<Error | undefined> {
     if (certificate === undefined) return NOT_ALLOWED;
-    const revocation = this.#revocationProblem(certificate);
+    const revocation = this.#checkRevocation(certificate);
     if (revocation !== undefined) return revocation;
     if (!isAllowed(certificate, this.#settings)) return NOT_ALLOWED;
     if (!this.#settings.checksAddress || host === undefined) return undefined;
-    return addressProblem(certificate, host);
+    return checkAddress(certificate, host);
   }
 }

@@ -15,7 +15,7 @@ export interface V2Request {
   readonly memory?: ReadMemory;
 }
 
-export interface V2Answer {
+export interface V2Response {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   /** An object is sent as JSON. Undefined for a response without a body. */
@@ -30,4 +30,4 @@ export interface EventSource extends AsyncIterable<object> {
   close(): void;
 }
 
-export type V2Route = (request: V2Request) => Promise<V2Answer>;
+export type V2Route = (request: V2Request) => Promise<V2Response>;

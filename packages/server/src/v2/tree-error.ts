@@ -1,6 +1,6 @@
 /** The errors of the etcd v2 API: a code, its message, and a cause that identifies the subject of the request. */
 
-const TEXTS = {
+const MESSAGES = {
   100: "Key not found",
   101: "Compare failed",
   102: "Not a file",
@@ -33,20 +33,20 @@ const STATUSES: Readonly<Partial<Record<TreeErrorCode, number>>> = {
   301: 500,
 };
 
-export type TreeErrorCode = keyof typeof TEXTS;
+export type TreeErrorCode = keyof typeof MESSAGES;
 
 export class TreeError extends Error {
   override readonly name = "TreeError";
   readonly code: TreeErrorCode;
   /** The path or field that the error refers to; `cause` in JSON. */
-  readonly about: string;
+  readonly subject: string;
   /** The store revision when the request failed; 0 if the store was not queried. */
   readonly index: number;
 
-  constructor(code: TreeErrorCode, about: string, index = 0) {
-    super(`${TEXTS[code]} (${about})`);
+  constructor(code: TreeErrorCode, subject: string, index = 0) {
+    super(`${MESSAGES[code]} (${subject})`);
     this.code = code;
-    this.about = about;
+    this.subject = subject;
     this.index = index;
   }
 
@@ -56,8 +56,8 @@ export class TreeError extends Error {
 
   /** The JSON form that clients receive. */
   toJSON(): object {
-    const { code, about, index } = this;
-    const cause = about === "" ? {} : { cause: about };
-    return { errorCode: code, message: TEXTS[code], ...cause, index };
+    const { code, subject, index } = this;
+    const cause = subject === "" ? {} : { cause: subject };
+    return { errorCode: code, message: MESSAGES[code], ...cause, index };
   }
 }

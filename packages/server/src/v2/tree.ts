@@ -37,7 +37,7 @@ export interface TreeEvent {
 }
 
 /** An event with the store revision at which it was read or written. */
-export interface TreeAnswer extends TreeEvent {
+export interface TreeResult extends TreeEvent {
   readonly index: number;
 }
 
@@ -74,12 +74,12 @@ export interface DeleteOptions extends Omit<Conditions, "prevExist"> {
 
 /** Every method rejects with a `TreeError` for any client-visible error. */
 export interface Tree {
-  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeAnswer>;
-  set(path: string, options: SetOptions): Promise<TreeAnswer>;
+  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeResult>;
+  set(path: string, options: SetOptions): Promise<TreeResult>;
   /** Creates a node in the directory, with a name that sorts after all previously created ones. */
   createInOrder(
     path: string,
     options: Pick<SetOptions, "value" | "dir" | "ttl">,
-  ): Promise<TreeAnswer>;
-  delete(path: string, options: DeleteOptions): Promise<TreeAnswer>;
+  ): Promise<TreeResult>;
+  delete(path: string, options: DeleteOptions): Promise<TreeResult>;
 }

@@ -25,7 +25,7 @@ export class WalError extends Error {
 }
 
 /** Awaits a file operation and adds the file's path to its error, because the system's message lacks it. */
-export async function onFile<T>(
+export async function withPathInError<T>(
   path: string,
   kind: "read" | "written",
   work: Promise<T>,

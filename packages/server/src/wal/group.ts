@@ -11,7 +11,7 @@ import type { LogPosition } from "./segment-header.ts";
 
 const INITIAL_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this size is not reused for the next group. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
+const RETAINED_BYTES_MAX = 4 * 1024 * 1024;
 
 /** The state of the log after some record. A segment's header holds the state before the segment. */
 export interface LogHead {
@@ -65,7 +65,7 @@ export class Group {
     this.#hardState = head.hardState;
     this.#checkpoint = head.checkpoint;
     this.#chain = head.chain;
-    if (this.#buffer.length > KEPT_BYTES_MAX) this.#buffer = Buffer.alloc(INITIAL_BYTES);
+    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#buffer = Buffer.alloc(INITIAL_BYTES);
   }
 
   /** Returns the bytes to write: the records, zero-padded to a sector boundary. Valid until `reset`. */

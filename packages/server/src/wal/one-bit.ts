@@ -1,7 +1,7 @@
 /** Detects whether a single flipped bit explains a record's checksum mismatch. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { type Crc32cParts, joinCrc32c } from "../lib/crc32c-parts.ts";
+import { type Crc32cParts, combineCrc32c } from "../lib/crc32c-parts.ts";
 import { findFlippedBit } from "../lib/flipped-bit.ts";
 import { isZero, padded, RECORD_HEADER_BYTES } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
@@ -10,7 +10,7 @@ import { SECTOR_BYTES } from "./segment-header.ts";
  * Reports whether one flipped bit explains the mismatch of the record at `[at, end)`. If the flip would have
  * cleared a sector's only set bit, the sector is treated as lost instead, because that is more likely.
  */
-export function oneBitExplains(
+export function isSingleBitFlip(
   bytes: Uint8Array,
   at: number,
   end: number,
@@ -35,7 +35,7 @@ function isLengthBit(bytes: Uint8Array, at: number, parts: Crc32cParts): boolean
     const size = padded(other);
     if (dataStart + size > bytes.length) continue;
     putUint32(header, 8, other);
-    const crc = joinCrc32c(crc32c(header, 0, 4), parts.of(dataStart, dataStart + size), size);
+    const crc = combineCrc32c(crc32c(header, 0, 4), parts.of(dataStart, dataStart + size), size);
     if (crc === getUint32(bytes, at)) return true;
   }
   return false;

@@ -4,7 +4,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
 import type { HardState } from "../raft/messages.ts";
-import { onFile, WalError } from "./errors.ts";
+import { withPathInError, WalError } from "./errors.ts";
 import type { LogHead } from "./group.ts";
 import { preparedName } from "./segment-allocator.ts";
 import { SegmentChain } from "./segment-chain.ts";
@@ -13,10 +13,10 @@ import { listSegments } from "./segment-files.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 import type { LogPosition, WalMetadata } from "./segment-header.ts";
 import { readWal } from "./wal-reader.ts";
-import type { WalContent, WalReading } from "./wal-reader.ts";
+import type { WalContent, WalReadResult } from "./wal-reader.ts";
 import { Wal } from "./wal.ts";
 import type { WalObserver } from "./wal.ts";
-import { cutTornTail, openDurably } from "./write-anew.ts";
+import { truncateTornTail, openDurably } from "./write-anew.ts";
 
 const MIB = 1024 * 1024;
 
@@ -99,11 +99,11 @@ export async function openWal(
       path,
       offset: current.content.goodEnd,
     });
-    await onFile(path, "written", cutTornTail(env.fs, directory, current, lastBytes));
+    await withPathInError(path, "written", truncateTornTail(env.fs, directory, current, lastBytes));
   }
   await env.fs.remove(`${directory}/${preparedName}`);
   await env.fs.syncDirectory(directory);
-  const file = await onFile(path, "written", openDurably(env.fs, current, lastBytes));
+  const file = await withPathInError(path, "written", openDurably(env.fs, current, lastBytes));
   const chain = new SegmentChain(
     chainOptions(env, directory, content.metadata, options),
     segments.map((each) => ({ ...each, previousIndex: each.header.previous.index })),
@@ -112,7 +112,7 @@ export async function openWal(
   return { ...content, wal: toWal(env, chain, headOf(reading), options) };
 }
 
-function headOf(reading: WalReading): LogHead {
+function headOf(reading: WalReadResult): LogHead {
   const { previous, entries, hardState, checkpoint } = reading.content;
   const { index, term } = entries.at(-1) ?? previous;
   const { chain } = reading.segments.at(-1)!.content;

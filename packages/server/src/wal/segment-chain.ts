@@ -151,8 +151,8 @@ export class SegmentChain {
 
   #prepareNext(growth: number): SegmentAllocator {
     const { env, directory, sizes } = this.#options;
-    const wanted = growth * Math.max(this.#capacity, sizes.firstSegmentBytes);
-    const size = Math.min(sizes.segmentBytes, wanted);
+    const desired = growth * Math.max(this.#capacity, sizes.firstSegmentBytes);
+    const size = Math.min(sizes.segmentBytes, desired);
     return new SegmentAllocator(env.fs, env.clock, directory, size);
   }
 }

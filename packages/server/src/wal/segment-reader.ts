@@ -5,7 +5,7 @@ import { decodePayload, isZero, readFrame } from "./record.ts";
 import type { WalRecord } from "./record.ts";
 import { HEADER_BYTES, SECTOR_BYTES } from "./segment-header.ts";
 import { classifyTail } from "./tail.ts";
-import type { Stop } from "./tail.ts";
+import type { ReadStop } from "./tail.ts";
 
 export type RecordVisitor = (record: WalRecord, offset: number) => void;
 
@@ -15,7 +15,7 @@ export interface SegmentContent {
    * the group of the last good record, or the whole segment if that record was written by the first release,
    * which never rewrote a group.
    */
-  readonly unsure: number;
+  readonly maybeUnsyncedStart: number;
   /** The end of the last good record, including its group's padding. */
   readonly goodEnd: number;
   /** The offset of the next group, a multiple of the sector size. */
@@ -49,7 +49,7 @@ class SegmentReader {
   }
 
   /** Visits records up to the first offset that does not hold a good one. */
-  read(): Stop {
+  read(): ReadStop {
     for (;;) {
       if (this.#endsWithSector()) this.#skipPadding();
       const frame = readFrame(this.#bytes, this.#at);
@@ -73,7 +73,7 @@ class SegmentReader {
     }
   }
 
-  #stop(reason: string): Stop {
+  #stop(reason: string): ReadStop {
     return { at: this.#at, reason, goodEnd: this.#goodEnd, chain: this.#chain };
   }
 
@@ -132,12 +132,12 @@ export function readSegment(
   const reader = new SegmentReader(bytes, path, chain, visit);
   const stop = reader.read();
   const end = Math.ceil(stop.at / SECTOR_BYTES) * SECTOR_BYTES;
-  const unsure = reader.endsWithSeal ? reader.groupStart : HEADER_BYTES;
+  const maybeUnsyncedStart = reader.endsWithSeal ? reader.groupStart : HEADER_BYTES;
   if (!last) {
     if (stop.at !== bytes.length) throw new CorruptionError(path, stop.at, stop.reason);
-    return { unsure, goodEnd: stop.at, end, chain: stop.chain, tail: "clean" };
+    return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: "clean" };
   }
   const tail = classifyTail(bytes, stop);
   if (tail.kind === "damaged") throw new CorruptionError(path, stop.at, tail.reason);
-  return { unsure, goodEnd: stop.at, end, chain: stop.chain, tail: tail.kind };
+  return { maybeUnsyncedStart, goodEnd: stop.at, end, chain: stop.chain, tail: tail.kind };
 }

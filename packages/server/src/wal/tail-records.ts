@@ -1,9 +1,9 @@
 /** Examines the records after the offset at which reading stopped, independently of the earlier records. */
 import { getUint32, putUint32 } from "../lib/bytes.ts";
 import type { crc32c } from "../lib/crc32c.ts";
-import { Crc32cParts, joinCrc32c } from "../lib/crc32c-parts.ts";
+import { Crc32cParts, combineCrc32c } from "../lib/crc32c-parts.ts";
 import { readSeal, type Seal, SEALED_BYTES } from "./header-seal.ts";
-import { oneBitExplains } from "./one-bit.ts";
+import { isSingleBitFlip } from "./one-bit.ts";
 import { padded, PAYLOAD_BYTES_MIN, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 
@@ -48,7 +48,7 @@ export class TailRecords {
     const seal = readSeal(header, 0, this.#crc);
     if (seal.kind !== "none") return seal.kind === "intact";
     const data = this.#sums().of(at + SEALED_BYTES, end);
-    const crc = joinCrc32c(this.#crc(header, 0, 4), data, end - at - SEALED_BYTES);
+    const crc = combineCrc32c(this.#crc(header, 0, 4), data, end - at - SEALED_BYTES);
     return crc === getUint32(header, 0);
   }
 
@@ -65,8 +65,8 @@ export class TailRecords {
   }
 
   /** Reports whether the record `[at, end)` matches its checksum, or would with one bit flipped. */
-  oneBitMends(at: number, end: number): boolean {
-    return oneBitExplains(this.#bytes, at, end, this.#sums());
+  matchesWithinOneBit(at: number, end: number): boolean {
+    return isSingleBitFlip(this.#bytes, at, end, this.#sums());
   }
 
   /** Skips the first record if its length can be trusted, because its data may look like records. */

@@ -15,13 +15,13 @@ import { type Build, buildSegment, type BuiltSegment } from "./testing/built-seg
 
 /** Returns data with runs of zeros, of random bytes, and of mostly zeros. */
 function randomData(prng: Prng): Uint8Array {
-  const pieces = Array.from({ length: 1 + prng.nextInt(4) }, () => {
+  const chunks = Array.from({ length: 1 + prng.nextInt(4) }, () => {
     const length = prng.nextInt(prng.chance(0.3) ? 3000 : 300);
-    const piece = prng.chance(0.4) ? prng.bytes(length) : new Uint8Array(length);
-    if (length > 0 && prng.chance(0.3)) piece[prng.nextInt(length)] = prng.nextInt(256);
-    return piece;
+    const chunk = prng.chance(0.4) ? prng.bytes(length) : new Uint8Array(length);
+    if (length > 0 && prng.chance(0.3)) chunk[prng.nextInt(length)] = prng.nextInt(256);
+    return chunk;
   });
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 function randomSegment(prng: Prng, build: Build): BuiltSegment {
@@ -51,9 +51,9 @@ for (const build of ["this", "released"] as const) {
     for (let seed = 0; seed < 1000; seed++) {
       const prng = new Prng(seed);
       const { bytes, lastGroup, end, entries, entriesBefore } = randomSegment(prng, build);
-      const share = prng.nextFloat();
+      const fraction = prng.nextFloat();
       for (let at = lastGroup; at < end; at += SECTOR_BYTES) {
-        if (prng.chance(share)) bytes.fill(0, at, at + SECTOR_BYTES);
+        if (prng.chance(fraction)) bytes.fill(0, at, at + SECTOR_BYTES);
       }
       const found = read(bytes);
       if (found instanceof CorruptionError) assert.fail(`seed ${seed}: ${found.message}`);

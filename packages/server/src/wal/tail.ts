@@ -20,7 +20,7 @@ export type Tail =
   | { readonly kind: "damaged"; readonly reason: string };
 
 /** The offset at which reading stopped, and the last good record before it. */
-export interface Stop {
+export interface ReadStop {
   /** An offset, a multiple of 8, that holds no good record. */
   readonly at: number;
   readonly reason: string;
@@ -33,7 +33,7 @@ export interface Stop {
  * Classifies `bytes` after `stop`. `crc` computes the checksums, and hashes at most a small multiple of the
  * input size.
  */
-export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c = crc32c): Tail {
+export function classifyTail(bytes: Uint8Array, stop: ReadStop, crc: typeof crc32c = crc32c): Tail {
   const { at, reason } = stop;
   if (isZero(bytes, at, bytes.length)) return { kind: "clean" };
   // Every record has a payload, so a header with only zeros after it was never a complete record.
@@ -47,7 +47,7 @@ export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c =
   if (later !== undefined) {
     return { kind: "damaged", reason: `${reason}, but the log continues at ${later}` };
   }
-  return lacksBeginning(bytes, stop, records) || lacksSector(bytes, at, records)
+  return isFirstSectorLost(bytes, stop, records) || isAnySectorLost(bytes, at, records)
     ? { kind: "torn" }
     : { kind: "damaged", reason };
 }
@@ -57,7 +57,7 @@ export function classifyTail(bytes: Uint8Array, stop: Stop, crc: typeof crc32c =
  * because its part of that sector was all zeros. The group then appears to end in that sector, but if it had,
  * the next sector would start a new group.
  */
-function lacksBeginning(bytes: Uint8Array, stop: Stop, records: TailRecords): boolean {
+function isFirstSectorLost(bytes: Uint8Array, stop: ReadStop, records: TailRecords): boolean {
   const sector = stop.at - SECTOR_BYTES;
   return (
     stop.at % SECTOR_BYTES === 0 &&
@@ -69,7 +69,7 @@ function lacksBeginning(bytes: Uint8Array, stop: Stop, records: TailRecords): bo
 }
 
 /** Reports whether a sector of the bad record at `at` is zero although it was not written as zeros. */
-function lacksSector(bytes: Uint8Array, at: number, records: TailRecords): boolean {
+function isAnySectorLost(bytes: Uint8Array, at: number, records: TailRecords): boolean {
   const isLost = (start: number): boolean =>
     isZero(bytes, start, Math.min(start + SECTOR_BYTES, bytes.length));
   // A record never starts with a zero sector, and a header never continues into one.
@@ -82,6 +82,6 @@ function lacksSector(bytes: Uint8Array, at: number, records: TailRecords): boole
   const seal = records.sealOf(at);
   const zeroSectors = countZeroSectors(bytes, at, end);
   return seal.kind === "none"
-    ? zeroSectors > 0 && !records.oneBitMends(at, end)
+    ? zeroSectors > 0 && !records.matchesWithinOneBit(at, end)
     : seal.kind === "intact" && zeroSectors > seal.zeroSectors;
 }

@@ -34,7 +34,7 @@ test("a cut is reported as an in-flight write, and does not increase the segment
   const rename = env.fs.rename.bind(env.fs);
   const seen: unknown[] = [];
   env.fs.rename = (from, to) => {
-    seen.push(wal.underWay?.lastIndex);
+    seen.push(wal.inFlight?.lastIndex);
     return rename(from, to);
   };
   for (let index = 1; index <= 4; index++) {

@@ -3,7 +3,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { EMPTY } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
-import { onFile, WalError } from "./errors.ts";
+import { withPathInError, WalError } from "./errors.ts";
 import { LogAssembler } from "./log-assembler.ts";
 import { listSegments, readSegmentBytes } from "./segment-files.ts";
 import type { SegmentFile } from "./segment-files.ts";
@@ -31,7 +31,7 @@ export interface ReadSegmentInfo extends SegmentFile {
   readonly size: number;
 }
 
-export interface WalReading {
+export interface WalReadResult {
   readonly content: WalContent;
   readonly segments: readonly ReadSegmentInfo[];
   /** The content of the last segment file. */
@@ -42,14 +42,14 @@ export interface WalReading {
  * Rejects with `WalError` `wal/not-found` if there is no segment, and with `CorruptionError` for anything
  * that a crash cannot explain. A torn tail of the last segment is omitted and reported in its `content.tail`.
  */
-export async function readWal(fs: FileSystem, directory: string): Promise<WalReading> {
+export async function readWal(fs: FileSystem, directory: string): Promise<WalReadResult> {
   const files = await listSegments(fs, directory);
   if (files.length === 0) throw new WalError("wal/not-found", `no write-ahead log in ${directory}`);
   const segments: ReadSegmentInfo[] = [];
   let log: LogAssembler | undefined;
   let lastBytes = EMPTY;
   for (const file of files) {
-    const bytes = await onFile(file.path, "read", readSegmentBytes(fs, file.path));
+    const bytes = await withPathInError(file.path, "read", readSegmentBytes(fs, file.path));
     const header = decodeHeader(bytes, file.path);
     log ??= new LogAssembler(header);
     verifyHeader(file, header, segments.at(-1), log);

@@ -70,10 +70,10 @@ export class Wal {
   /** The state of the log as of the last durable group. */
   #durable: LogHead;
   /** Deferred until the next durable append. */
-  #lazyHardState: HardState | undefined;
-  #lazyCheckpoint: LogPosition | undefined;
+  #deferredHardState: HardState | undefined;
+  #deferredCheckpoint: LogPosition | undefined;
   #writing: Promise<void> | undefined;
-  #underWay: WalWrite | undefined;
+  #inFlight: WalWrite | undefined;
   #releasing: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
   /** True if the next group must start a new segment. */
@@ -93,8 +93,8 @@ export class Wal {
   }
 
   /** The in-flight write, or `undefined` if there is none. Returns the same object until that write completes. */
-  get underWay(): WalWrite | undefined {
-    return this.#underWay;
+  get inFlight(): WalWrite | undefined {
+    return this.#inFlight;
   }
 
   /** The error that poisoned the log, or `undefined` if it is healthy. */
@@ -108,10 +108,10 @@ export class Wal {
    * the process must exit.
    */
   append(records: WalAppend, options: AppendOptions): Promise<void> {
-    const refusal = this.#refusal();
-    if (refusal !== undefined) return Promise.reject(refusal);
+    const rejection = this.#rejection();
+    if (rejection !== undefined) return Promise.reject(rejection);
     if (!options.sync) {
-      this.#keepForLater(records);
+      this.#defer(records);
       return Promise.resolve();
     }
     this.#encode(records);
@@ -127,8 +127,8 @@ export class Wal {
    */
   release(index: number): Promise<void> {
     const release = this.#releasing.then(async () => {
-      const refusal = this.#failure;
-      if (refusal !== undefined) throw refusal;
+      const rejection = this.#failure;
+      if (rejection !== undefined) throw rejection;
       try {
         await this.#parts.chain.release(index);
       } catch (error) {
@@ -145,8 +145,8 @@ export class Wal {
    */
   async cut(): Promise<number> {
     const { chain } = this.#parts;
-    const refusal = this.#refusal();
-    if (refusal !== undefined) throw refusal;
+    const rejection = this.#rejection();
+    if (rejection !== undefined) throw rejection;
     await chain.prepareCut();
     this.#isCutDue = true;
     await this.append({}, { sync: true });
@@ -161,7 +161,7 @@ export class Wal {
   /** Flushes pending records and closes the files. Idempotent. Later appends are rejected. */
   async close(): Promise<void> {
     if (this.#closed) return;
-    const hasMore = this.#lazyHardState !== undefined || this.#lazyCheckpoint !== undefined;
+    const hasMore = this.#deferredHardState !== undefined || this.#deferredCheckpoint !== undefined;
     if (hasMore && this.#failure === undefined) await this.append({}, { sync: true });
     this.#closed = true;
     await this.#writing;
@@ -169,7 +169,7 @@ export class Wal {
     if (this.#failure === undefined) await this.#parts.chain.close();
   }
 
-  #refusal(): WalError | undefined {
+  #rejection(): WalError | undefined {
     if (this.#failure !== undefined) return this.#failure;
     if (this.#closed) return new WalError("wal/closed", "the write-ahead log is closed");
     if (this.#filling.length > this.#parts.queueBytesMax) {
@@ -179,20 +179,20 @@ export class Wal {
     return undefined;
   }
 
-  #keepForLater(records: WalAppend): void {
+  #defer(records: WalAppend): void {
     const count = records.entries?.length ?? 0;
     assert(count === 0, `${count} entries must be appended durably`);
     assert(records.snapshot === undefined, "a snapshot marker must be appended durably");
-    this.#lazyHardState = records.hardState ?? this.#lazyHardState;
-    this.#lazyCheckpoint = records.checkpoint ?? this.#lazyCheckpoint;
+    this.#deferredHardState = records.hardState ?? this.#deferredHardState;
+    this.#deferredCheckpoint = records.checkpoint ?? this.#deferredCheckpoint;
   }
 
   #encode(records: WalAppend): void {
     const group = this.#filling;
-    const hardState = records.hardState ?? this.#lazyHardState;
-    const checkpoint = records.checkpoint ?? this.#lazyCheckpoint;
-    this.#lazyHardState = undefined;
-    this.#lazyCheckpoint = undefined;
+    const hardState = records.hardState ?? this.#deferredHardState;
+    const checkpoint = records.checkpoint ?? this.#deferredCheckpoint;
+    this.#deferredHardState = undefined;
+    this.#deferredCheckpoint = undefined;
     if (records.snapshot !== undefined) group.addSnapshot(records.snapshot);
     if (records.entries !== undefined) addEntries(group, records.entries);
     if (hardState !== undefined) group.addHardState(hardState);
@@ -239,15 +239,15 @@ export class Wal {
     if (this.#isCutDue) {
       this.#isCutDue = false;
       // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
-      this.#underWay = { lastIndex: group.head.last.index };
+      this.#inFlight = { lastIndex: group.head.last.index };
       await chain.cut(this.#durable);
-      this.#underWay = undefined;
+      this.#inFlight = undefined;
     }
     if (bytes.length === 0) return;
     const start = clock.monotonicMs();
-    this.#underWay = { lastIndex: group.head.last.index };
+    this.#inFlight = { lastIndex: group.head.last.index };
     await chain.write(bytes, this.#durable);
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     const durationMs = clock.monotonicMs() - start;
     observe?.({ bytes: bytes.length, durationSeconds: durationMs / 1000 });
     if (durationMs > SLOW_WRITE_MS) {

@@ -31,11 +31,11 @@ function assertDiskFailed(error: unknown): void {
 }
 
 /** Appends the rest of `steps`, skipping the entries that the log already has. */
-async function goOn(env: TestEnv, fs: FaultFileSystem, steps: readonly Entry[][]): Promise<void> {
-  const world = { ...env, fs };
+async function resume(env: TestEnv, fs: FaultFileSystem, steps: readonly Entry[][]): Promise<void> {
+  const deps = { ...env, fs };
   const wal = (await hasWal(fs, "wal"))
-    ? (await openWal(world, "wal", sizes)).wal
-    : await createWal(world, "wal", metadata, sizes);
+    ? (await openWal(deps, "wal", sizes)).wal
+    : await createWal(deps, "wal", metadata, sizes);
   for (const step of steps) {
     const left = step.filter(({ index }) => index > wal.last.index);
     if (left.length > 0) await wal.append({ entries: left }, sync);
@@ -71,13 +71,13 @@ test("no acknowledged entry is lost after any two failures followed by a cache l
       const env = testEnv();
       for (const n of [first, second]) {
         const fs = new FaultFileSystem(env.fs, failAt(n));
-        await goOn(env, fs, steps).catch((error: unknown) => {
+        await resume(env, fs, steps).catch((error: unknown) => {
           assertDiskFailed(error);
           failures += 1;
         });
         env.memory.kill();
       }
-      await goOn(env, new FaultFileSystem(env.fs), steps);
+      await resume(env, new FaultFileSystem(env.fs), steps);
       env.memory.crash("lost", new Prng(1));
       const opened = await openWal(env, "wal", sizes);
       assert.deepEqual(summary(opened.entries), all, `operation ${first}, then ${second}`);
@@ -98,9 +98,9 @@ test("a torn tail whose first truncation failed leaves no stale data", async () 
       await Promise.resolve();
       env.memory.crash("random", new Prng(seed));
       const fs = new FaultFileSystem(env.fs, failAt(n));
-      await goOn(env, fs, []).catch(assertDiskFailed);
+      await resume(env, fs, []).catch(assertDiskFailed);
       env.memory.kill();
-      await goOn(env, new FaultFileSystem(env.fs), [entries(1, 7, 1)]);
+      await resume(env, new FaultFileSystem(env.fs), [entries(1, 7, 1)]);
       env.memory.crash("lost", new Prng(1));
       const opened = await openWal(env, "wal", sizes);
       assert.equal(opened.entries.length, 7, `operation ${n}, seed ${seed}`);

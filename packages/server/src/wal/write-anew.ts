@@ -23,9 +23,9 @@ export async function openDurably(
   segment: ReadSegmentInfo,
   bytes: Uint8Array,
 ): Promise<File> {
-  const { unsure, end } = segment.content;
+  const { maybeUnsyncedStart, end } = segment.content;
   const file = await fs.open(segment.path, { access: "read-write", dataSync: true });
-  if (unsure < end) await writeFully(file, bytes.subarray(unsure, end), unsure);
+  if (maybeUnsyncedStart < end) await writeFully(file, bytes.subarray(maybeUnsyncedStart, end), maybeUnsyncedStart);
   await file.sync();
   return file;
 }
@@ -34,7 +34,7 @@ export async function openDurably(
  * Replaces the segment with a file that is zeroed after the last good record, and keeps a copy of the old
  * file for inspection. Zeroes `bytes`, the file as it was read, in the same way.
  */
-export async function cutTornTail(
+export async function truncateTornTail(
   fs: FileSystem,
   directory: string,
   segment: ReadSegmentInfo,

@@ -16,8 +16,8 @@ import { type Call, type MethodRegistration, openEnded } from "../../rpc/service
 import { Headers } from "../header.ts";
 import { type ResponseStream, serverStreamFor, unaryFor } from "../on-behalf.ts";
 import { untilWritable } from "../until-writable.ts";
-import { findLeader, type LeaderSighting, observeLeader } from "./leaders.ts";
-import { type Held, Queue } from "./queue.ts";
+import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
+import { type Held, WaitQueue } from "./queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Election service. `campaign` returns a key whose owner is the leader for as long as the key exists. */
@@ -29,25 +29,25 @@ export function electionMethods(member: MemberPort): MethodRegistration[] {
     unaryFor(
       member,
       Election.proclaim,
-      withoutErrorCodes((own, { leader, value }) => proclaim(own, leader, value)),
+      withoutErrorCodes((scoped, { leader, value }) => proclaim(scoped, leader, value)),
       complete,
     ),
     unaryFor(
       member,
       Election.leader,
-      withoutErrorCodes(async (own, { name }) => {
-        const found = await findLeader(own, name);
+      withoutErrorCodes(async (scoped, { name }) => {
+        const found = await findLeader(scoped, name);
         if (found === undefined) throw EtcdError.from(EtcdErrors.electionNoLeader);
         return toLeaderResponse(headers, found);
       }),
     ),
-    serverStreamFor(member, Election.observe, (own, { name }, stream) =>
-      observe(observeLeader(own, Buffer.from(name), stream.call.signal), headers, stream),
+    serverStreamFor(member, Election.observe, (scoped, { name }, stream) =>
+      observe(observeLeader(scoped, Buffer.from(name), stream.call.signal), headers, stream),
     ),
     unaryFor(
       member,
       Election.resign,
-      withoutErrorCodes((own, { leader }) => resign(own, leader)),
+      withoutErrorCodes((scoped, { leader }) => resign(scoped, leader)),
       complete,
     ),
   ];
@@ -55,11 +55,11 @@ export function electionMethods(member: MemberPort): MethodRegistration[] {
 
 function campaign(
   member: MemberPort,
-  wanted: CampaignRequest,
+  request: CampaignRequest,
   { signal }: Call,
 ): Promise<CampaignResponse> {
-  return new Queue(member, EtcdErrors.electionNotLeader)
-    .hold(wanted, signal)
+  return new WaitQueue(member, EtcdErrors.electionNotLeader)
+    .acquire(request, signal)
     .then(toCampaignResponse);
 }
 
@@ -69,7 +69,7 @@ function toCampaignResponse({ name, key, lease, entry }: Held): CampaignResponse
   return CampaignResponse.create({ header: entry.header, leader });
 }
 
-function toLeaderResponse(headers: Headers, { revision, kv }: LeaderSighting): LeaderResponse {
+function toLeaderResponse(headers: Headers, { revision, kv }: ObservedLeader): LeaderResponse {
   return LeaderResponse.create({ header: headers.create(revision), kv });
 }
 
@@ -79,7 +79,7 @@ async function proclaim(
   leader: LeaderKey | undefined,
   value: Uint8Array,
 ): Promise<ProclaimResponse> {
-  const { key, rev, lease } = checked(leader);
+  const { key, rev, lease } = requireLeaderKey(leader);
   const request = updateInQueue(key, rev, { value, lease, ignoreLease: lease === 0n });
   const { succeeded, header } = await member.txn(request);
   if (!succeeded) throw EtcdError.from(EtcdErrors.electionNotLeader);
@@ -88,19 +88,19 @@ async function proclaim(
 
 /** Resigning is not an error for a caller that is not the leader. */
 async function resign(member: KvPort, leader: LeaderKey | undefined): Promise<ResignResponse> {
-  const { key, rev } = checked(leader);
+  const { key, rev } = requireLeaderKey(leader);
   const { header } = await member.txn(leaveQueue(key, rev));
   return ResignResponse.create({ header });
 }
 
-function checked(leader: LeaderKey | undefined): LeaderKey {
+function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
   if (leader === undefined) throw EtcdError.from(EtcdErrors.missingLeader);
   return leader;
 }
 
 /** Runs until the call is canceled or a read fails. */
 async function observe(
-  leaders: AsyncIterable<LeaderSighting>,
+  leaders: AsyncIterable<ObservedLeader>,
   headers: Headers,
   { call, sink }: ResponseStream<LeaderResponse>,
 ): Promise<void> {

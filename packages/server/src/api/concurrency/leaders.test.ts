@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openLocalMember } from "../testing/local-member.ts";
-import { findLeader, type LeaderSighting, observeLeader } from "./leaders.ts";
+import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
 
 const name = Buffer.from("e");
 
-const said = ({ kv }: LeaderSighting): string =>
+const observed = ({ kv }: ObservedLeader): string =>
   `${Buffer.from(kv.key).toString()}=${Buffer.from(kv.value).toString()}`;
 
 async function take(
-  leaders: AsyncGenerator<LeaderSighting, void, void>,
+  leaders: AsyncGenerator<ObservedLeader, void, void>,
   count: number,
 ): Promise<string[]> {
   const taken: string[] = [];
   while (taken.length < count) {
     const { done, value } = await leaders.next();
     assert.ok(done !== true, `ended after ${taken.join()}`);
-    taken.push(said(value));
+    taken.push(observed(value));
   }
   return taken;
 }
@@ -28,7 +28,7 @@ test("every leader and value is observed in order, even by a slow reader", async
   const first = leaders.next();
   await watch.settle();
   watch.t.put("e/1", "a");
-  assert.equal(said((await first).value!), "e/1=a");
+  assert.equal(observed((await first).value!), "e/1=a");
   watch.t.put("e/2", "b");
   watch.t.put("e/1", "c");
   watch.t.put("e/3", "d");
@@ -72,5 +72,5 @@ test("an election without candidates has no leader", async () => {
   const { member, watch } = await openLocalMember();
   assert.equal(await findLeader(member, name), undefined);
   watch.t.put("e/1", "a");
-  assert.equal(said((await findLeader(member, name))!), "e/1=a");
+  assert.equal(observed((await findLeader(member, name))!), "e/1=a");
 });

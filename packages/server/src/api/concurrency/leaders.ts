@@ -12,16 +12,16 @@ import type { KvPort, MemberPort } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** The revision argument that selects the latest revision. */
-const NOW = 0;
+const LATEST = 0;
 
 /** A leader's key and the store revision at which it was observed. */
-export interface LeaderSighting {
+export interface ObservedLeader {
   readonly revision: number;
   readonly kv: KeyValue;
 }
 
 /** The head of the queue at a given revision. */
-interface Look {
+interface QueueHead {
   readonly at: number;
   readonly revision: number;
   readonly leader: KeyValue | undefined;
@@ -31,8 +31,8 @@ interface Look {
 export async function findLeader(
   member: KvPort,
   name: Uint8Array,
-): Promise<LeaderSighting | undefined> {
-  const { revision, leader } = await lookAt(member, queuePrefix(name), NOW);
+): Promise<ObservedLeader | undefined> {
+  const { revision, leader } = await readHead(member, queuePrefix(name), LATEST);
   return leader && { revision, kv: leader };
 }
 
@@ -45,38 +45,38 @@ export async function* observeLeader(
   member: MemberPort,
   name: Uint8Array,
   signal: AbortSignal,
-): AsyncGenerator<LeaderSighting, void, void> {
+): AsyncGenerator<ObservedLeader, void, void> {
   const prefix = queuePrefix(name);
-  let at = NOW;
+  let at = LATEST;
   while (!signal.aborted) {
-    const look = await lookAt(member, prefix, at);
-    if (look.leader !== undefined) yield { revision: look.revision, kv: look.leader };
-    at = yield* reign(member, prefix, look, signal);
+    const head = await readHead(member, prefix, at);
+    if (head.leader !== undefined) yield { revision: head.revision, kv: head.leader };
+    at = yield* followLeader(member, prefix, head, signal);
   }
 }
 
 /** Historical revisions use a serializable read. Falls back to the latest revision if `at` is compacted. */
-async function lookAt(member: KvPort, prefix: Uint8Array, at: number): Promise<Look> {
-  const requestRange = { ...queueHead(prefix), revision: at, serializable: at !== NOW };
+async function readHead(member: KvPort, prefix: Uint8Array, at: number): Promise<QueueHead> {
+  const requestRange = { ...queueHead(prefix), revision: at, serializable: at !== LATEST };
   const success = [RequestOp.create({ requestRange })];
   try {
     const { header, responses } = await member.txn(TxnRequest.create({ success }));
     const revision = header?.revision ?? 0;
     return { at: at || revision, revision, leader: responses[0]?.responseRange?.kvs[0] };
   } catch (error) {
-    const isPast = error instanceof EtcdError && error.is(EtcdErrors.compacted);
-    if (at === NOW || !isPast) throw error;
-    return lookAt(member, prefix, NOW);
+    const isCompacted = error instanceof EtcdError && error.is(EtcdErrors.compacted);
+    if (at === LATEST || !isCompacted) throw error;
+    return readHead(member, prefix, LATEST);
   }
 }
 
 /** Yields updates to the leader's value. Returns the revision at which the leader may have changed. */
-async function* reign(
+async function* followLeader(
   member: MemberPort,
   prefix: Uint8Array,
-  { at, leader }: Look,
+  { at, leader }: QueueHead,
   signal: AbortSignal,
-): AsyncGenerator<LeaderSighting, number, void> {
+): AsyncGenerator<ObservedLeader, number, void> {
   const { key, rangeEnd } = queueHead(prefix);
   const range = leader === undefined ? { key, rangeEnd } : { key: leader.key };
   const watcher = { ...range, startRevision: at + 1 };
@@ -87,5 +87,5 @@ async function* reign(
       yield { revision: header?.revision ?? 0, kv };
     }
   }
-  return NOW;
+  return LATEST;
 }

@@ -11,7 +11,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
 import { Headers } from "../header.ts";
 import { unaryFor } from "../on-behalf.ts";
-import { Queue } from "./queue.ts";
+import { WaitQueue } from "./queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Lock service. `lock` returns a key whose owner holds the lock for as long as the key exists. */
@@ -28,8 +28,8 @@ async function lock(
   { name, lease }: LockRequest,
   { signal }: Call,
 ): Promise<LockResponse> {
-  const queue = new Queue(member, EtcdErrors.sessionExpired);
-  const { header, key } = await queue.hold({ name, lease }, signal);
+  const queue = new WaitQueue(member, EtcdErrors.sessionExpired);
+  const { header, key } = await queue.acquire({ name, lease }, signal);
   return LockResponse.create({ header, key });
 }
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdErrors } from "@kvorum/proto";
-import { type LocalMember, openLocalMember, OWN_LEASE } from "../testing/local-member.ts";
-import { type Held, Queue } from "./queue.ts";
+import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
+import { type Held, WaitQueue } from "./queue.ts";
 
 const name = Buffer.from("q");
 
@@ -15,9 +15,9 @@ class Contender {
   constructor(local: LocalMember, lease: bigint, value?: string) {
     const controller = new AbortController();
     this.abort = () => controller.abort();
-    const queue = new Queue(local.member, EtcdErrors.sessionExpired);
-    const wanted = { name, lease, value: value === undefined ? undefined : Buffer.from(value) };
-    this.held = queue.hold(wanted, controller.signal);
+    const queue = new WaitQueue(local.member, EtcdErrors.sessionExpired);
+    const params = { name, lease, value: value === undefined ? undefined : Buffer.from(value) };
+    this.held = queue.acquire(params, controller.signal);
     const settle = (): void => {
       this.#isSettled = true;
     };
@@ -50,7 +50,7 @@ test("an aborted waiter leaves the queue, and the next one keeps waiting", async
   await local.watch.settle();
   assert.deepEqual(local.keys(), ["q/1", "q/3"]);
   assert.ok(third!.isWaiting);
-  local.endLease(1n);
+  local.revokeLease(1n);
   assert.equal((await third!.held).lease, 3n);
   assert.equal(local.watch.watchable.counts.streams, 0);
 });
@@ -60,7 +60,7 @@ test("a waiter whose lease expires fails immediately, before reaching the head",
   await new Contender(local, 1n).held;
   const second = new Contender(local, 2n);
   await local.watch.settle();
-  local.endLease(2n);
+  local.revokeLease(2n);
   await assert.rejects(second.held, { message: "mutex: session is expired" });
   assert.deepEqual(local.keys(), ["q/1"]);
 });
@@ -70,7 +70,7 @@ test("a server-granted lease is revoked if the call is aborted", async () => {
   await new Contender(local, 1n).held;
   const second = new Contender(local, 0n);
   await local.watch.settle();
-  assert.deepEqual(local.keys(), ["q/1", `q/${OWN_LEASE.toString(16)}`]);
+  assert.deepEqual(local.keys(), ["q/1", `q/${ASSIGNED_LEASE.toString(16)}`]);
   second.abort();
   await assert.rejects(second.held);
   assert.deepEqual([...local.leases], [1n]);
@@ -84,17 +84,17 @@ test("a call aborted before its response leaves no key, unless the key was alrea
   await assert.rejects(late.held, { message: "context canceled" });
   assert.deepEqual(local.keys(), []);
   await new Contender(local, 1n).held;
-  const again = new Contender(local, 1n);
-  again.abort();
-  await again.held;
+  const repeated = new Contender(local, 1n);
+  repeated.abort();
+  await repeated.held;
   assert.deepEqual(local.keys(), ["q/1"]);
 });
 
 test("a repeated call with a different value updates the value and keeps its position", async () => {
   const local = await openLocalMember(1n);
   const { entry } = await new Contender(local, 1n, "one").held;
-  const again = await new Contender(local, 1n, "two").held;
-  assert.equal(again.entry.createRevision, entry.createRevision);
+  const repeated = await new Contender(local, 1n, "two").held;
+  assert.equal(repeated.entry.createRevision, entry.createRevision);
   assert.equal(Buffer.from(local.watch.t.range("q/1").kvs[0]!.value).toString(), "two");
 });
 
@@ -103,14 +103,14 @@ test("a call that shares its key with an aborted call keeps waiting", async () =
   await new Contender(local, 1n).held;
   const given = new Contender(local, 2n);
   await local.watch.settle();
-  const again = new Contender(local, 2n);
+  const repeated = new Contender(local, 2n);
   await local.watch.settle();
   given.abort();
   await assert.rejects(given.held);
   await local.watch.settle();
   assert.deepEqual(local.keys(), ["q/1", "q/2"]);
   local.watch.t.delete("q/1");
-  await again.held;
+  await repeated.held;
 });
 
 test("a compaction does not interrupt the wait", async () => {
@@ -118,10 +118,10 @@ test("a compaction does not interrupt the wait", async () => {
   await new Contender(local, 1n).held;
   const txn = local.member.txn.bind(local.member);
   // The compaction happens between a read of the queue and the watch that follows it.
-  let looks = 0;
+  let reads = 0;
   local.member.txn = async (request) => {
     const response = await txn(request);
-    if (request.compare.length === 0 && looks++ === 0) {
+    if (request.compare.length === 0 && reads++ === 0) {
       for (const value of ["1", "2", "3"]) local.watch.t.put("other", value);
       await local.watch.t.store.compact(local.watch.t.store.currentRevision);
     }
@@ -129,7 +129,7 @@ test("a compaction does not interrupt the wait", async () => {
   };
   const second = new Contender(local, 2n);
   await local.watch.settle();
-  assert.equal(looks, 2);
+  assert.equal(reads, 2);
   assert.ok(second.isWaiting);
   local.watch.t.delete("q/1");
   assert.equal((await second.held).lease, 2n);

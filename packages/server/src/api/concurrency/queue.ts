@@ -25,14 +25,14 @@ import {
   TxnRequest,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { watchKeys } from "./watch-keys.ts";
 
 /** TTL of the lease granted for a call that has none. Only the client can keep it alive. */
 const LEASE_TTL_SECONDS = 60;
 
-export interface PlaceRequest {
+export interface AcquireRequest {
   readonly name: Uint8Array;
   /** 0 to have the server grant a lease. */
   readonly lease: bigint;
@@ -50,20 +50,20 @@ export interface Held {
   readonly header: ResponseHeader | undefined;
 }
 
-interface Place {
+interface Waiter {
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
   readonly lease: bigint;
 }
 
-export class Queue {
+export class WaitQueue {
   readonly #member: MemberPort;
-  readonly #lost: EtcdStatus;
+  readonly #lostError: EtcdStatus;
 
   /** `lostError` is thrown if a call's key is deleted before it reaches the head, for example on lease expiry. */
-  constructor(member: MemberPort, lost: EtcdStatus) {
+  constructor(member: MemberPort, lostError: EtcdStatus) {
     this.#member = member;
-    this.#lost = lost;
+    this.#lostError = lostError;
   }
 
   /**
@@ -71,64 +71,64 @@ export class Queue {
    * with an `EtcdError`, including on abort. The key is then removed from the queue, unless it was already at
    * the head before the call or the deletion fails.
    */
-  hold({ name, lease, value }: PlaceRequest, signal: AbortSignal): Promise<Held> {
+  acquire({ name, lease, value }: AcquireRequest, signal: AbortSignal): Promise<Held> {
     // Copy the bytes, because they would pin the whole request buffer during a potentially long wait.
     const own = { name: Buffer.from(name), lease, value: value && Buffer.from(value) };
-    return lease === 0n ? this.#takeWithLease(own, signal) : this.#take(own, signal);
+    return lease === 0n ? this.#acquireWithNewLease(own, signal) : this.#acquire(own, signal);
   }
 
-  async #takeWithLease(wanted: PlaceRequest, signal: AbortSignal): Promise<Held> {
+  async #acquireWithNewLease(params: AcquireRequest, signal: AbortSignal): Promise<Held> {
     const request = LeaseGrantRequest.create({ TTL: LEASE_TTL_SECONDS });
     const { ID: lease } = await this.#member.leaseGrant(request);
     try {
-      return await this.#take({ ...wanted, lease }, signal);
+      return await this.#acquire({ ...params, lease }, signal);
     } catch (error) {
-      await settled(this.#member.leaseRevoke({ ID: lease }));
+      await ignoreFailure(this.#member.leaseRevoke({ ID: lease }));
       throw error;
     }
   }
 
-  async #take(wanted: PlaceRequest, signal: AbortSignal): Promise<Held> {
-    const { name, lease, value } = wanted;
+  async #acquire(params: AcquireRequest, signal: AbortSignal): Promise<Held> {
+    const { name, lease, value } = params;
     const prefix = queuePrefix(name);
     const key = queueKey(prefix, lease);
-    const place = { prefix, key, lease };
+    const waiter = { prefix, key, lease };
     const request = enterQueue(prefix, key, { value: value ?? "", lease });
     const entry = toQueueEntry(await this.#member.txn(request));
     try {
-      if (value !== undefined) await this.#correct(place, entry, value);
-      const header = await this.#waitForHead(place, entry, signal);
+      if (value !== undefined) await this.#updateValue(waiter, entry, value);
+      const header = await this.#waitForHead(waiter, entry, signal);
       return { name, key, lease, entry, header };
     } catch (error) {
-      await settled(this.#member.txn(leaveQueue(key, entry.createRevision)));
+      await ignoreFailure(this.#member.txn(leaveQueue(key, entry.createRevision)));
       // The key belonged to an earlier call, which has since deleted it. Clients may retry immediately after
       // canceling, so enqueue this call again.
-      const wasOthers = entry.before !== undefined && this.#isLost(error);
-      if (wasOthers && !signal.aborted) return this.#take(wanted, signal);
+      const wasSharedKey = entry.before !== undefined && this.#isLost(error);
+      if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
     }
   }
 
   #isLost(error: unknown): boolean {
-    return error instanceof EtcdError && error.is(this.#lost);
+    return error instanceof EtcdError && error.is(this.#lostError);
   }
 
   /** Updates the value of a preexisting key if it differs. */
-  async #correct({ key, lease }: Place, entry: QueueEntry, value: Uint8Array): Promise<void> {
+  async #updateValue({ key, lease }: Waiter, entry: QueueEntry, value: Uint8Array): Promise<void> {
     if (entry.before === undefined || Buffer.compare(entry.before.value, value) === 0) return;
     const request = updateInQueue(key, entry.createRevision, { value, lease });
     const { succeeded } = await this.#member.txn(request);
-    if (!succeeded) throw EtcdError.from(this.#lost);
+    if (!succeeded) throw EtcdError.from(this.#lostError);
   }
 
   async #waitForHead(
-    place: Place,
+    waiter: Waiter,
     entry: QueueEntry,
     signal: AbortSignal,
   ): Promise<ResponseHeader | undefined> {
     // The key was already at the head before this call, so it stays even if the call is aborted.
     if (entry.isHead && entry.before !== undefined) return entry.header;
-    const header = entry.isHead ? entry.header : await this.#untilHead(place, entry, signal);
+    const header = entry.isHead ? entry.header : await this.#untilHead(waiter, entry, signal);
     if (signal.aborted) throw EtcdError.from(EtcdErrors.contextCanceled);
     return header;
   }
@@ -138,7 +138,7 @@ export class Queue {
    * after the rest of the cluster had deleted it.
    */
   async #untilHead(
-    { prefix, key }: Place,
+    { prefix, key }: Waiter,
     { createRevision }: QueueEntry,
     signal: AbortSignal,
   ): Promise<ResponseHeader | undefined> {
@@ -147,7 +147,7 @@ export class Queue {
     while (!signal.aborted) {
       const { header, responses } = await this.#member.txn(TxnRequest.create({ success }));
       const [own, before] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
-      if (own?.createRevision !== createRevision) throw EtcdError.from(this.#lost);
+      if (own?.createRevision !== createRevision) throw EtcdError.from(this.#lostError);
       if (before === undefined) return header;
       await this.#untilOneIsDeleted([key, before.key], (header?.revision ?? 0) + 1, signal);
     }
@@ -169,9 +169,9 @@ export class Queue {
 }
 
 /** Ignores cleanup failures, because the keys are deleted anyway when their lease expires. */
-async function settled(cleaning: Later<unknown>): Promise<void> {
+async function ignoreFailure(cleanup: AsyncResult<unknown>): Promise<void> {
   try {
-    await cleaning;
+    await cleanup;
   } catch {
     return;
   }

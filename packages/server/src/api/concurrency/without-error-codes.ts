@@ -9,10 +9,10 @@ import type { ClientHandler } from "../on-behalf.ts";
  * other services, so they preserve error messages but lose the status codes.
  */
 export function withoutErrorCodes<Request, Response>(
-  handler: (own: MemberPort, request: Request, call: Call) => Promise<Response>,
+  handler: (scoped: MemberPort, request: Request, call: Call) => Promise<Response>,
 ): ClientHandler<Request, Response> {
-  return (own, request, call) =>
-    handler(own, request, call).catch((error: unknown) => throwWithoutCode(error));
+  return (scoped, request, call) =>
+    handler(scoped, request, call).catch((error: unknown) => throwWithoutCode(error));
 }
 
 export function throwWithoutCode(error: unknown): never {

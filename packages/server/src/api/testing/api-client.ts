@@ -14,7 +14,7 @@ import type { InvariantError } from "../../lib/assert.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { RpcServer } from "../../rpc/server.ts";
 import { createApi } from "../api.ts";
-import type { Newcomers } from "../invitations.ts";
+import type { JoinConfig } from "../invitations.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 export interface LogLine {
@@ -43,9 +43,9 @@ export interface Failure {
   readonly text: string;
 }
 
-export const NO_NEWCOMERS: Newcomers = {
+export const EMPTY_JOIN_CONFIG: JoinConfig = {
   isOpen: true,
-  authority: "",
+  caCert: "",
   issue: () => Promise.reject(new Error("not expected")),
   neededFlags: [],
   settings: [],
@@ -70,15 +70,15 @@ export interface ServeOptions {
 /** Serves the member's API on a free loopback port until the test ends. */
 export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
   const lines: LogLine[] = [];
-  const broken: InvariantError[] = [];
+  const violations: InvariantError[] = [];
   const api = createApi({
     member,
     clock: options.clock ?? nodeClock,
     log: recordLog(lines),
     slowRequestMs: options.slowRequestMs ?? 60_000,
     about: () => ABOUT,
-    newcomers: NO_NEWCOMERS,
-    onBroken: (error) => broken.push(error),
+    joinConfig: EMPTY_JOIN_CONFIG,
+    onInvariantViolation: (error) => violations.push(error),
   });
   const server = new RpcServer({
     ...api,
@@ -138,14 +138,14 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
   function stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     metadata: Record<string, string> = {},
-  ): Conversation<Request, Response> {
+  ): BidiStream<Request, Response> {
     const duplex = client.makeBidiStreamRequest(
       method.path,
       (message: Request) => method.requestType.encode(message),
       (bytes) => method.responseType.decode(bytes),
       headers(metadata),
     );
-    return new Conversation(method, duplex);
+    return new BidiStream(method, duplex);
   }
 
   /** Collects all responses of a server stream. Rejects with a `ServiceError`. */
@@ -169,11 +169,11 @@ export async function serveApi(member: MemberPort, options: ServeOptions = {}) {
     client.close();
     await server.stop(0);
   });
-  return { call, failure, stream, collect, close, port, server, lines, broken };
+  return { call, failure, stream, collect, close, port, server, lines, broken: violations };
 }
 
 /** A bidirectional stream, read one response at a time. */
-export class Conversation<Request, Response> {
+export class BidiStream<Request, Response> {
   readonly duplex: ClientDuplexStream<Request, Response>;
   readonly #method: MethodDefinition<Request, Response>;
   readonly #received: Response[] = [];

@@ -11,7 +11,7 @@ import { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import { scriptMember, type ScriptedMember } from "./scripted-member.ts";
 
 /** The ID that the member assigns to a granted lease. */
-export const OWN_LEASE = 0xabcn;
+export const ASSIGNED_LEASE = 0xabcn;
 
 /** A member without a cluster. Keys and watches are real, and requests are applied at once. */
 export interface LocalMember {
@@ -21,7 +21,7 @@ export interface LocalMember {
   /** All existing keys, in order. */
   keys(): string[];
   /** Revokes the lease and deletes its keys. */
-  endLease(id: bigint): void;
+  revokeLease(id: bigint): void;
 }
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -30,7 +30,7 @@ export async function openLocalMember(...leases: readonly bigint[]): Promise<Loc
   const watch = await TestWatch.open();
   const { store } = watch.t;
   const table = new Set(leases);
-  const endLease = (id: bigint): void => {
+  const revokeLease = (id: bigint): void => {
     for (const [key, lease] of [...watch.t.leases.keys]) if (lease === id) watch.t.delete(key);
     table.delete(id);
   };
@@ -41,15 +41,15 @@ export async function openLocalMember(...leases: readonly bigint[]): Promise<Loc
     deleteRange: async (request) => applyDeleteRange(store, DeleteRangeRequest.create(request)),
     openWatchStream: (sink) => watch.watchable.openStream(sink),
     leaseGrant: async ({ TTL }) => {
-      table.add(OWN_LEASE);
-      return LeaseGrantResponse.create({ ID: OWN_LEASE, TTL });
+      table.add(ASSIGNED_LEASE);
+      return LeaseGrantResponse.create({ ID: ASSIGNED_LEASE, TTL });
     },
     leaseRevoke: async ({ ID }) => {
       if (!table.has(ID)) throw EtcdError.from(EtcdErrors.leaseNotFound);
-      endLease(ID);
+      revokeLease(ID);
       return LeaseRevokeResponse.create();
     },
   });
   const keys = (): string[] => watch.t.range("\0", "\0").kvs.map(({ key }) => text(key));
-  return { member, watch, leases: table, keys, endLease };
+  return { member, watch, leases: table, keys, revokeLease };
 }

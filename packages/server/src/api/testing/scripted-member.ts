@@ -27,14 +27,14 @@ export class ScriptedWatchStream implements WatchStreamPort {
   isClosed = false;
   onClose: () => void = () => undefined;
   /** If set, `create` throws this error. */
-  refusal: Error | undefined;
+  createError: Error | undefined;
 
   constructor(sink: WatchSink) {
     this.sink = sink;
   }
 
   create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.createError !== undefined) throw this.createError;
     const id = request.watchId === 0 ? this.created.length : request.watchId;
     this.created.push(request);
     onCreated(id);
@@ -67,22 +67,22 @@ export function releasesWith(release: string, isConnected = true): MemberPort["r
 }
 
 export function scriptMember(script: Partial<ScriptedMember> = {}): ScriptedMember {
-  const lost = new Set<() => void>();
+  const leaderLostListeners = new Set<() => void>();
   const watchStreams: ScriptedWatchStream[] = [];
   const member: ScriptedMember = {
     id: MEMBER_ID,
     leaderId: MEMBER_ID,
     isLearner: false,
-    hindrance: undefined,
+    unavailableReason: undefined,
     currentRevision: 42,
     watchStreams,
     headerFields: () => ({ clusterId: CLUSTER_ID, memberId: MEMBER_ID, raftTerm: 7 }),
     onLeaderLost: (listener) => {
-      lost.add(listener);
-      return () => lost.delete(listener);
+      leaderLostListeners.add(listener);
+      return () => leaderLostListeners.delete(listener);
     },
     loseLeader: () => {
-      for (const listener of lost) listener();
+      for (const listener of leaderLostListeners) listener();
     },
     openWatchStream: (sink) => {
       const stream = new ScriptedWatchStream(sink);
@@ -103,7 +103,7 @@ export function scriptMember(script: Partial<ScriptedMember> = {}): ScriptedMemb
     invitations: { create: notScripted, join: notScripted },
     settings: { change: notScripted, list: notScripted },
     releases: notScripted,
-    recognized: () => undefined,
+    verifyCredentials: () => undefined,
     checkRoot: () => undefined,
     authenticate: notScripted,
     changeAuth: notScripted,

@@ -24,24 +24,24 @@ function pageOf(image: Buffer, flags: number): number {
 }
 
 /** Corrupts the image in place, or returns a truncated copy. */
-type Damage = (image: Buffer) => unknown;
+type Corruption = (image: Buffer) => unknown;
 
-const damages: { what: string; message: RegExp; damage: Damage }[] = [
+const corruptions: { what: string; message: RegExp; corrupt: Corruption }[] = [
   {
     what: "cut off",
     message: /corrupt at 20480: truncated: \d+ pages of 4096 bytes need \d+ bytes, there are 20480/,
-    damage: (image) => image.subarray(0, 5 * PAGE),
+    corrupt: (image) => image.subarray(0, 5 * PAGE),
   },
   {
     what: "no database at all",
     message: /no valid meta page: invalid database/,
-    damage: (image) => image.fill(0, 0, 2 * PAGE),
+    corrupt: (image) => image.fill(0, 0, 2 * PAGE),
   },
-  { what: "empty", message: /no valid meta page: file too short/, damage: () => Buffer.alloc(0) },
+  { what: "empty", message: /no valid meta page: file too short/, corrupt: () => Buffer.alloc(0) },
   {
     what: "with both meta pages damaged",
     message: /no valid meta page: checksum error/,
-    damage: (image) => {
+    corrupt: (image) => {
       image[40]! ^= 1;
       image[PAGE + 40]! ^= 1;
     },
@@ -49,47 +49,47 @@ const damages: { what: string; message: RegExp; damage: Damage }[] = [
   {
     what: "with a page in another's place",
     message: /page 2 says it is page 3/,
-    damage: (image) => image.copy(image, 2 * PAGE, 3 * PAGE, 4 * PAGE),
+    corrupt: (image) => image.copy(image, 2 * PAGE, 3 * PAGE, 4 * PAGE),
   },
   {
     what: "with an unknown page type",
     message: /page \d+: type is unknown<08>, expected branch/,
-    damage: (image) => image.writeUInt16LE(8, pageOf(image, 2) + 8),
+    corrupt: (image) => image.writeUInt16LE(8, pageOf(image, 2) + 8),
   },
   {
     what: "with an element count beyond the page",
     message: /page 2: 65000 elements do not fit/,
-    damage: (image) => image.writeUInt16LE(65_000, pageOf(image, 2) + 10),
+    corrupt: (image) => image.writeUInt16LE(65_000, pageOf(image, 2) + 10),
   },
   {
     what: "with an overflow beyond the file",
     message: /page 2: overflow 4000000000 passes high water/,
-    damage: (image) => image.writeUInt32LE(4_000_000_000, pageOf(image, 2) + 12),
+    corrupt: (image) => image.writeUInt32LE(4_000_000_000, pageOf(image, 2) + 12),
   },
   {
     what: "with a value that leaves its page",
     message: /page 2: element 0 points outside of the page/,
-    damage: (image) => image.writeUInt32LE(0x7fff_ffff, pageOf(image, 2) + 16 + 12),
+    corrupt: (image) => image.writeUInt32LE(0x7fff_ffff, pageOf(image, 2) + 16 + 12),
   },
   {
     what: "with a key that starts in the elements",
     message: /page 2: element 0 points outside of the page/,
-    damage: (image) => image.writeUInt32LE(0, pageOf(image, 2) + 16 + 4),
+    corrupt: (image) => image.writeUInt32LE(0, pageOf(image, 2) + 16 + 4),
   },
   {
     what: "with an empty key",
     message: /page 2: element 0 has an empty key/,
-    damage: (image) => image.writeUInt32LE(0, pageOf(image, 2) + 16 + 8),
+    corrupt: (image) => image.writeUInt32LE(0, pageOf(image, 2) + 16 + 8),
   },
   {
     what: "with a child out of bounds",
     message: /page 12345678 out of bounds \[2, \d+\)/,
-    damage: (image) => image.writeUInt32LE(12_345_678, pageOf(image, 1) + 16 + 8),
+    corrupt: (image) => image.writeUInt32LE(12_345_678, pageOf(image, 1) + 16 + 8),
   },
   {
     what: "with a branch that is its own child",
     message: /first key is below|last key reaches|multiple references/,
-    damage: (image) => {
+    corrupt: (image) => {
       const branch = pageOf(image, 1);
       image.writeUInt32LE(branch / PAGE, branch + 16 + 8);
     },
@@ -97,19 +97,19 @@ const damages: { what: string; message: RegExp; damage: Damage }[] = [
   {
     what: "with a key moved behind its page's range",
     message: /key [0-9a-f]+ after|last key reaches into the next page's/,
-    damage: (image) => {
+    corrupt: (image) => {
       const at = pageOf(image, 2) + 16;
       image[at + image.readUInt32LE(at + 4)] = 0xff;
     },
   },
 ];
 
-for (const { what, message, damage } of damages) {
+for (const { what, message, corrupt } of corruptions) {
   test(`an image ${what} is rejected with the offset and the reason`, async () => {
     const image = await sample();
-    const returned = damage(image);
-    const damaged = Buffer.isBuffer(returned) ? returned : image;
-    await assert.rejects(readImage(damaged), (error: unknown) => {
+    const returned = corrupt(image);
+    const corrupted = Buffer.isBuffer(returned) ? returned : image;
+    await assert.rejects(readImage(corrupted), (error: unknown) => {
       assert.ok(error instanceof CorruptionError, String(error));
       assert.match(error.message, message);
       return true;

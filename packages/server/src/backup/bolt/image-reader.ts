@@ -101,11 +101,11 @@ export class ImageReader {
     }
     const root = readUint64(asBuffer(value), 0);
     if (root === 0) {
-      yield this.#plain(bucket, this.#inlineElements(bucket));
+      yield this.#assertNotNested(bucket, this.#inlineElements(bucket));
       return;
     }
     for await (const elements of readTree(this.#pages, { page: root, offset }, visitor)) {
-      yield this.#plain(bucket, elements);
+      yield this.#assertNotNested(bucket, elements);
     }
   }
 
@@ -118,7 +118,7 @@ export class ImageReader {
     return decodeLeaf({ header: readPageHeader(bytes), bytes, file: this.#pages.file, offset });
   }
 
-  #plain(bucket: BucketReference, elements: readonly LeafElement[]): readonly LeafElement[] {
+  #assertNotNested(bucket: BucketReference, elements: readonly LeafElement[]): readonly LeafElement[] {
     const nested = elements.find((element) => element.isBucket);
     if (nested !== undefined) {
       throw this.#corrupt(nested.offset, `bucket ${bucket.name} contains a nested bucket`);

@@ -51,9 +51,9 @@ export class PageReader {
   }
 
   /** A synchronous `read`. Returns undefined unless the page is already buffered. */
-  readHeld(id: number, referenceOffset: number, visitor?: PageVisitor): Page | undefined {
+  readBuffered(id: number, referenceOffset: number, visitor?: PageVisitor): Page | undefined {
     const offset = this.#offsetOf(id, referenceOffset);
-    const first = this.#streams.held(offset, this.#meta.pageSize);
+    const first = this.#streams.buffered(offset, this.#meta.pageSize);
     if (first === undefined) return undefined;
     const page = this.#open(id, offset, first);
     const bytes = this.#bytesOf(page);

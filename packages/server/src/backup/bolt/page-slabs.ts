@@ -20,7 +20,7 @@ export class PageSlabs {
   allocate(bytes: number): Buffer {
     if (this.#used + bytes > this.#slab.length) {
       this.#close();
-      this.#slab = this.#pool.take(bytes);
+      this.#slab = this.#pool.acquire(bytes);
     }
     const start = this.#used;
     this.#used += bytes;
@@ -42,7 +42,7 @@ export class PageSlabs {
 
   /** Releases a slab returned by `takeFull`, so that later pages can reuse its memory. */
   release({ buffer }: Buffer): void {
-    this.#pool.give(Buffer.from(buffer));
+    this.#pool.release(Buffer.from(buffer));
   }
 
   #close(): void {

@@ -7,11 +7,11 @@ const PAGE_BYTES = 4096;
 const PAGES = 4096;
 
 /** A file with distinct pages that records the reads made on it. */
-class Recorded implements RandomAccessSource {
+class RecordingSource implements RandomAccessSource {
   readonly name = "file";
   readonly size = PAGES * PAGE_BYTES;
   readonly lengths: number[] = [];
-  allottedBytes = 0;
+  allocatedBytes = 0;
   readonly #bytes = Buffer.alloc(this.size);
 
   constructor() {
@@ -21,7 +21,7 @@ class Recorded implements RandomAccessSource {
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
     assert.ok(offset + length <= this.size);
     this.lengths.push(length);
-    if (into === undefined) this.allottedBytes += length;
+    if (into === undefined) this.allocatedBytes += length;
     const bytes = into ?? Buffer.alloc(length);
     assert.equal(bytes.length, length);
     this.#bytes.copy(bytes, 0, offset, offset + length);
@@ -31,7 +31,7 @@ class Recorded implements RandomAccessSource {
 
 async function readPages(
   pages: readonly number[],
-  source = new Recorded(),
+  source = new RecordingSource(),
 ): Promise<readonly number[]> {
   const streams = new PageStreams(source, { pageSize: PAGE_BYTES, highWater: PAGES });
   for (const page of pages) {
@@ -59,12 +59,12 @@ test("scattered pages are read without readahead", async () => {
 });
 
 test("memory use does not depend on the file size", async () => {
-  const source = new Recorded();
+  const source = new RecordingSource();
   await readPages(
     Array.from({ length: PAGES }, (_none, at) => at),
     source,
   );
-  assert.ok(source.allottedBytes < source.size / 4, `${source.allottedBytes} bytes`);
+  assert.ok(source.allocatedBytes < source.size / 4, `${source.allocatedBytes} bytes`);
 });
 
 test("readahead stops at the end of the file", async () => {

@@ -28,9 +28,9 @@ export class PageStreams {
   }
 
   /** A synchronous `read`. Returns undefined unless the range is already buffered. */
-  held(offset: number, length: number): Buffer | undefined {
+  buffered(offset: number, length: number): Buffer | undefined {
     for (const stream of this.#streams) {
-      const bytes = stream.held(offset, length);
+      const bytes = stream.buffered(offset, length);
       if (bytes !== undefined) return bytes;
     }
     return undefined;
@@ -38,10 +38,10 @@ export class PageStreams {
 
   /** The range must lie below the high water mark. The returned bytes are valid until the next call. */
   async read(offset: number, length: number): Promise<Buffer> {
-    const place = this.#streams.findIndex((stream) => stream.reaches(offset));
-    if (place !== 0) {
+    const index = this.#streams.findIndex((stream) => stream.reaches(offset));
+    if (index !== 0) {
       const [stream = new PageStream(this.#source, this.#meta)] =
-        place > 0 ? this.#streams.splice(place, 1) : [];
+        index > 0 ? this.#streams.splice(index, 1) : [];
       this.#streams.unshift(stream);
       this.#streams.length = Math.min(this.#streams.length, STREAMS_MAX);
     }
@@ -49,7 +49,7 @@ export class PageStreams {
   }
 }
 
-interface Ahead {
+interface Prefetch {
   readonly offset: number;
   readonly length: number;
   readonly bytes: Promise<Uint8Array>;
@@ -62,7 +62,7 @@ class PageStream {
   #windowStart = 0;
   #readAheadBytes: number;
   /** The prefetched next window. Set only after several sequential reads. */
-  #ahead: Ahead | undefined = undefined;
+  #prefetch: Prefetch | undefined = undefined;
 
   constructor(source: RandomAccessSource, { highWater, pageSize }: FileLayout) {
     this.#source = source;
@@ -75,18 +75,18 @@ class PageStream {
     return offset >= this.#windowStart && offset <= this.#windowStart + this.#window.length;
   }
 
-  held(offset: number, length: number): Buffer | undefined {
+  buffered(offset: number, length: number): Buffer | undefined {
     const start = offset - this.#windowStart;
     const end = start + length;
     return start < 0 || end > this.#window.length ? undefined : this.#window.subarray(start, end);
   }
 
   async read(offset: number, length: number): Promise<Buffer> {
-    const held = this.held(offset, length);
-    if (held !== undefined) return held;
-    const wanted = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
+    const buffered = this.buffered(offset, length);
+    if (buffered !== undefined) return buffered;
+    const readLength = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
     const last = this.#window;
-    this.#window = asBuffer(await this.#windowAt(offset, wanted));
+    this.#window = asBuffer(await this.#windowAt(offset, readLength));
     this.#windowStart = offset;
     this.#readAhead(offset + this.#window.length, last);
     this.#readAheadBytes = Math.min(this.#readAheadBytes * 2, READ_AHEAD_BYTES_MAX);
@@ -94,8 +94,8 @@ class PageStream {
   }
 
   #windowAt(offset: number, length: number): Promise<Uint8Array> {
-    const ahead = this.#ahead;
-    this.#ahead = undefined;
+    const ahead = this.#prefetch;
+    this.#prefetch = undefined;
     return ahead !== undefined && ahead.offset === offset && ahead.length >= length
       ? ahead.bytes
       : this.#source.read(offset, length);
@@ -111,7 +111,7 @@ class PageStream {
       const bytes = this.#source.read(offset, length, last.length === length ? last : undefined);
       // An error surfaces in the read that needs this window.
       bytes.catch(() => undefined);
-      this.#ahead = { offset, length, bytes };
+      this.#prefetch = { offset, length, bytes };
     }
   }
 }

@@ -13,7 +13,7 @@ import { FIRST_DATA_PAGE, PAGE_FLAG, PAGE_HEADER_BYTES, readUint64 } from "./pag
 const COUNT_IN_FIRST_ENTRY = 0xffff;
 const PAGE_ID_BYTES = 8;
 
-export class PageUse implements PageVisitor {
+export class PageUsage implements PageVisitor {
   readonly #reached: BitSet;
 
   constructor(highWater: number) {

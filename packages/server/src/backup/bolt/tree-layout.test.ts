@@ -64,8 +64,8 @@ test("no branch page has a single child, which would make bbolt panic", () => {
   for (const key of [17, 1000, 1400, 2100, 32_768]) {
     for (let count = 2; count < 700; count++) {
       const { pages } = layOut(Array.from({ length: count }, () => [key, 4000] as const));
-      const lonely = pages.find((page) => page.level > 0 && page.count < 2);
-      assert.equal(lonely, undefined, `${count} keys of ${key} bytes`);
+      const singleChild = pages.find((page) => page.level > 0 && page.count < 2);
+      assert.equal(singleChild, undefined, `${count} keys of ${key} bytes`);
     }
   }
 });

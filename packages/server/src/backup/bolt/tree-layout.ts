@@ -20,7 +20,7 @@ const LEAF_ELEMENTS_MIN = 1;
 const BRANCH_ELEMENTS_MIN = 2;
 
 /** As in bbolt, a bucket no larger than the page size divided by this value is inlined in its parent's leaf. */
-const INLINE_SHARE_OF_PAGE = 4;
+const INLINE_PAGE_DIVISOR = 4;
 
 export interface ClosedPage {
   /** 0 for leaves. */
@@ -77,7 +77,7 @@ export class TreeLayout {
   }
 
   #fitsInline(contentBytes: number): boolean {
-    return contentBytes <= this.#options.pageSize / INLINE_SHARE_OF_PAGE;
+    return contentBytes <= this.#options.pageSize / INLINE_PAGE_DIVISOR;
   }
 
   #addTo(index: number, keyLength: number, valueLength: number): void {

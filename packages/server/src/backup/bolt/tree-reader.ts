@@ -52,7 +52,7 @@ export async function* readTree(
   let range: SubtreeBounds = { from: undefined, to: undefined };
   let batch: LeafElement[] = [];
   while (reference !== undefined) {
-    let page = pages.readHeld(reference.page, reference.offset, visitor);
+    let page = pages.readBuffered(reference.page, reference.offset, visitor);
     if (page === undefined) {
       if (batch.length > 0) yield batch;
       batch = [];

@@ -4,7 +4,7 @@ import { planImage } from "../bolt/image-plan.ts";
 import { ImageReader } from "../bolt/image-reader.ts";
 import { writeImage } from "../bolt/image-writer.ts";
 import { PageSlabs } from "../bolt/page-slabs.ts";
-import { PageUse } from "../bolt/page-use.ts";
+import { PageUsage } from "../bolt/page-use.ts";
 import { bytesSource } from "../random-access-source.ts";
 
 /** Ordered buckets with hex-encoded entries, for comparison in tests. */
@@ -25,7 +25,7 @@ export async function imageOf(buckets: BucketSource[], pageSize = 4096): Promise
 /** Reads the whole image with all checks enabled. */
 export async function readImage(image: Uint8Array): Promise<PlainBuckets> {
   const reader = await ImageReader.open(bytesSource("image", image));
-  const use = new PageUse(reader.meta.highWater);
+  const use = new PageUsage(reader.meta.highWater);
   const buckets: PlainBuckets = [];
   for await (const bucket of reader.buckets(use)) {
     const entries: [string, string][] = [];

@@ -18,7 +18,7 @@ export interface FlagDefinition {
   /** A warning that is logged when the flag is set. */
   readonly deprecation?: string;
   /** Displayed in the help text instead of the default. */
-  readonly shownDefault?: string;
+  readonly displayedDefault?: string;
   /** True for a Kvorum-only flag that etcd does not have. */
   readonly own?: boolean;
   /** Converts a value with a unit to etcd's syntax. Not needed for `duration` flags. */
@@ -31,7 +31,7 @@ export interface FlagSection {
 }
 
 type Extras = Partial<
-  Pick<FlagDefinition, "valid" | "deprecation" | "shownDefault" | "own" | "normalize">
+  Pick<FlagDefinition, "valid" | "deprecation" | "displayedDefault" | "own" | "normalize">
 >;
 
 function definer(support: FlagSupport) {

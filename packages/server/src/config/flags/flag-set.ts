@@ -155,9 +155,9 @@ function valueOf(flag: FlagDefinition, text: string): FlagValue {
   try {
     return parseFlagValue(flag.kind, normalized(flag, text), flag.valid);
   } catch (error) {
-    const takes = flag.own === true ? unitHint(flag) : undefined;
-    if (!(error instanceof ValueError) || takes === undefined) throw error;
-    throw new ValueError(`${takes} is expected`);
+    const expected = flag.own === true ? unitHint(flag) : undefined;
+    if (!(error instanceof ValueError) || expected === undefined) throw error;
+    throw new ValueError(`${expected} is expected`);
   }
 }
 

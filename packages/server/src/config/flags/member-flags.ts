@@ -7,7 +7,7 @@ const STORAGE_AND_NAMES: FlagSection = {
   flags: [
     works("name", "string", "default", "Name that identifies this member in the cluster."),
     works("data-dir", "string", "", "Directory for this member's persistent state.", {
-      shownDefault: "${name}.etcd",
+      displayedDefault: "${name}.etcd",
     }),
     works(
       "wal-dir",

@@ -25,8 +25,8 @@ export class UsageRequested extends Error {
 
 function usageText({ words, summary, flags }: Subcommand): string {
   const lines = flags.map(({ name, help, default: value }) => {
-    const shown = value === "" ? "" : ` (default ${value})`;
-    return `  --${name.padEnd(20)} ${help}${shown}\n`;
+    const defaultNote = value === "" ? "" : ` (default ${value})`;
+    return `  --${name.padEnd(20)} ${help}${defaultNote}\n`;
   });
   const intro = summary === undefined ? "" : `${summary}\n\n`;
   return `${intro}Usage:\n  kvorum ${words} [flags]\n\nFlags:\n${lines.join("")}`;

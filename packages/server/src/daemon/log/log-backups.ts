@@ -7,13 +7,13 @@ import type { LogRotation } from "../../config/log-rotation.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import { formatFileStamp } from "../../env/timestamp.ts";
 
-const PACKED = ".gz";
+const GZIP_SUFFIX = ".gz";
 const STAMP = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/;
 
-export interface LogFileWorld {
+export interface LogFileEnv {
   readonly clock: Pick<Clock, "wallMs">;
   /** Logs problems with the log file. Must not write to that file. */
-  readonly trouble: Log;
+  readonly errorLog: Log;
 }
 
 /**
@@ -21,28 +21,28 @@ export interface LogFileWorld {
  * plus `.gz` if compressed. The timestamps sort chronologically as strings.
  */
 export class LogBackups {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #prefix: string;
   readonly #extension: string;
   readonly #rotation: LogRotation;
-  readonly #world: LogFileWorld;
-  #isTidying = false;
-  #isAsked = false;
+  readonly #env: LogFileEnv;
+  #isCleaning = false;
+  #isRequested = false;
 
-  constructor(path: string, rotation: LogRotation, world: LogFileWorld) {
-    this.#folder = dirname(path);
+  constructor(path: string, rotation: LogRotation, env: LogFileEnv) {
+    this.#directory = dirname(path);
     this.#extension = extname(path);
     this.#prefix = `${basename(path, this.#extension)}-`;
     this.#rotation = rotation;
-    this.#world = world;
+    this.#env = env;
   }
 
   /** Returns an unused path to rotate the current log file to, so that no existing file is overwritten. */
-  freePath(): string {
-    for (let wallMs = this.#world.clock.wallMs(); ; wallMs++) {
+  nextBackupPath(): string {
+    for (let wallMs = this.#env.clock.wallMs(); ; wallMs++) {
       const stamp = formatFileStamp(wallMs, this.#rotation.usesLocalTime);
-      const path = join(this.#folder, this.#prefix + stamp + this.#extension);
-      if (!existsSync(path) && !existsSync(path + PACKED)) return path;
+      const path = join(this.#directory, this.#prefix + stamp + this.#extension);
+      if (!existsSync(path) && !existsSync(path + GZIP_SUFFIX)) return path;
     }
   }
 
@@ -50,46 +50,46 @@ export class LogBackups {
    * Deletes rotated files beyond the count or age limit, and compresses the rest if configured. A call during
    * a running cleanup resolves immediately and schedules another pass. Never rejects.
    */
-  async tidy(): Promise<void> {
-    this.#isAsked = true;
-    if (this.#isTidying) return;
-    this.#isTidying = true;
-    while (this.#isAsked) {
-      this.#isAsked = false;
+  async cleanUp(): Promise<void> {
+    this.#isRequested = true;
+    if (this.#isCleaning) return;
+    this.#isCleaning = true;
+    while (this.#isRequested) {
+      this.#isRequested = false;
       try {
-        await this.#tidyOnce();
+        await this.#cleanUpOnce();
       } catch (error) {
-        this.#world.trouble.warn("failed to clean up old log files", {
-          folder: this.#folder,
+        this.#env.errorLog.warn("failed to clean up old log files", {
+          folder: this.#directory,
           error,
         });
       }
     }
-    this.#isTidying = false;
+    this.#isCleaning = false;
   }
 
-  async #tidyOnce(): Promise<void> {
+  async #cleanUpOnce(): Promise<void> {
     const { ageMsMax, backupsMax, compress, usesLocalTime } = this.#rotation;
-    const names = await readdir(this.#folder);
+    const names = await readdir(this.#directory);
     const backups = new Map(names.map((name) => [name, this.#stampOf(name)]));
     const stamps = new Set([...backups.values()].filter((stamp) => stamp !== undefined));
     const since =
       ageMsMax === Infinity
         ? ""
-        : formatFileStamp(this.#world.clock.wallMs() - ageMsMax, usesLocalTime);
+        : formatFileStamp(this.#env.clock.wallMs() - ageMsMax, usesLocalTime);
     const newest = [...stamps].sort().reverse().slice(0, backupsMax);
-    const kept = new Set(newest.filter((stamp) => stamp >= since));
+    const retained = new Set(newest.filter((stamp) => stamp >= since));
     for (const [name, stamp] of backups) {
       if (stamp === undefined) continue;
-      const path = join(this.#folder, name);
-      if (!kept.has(stamp)) await rm(path, { force: true });
-      else if (compress && !name.endsWith(PACKED)) await pack(path);
+      const path = join(this.#directory, name);
+      if (!retained.has(stamp)) await rm(path, { force: true });
+      else if (compress && !name.endsWith(GZIP_SUFFIX)) await compressFile(path);
     }
   }
 
   /** Returns undefined for a file that is not a rotated log file. */
   #stampOf(name: string): string | undefined {
-    const plain = name.endsWith(PACKED) ? name.slice(0, -PACKED.length) : name;
+    const plain = name.endsWith(GZIP_SUFFIX) ? name.slice(0, -GZIP_SUFFIX.length) : name;
     if (!plain.startsWith(this.#prefix) || !plain.endsWith(this.#extension)) return undefined;
     const stamp = plain.slice(this.#prefix.length, plain.length - this.#extension.length);
     return STAMP.test(stamp) ? stamp : undefined;
@@ -100,14 +100,14 @@ export class LogBackups {
  * Compresses a file, overwriting any partial output of an earlier attempt. The original is deleted only once
  * the compressed file is on disk.
  */
-async function pack(path: string): Promise<void> {
-  const packed = path + PACKED;
+async function compressFile(path: string): Promise<void> {
+  const compressed = path + GZIP_SUFFIX;
   const { mode } = await stat(path);
   try {
-    const target = createWriteStream(packed, { mode, flush: true });
+    const target = createWriteStream(compressed, { mode, flush: true });
     await pipeline(createReadStream(path), createGzip(), target);
   } catch (error) {
-    await rm(packed, { force: true });
+    await rm(compressed, { force: true });
     throw error;
   }
   await rm(path);

@@ -31,30 +31,30 @@ const ROTATION: LogRotation = {
   compress: false,
 };
 
-let folders = 0;
+let directories = 0;
 
 /** Creates a directory and a clock that is fixed at noon. */
 function fixture(more: Partial<LogRotation> = {}) {
-  const folder = join(root, String(folders++));
-  mkdirSync(folder);
-  const troubles: string[] = [];
+  const directory = join(root, String(directories++));
+  mkdirSync(directory);
+  const warnings: string[] = [];
   const clock = { wallMs: () => NOON };
   const write = (line: string): void => {
-    troubles.push((JSON.parse(line) as { msg: string }).msg);
+    warnings.push((JSON.parse(line) as { msg: string }).msg);
   };
-  const world = { clock, trouble: new JsonLog({ clock, level: "warn", write }) };
-  const path = join(folder, "a.log");
+  const env = { clock, errorLog: new JsonLog({ clock, level: "warn", write }) };
+  const path = join(directory, "a.log");
   const rotation = { ...ROTATION, ...more };
-  const put = (name: string, text = name): void => writeFileSync(join(folder, name), text);
-  const read = (name: string): string => readFileSync(join(folder, name), "utf8");
-  return { folder, path, put, read, rotation, troubles, world, names: () => readdirSync(folder) };
+  const put = (name: string, text = name): void => writeFileSync(join(directory, name), text);
+  const read = (name: string): string => readFileSync(join(directory, name), "utf8");
+  return { folder: directory, path, put, read, rotation, troubles: warnings, world: env, names: () => readdirSync(directory) };
 }
 
 test("a full file is rotated at a line boundary, and no line is lost", () => {
-  const { names, path, put, read, rotation, troubles, world } = fixture();
+  const { names, path, put, read, rotation, troubles: warnings, world: env } = fixture();
   put("a.log", "before\n");
   chmodSync(path, 0o640);
-  const file = new LogFile({ path, rotation }, world);
+  const file = new LogFile({ path, rotation }, env);
   for (const line of ["one\n", "two\n", "three\n", "longer than any file\n", "four\n"]) {
     file.write(line);
   }
@@ -68,24 +68,24 @@ test("a full file is rotated at a line boundary, and no line is lost", () => {
     "four\n",
   ]);
   assert.equal(statSync(path).mode & 0o777, 0o640);
-  assert.deepEqual(troubles, []);
+  assert.deepEqual(warnings, []);
 });
 
 test("a file that cannot be renamed keeps growing, and rotation is retried later", () => {
-  const { folder, path, read, rotation, troubles, world } = fixture();
-  const file = new LogFile({ path, rotation }, world);
+  const { folder: directory, path, read, rotation, troubles: warnings, world: env } = fixture();
+  const file = new LogFile({ path, rotation }, env);
   file.write("one\n");
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   file.write("too big\n");
   file.write("a\n");
-  assert.deepEqual(troubles, ["cannot begin a new log file; the old one continues to grow"]);
-  mkdirSync(folder);
+  assert.deepEqual(warnings, ["cannot begin a new log file; the old one continues to grow"]);
+  mkdirSync(directory);
   file.write("new\n");
   assert.equal(read("a.log"), "new\n");
 });
 
 test("the newest rotated files are retained and compressed, and unrelated files are left alone", async () => {
-  const { names, path, put, folder, rotation, troubles, world } = fixture({
+  const { names, path, put, folder: directory, rotation, troubles: warnings, world: env } = fixture({
     backupsMax: 2,
     compress: true,
   });
@@ -95,28 +95,28 @@ test("the newest rotated files are retained and compressed, and unrelated files 
   put("a-2026-01-01T00-00-00.001.log.gz", "half done");
   put("a-2026-01-01T00-00-00.001.log", "one\ntwo\n");
   put("a-2026-01-01T00-00-00.002.log.gz", "done");
-  await new LogBackups(path, rotation, world).tidy();
-  const kept = ["a-2026-01-01T00-00-00.001.log.gz", "a-2026-01-01T00-00-00.002.log.gz"];
-  assert.deepEqual(names(), [...others, ...kept].sort());
-  assert.equal(String(gunzipSync(readFileSync(join(folder, kept[0]!)))), "one\ntwo\n");
-  assert.deepEqual(troubles, []);
+  await new LogBackups(path, rotation, env).cleanUp();
+  const retained = ["a-2026-01-01T00-00-00.001.log.gz", "a-2026-01-01T00-00-00.002.log.gz"];
+  assert.deepEqual(names(), [...others, ...retained].sort());
+  assert.equal(String(gunzipSync(readFileSync(join(directory, retained[0]!)))), "one\ntwo\n");
+  assert.deepEqual(warnings, []);
 });
 
 test("rotated files are deleted based on the timestamp in their names", async () => {
-  const { names, path, put, rotation, world } = fixture({ ageMsMax: DAY_MS });
+  const { names, path, put, rotation, world: env } = fixture({ ageMsMax: DAY_MS });
   put("a-2026-01-01T11-59-59.999.log");
   put("a-2026-01-01T12-00-00.000.log");
-  await new LogBackups(path, rotation, world).tidy();
+  await new LogBackups(path, rotation, env).cleanUp();
   assert.deepEqual(names(), ["a-2026-01-01T12-00-00.000.log"]);
 });
 
 test("a call during a running cleanup triggers another pass", async () => {
-  const { names, path, put, rotation, world } = fixture({ backupsMax: 1 });
-  const backups = new LogBackups(path, rotation, world);
+  const { names, path, put, rotation, world: env } = fixture({ backupsMax: 1 });
+  const backups = new LogBackups(path, rotation, env);
   put("a-2026-01-01T00-00-00.000.log");
-  const first = backups.tidy();
+  const first = backups.cleanUp();
   put("a-2026-01-01T00-00-00.001.log");
-  await backups.tidy();
+  await backups.cleanUp();
   await first;
   assert.deepEqual(names(), ["a-2026-01-01T00-00-00.001.log"]);
 });

@@ -2,9 +2,9 @@ import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync } fro
 import { dirname } from "node:path";
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { Log } from "../../env/env.ts";
-import { writeLine, writeWhole } from "../../env/node-env.ts";
+import { writeLine, writeAll } from "../../env/node-env.ts";
 import { captureCallSite } from "../../lib/call-site.ts";
-import { LogBackups, type LogFileWorld } from "./log-backups.ts";
+import { LogBackups, type LogFileEnv } from "./log-backups.ts";
 
 const STDERR = 2;
 const MODE = 0o600;
@@ -24,25 +24,25 @@ export class LogFile {
   readonly #path: string;
   readonly #bytesMax: number;
   readonly #backups: LogBackups | undefined;
-  readonly #trouble: Log;
+  readonly #errorLog: Log;
   #fd: number;
   /** Size of the file, or bytes written since the last attempt to rotate it. */
   #bytes: number;
   #isFailing = false;
 
   /** Appends to an existing file. Throws the system error if the file cannot be opened. */
-  constructor({ path, rotation }: LogFileSettings, world: LogFileWorld) {
+  constructor({ path, rotation }: LogFileSettings, env: LogFileEnv) {
     this.#path = path;
-    this.#trouble = world.trouble;
+    this.#errorLog = env.errorLog;
     if (rotation !== undefined) mkdirSync(dirname(path), { recursive: true });
     this.#fd = openSync(path, "a", MODE);
     const file = fstatSync(this.#fd);
     this.#bytes = file.size;
     // Devices and pipes are never renamed.
-    const mayRotate = rotation !== undefined && file.isFile();
-    this.#bytesMax = mayRotate ? rotation.bytesMax : Infinity;
-    this.#backups = mayRotate ? new LogBackups(path, rotation, world) : undefined;
-    void this.#backups?.tidy();
+    const canRotate = rotation !== undefined && file.isFile();
+    this.#bytesMax = canRotate ? rotation.bytesMax : Infinity;
+    this.#backups = canRotate ? new LogBackups(path, rotation, env) : undefined;
+    void this.#backups?.cleanUp();
   }
 
   write(line: string): void {
@@ -51,11 +51,11 @@ export class LogFile {
     this.#bytes += bytes;
     try {
       // Start a new line after a failure, because part of the failed line may have been written.
-      writeWhole(this.#fd, this.#isFailing ? `\n${line}` : line);
+      writeAll(this.#fd, this.#isFailing ? `\n${line}` : line);
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
-        this.#tell("failed to write to the log file; logging to stderr instead", error);
+        this.#warn("failed to write to the log file; logging to stderr instead", error);
       }
       this.#isFailing = true;
       writeLine(STDERR, line);
@@ -65,18 +65,18 @@ export class LogFile {
   #rotate(): void {
     this.#bytes = 0;
     try {
-      if (existsSync(this.#path)) renameSync(this.#path, this.#backups!.freePath());
+      if (existsSync(this.#path)) renameSync(this.#path, this.#backups!.nextBackupPath());
       const { mode } = fstatSync(this.#fd);
       const next = openSync(this.#path, "a", mode);
       closeSync(this.#fd);
       this.#fd = next;
-      void this.#backups!.tidy();
+      void this.#backups!.cleanUp();
     } catch (error) {
-      this.#tell("failed to rotate the log file; the current file keeps growing", error);
+      this.#warn("failed to rotate the log file; the current file keeps growing", error);
     }
   }
 
-  #tell(msg: string, error: unknown): void {
-    this.#trouble.warn(msg, { path: this.#path, error }, captureCallSite(1));
+  #warn(msg: string, error: unknown): void {
+    this.#errorLog.warn(msg, { path: this.#path, error }, captureCallSite(1));
   }
 }

@@ -22,11 +22,11 @@ type Write = (line: string) => void;
  */
 export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): Write {
   const { clock, log } = createNodeEnv({ logLevel: "warn", logFormat: format });
-  const world = { clock, trouble: log };
+  const env = { clock, errorLog: log };
   const open = (output: string): Write => {
     if (output === "stderr") return (line) => writeLine(STDERR, line);
     if (output === "stdout") return (line) => writeLine(STDOUT, line);
-    const file = new LogFile({ path: output, rotation }, world);
+    const file = new LogFile({ path: output, rotation }, env);
     return (line) => file.write(line);
   };
   const names = new Set(outputs.map((name) => (name === "default" ? "stderr" : name)));

@@ -14,7 +14,7 @@ import {
 import { GrpcCode, KV, RangeRequest } from "@kvorum/proto";
 import { type MethodRegistration, unary } from "../../rpc/service.ts";
 import { RpcError } from "../../rpc/status.ts";
-import { ask, startToy, Toy } from "../../rpc/testing/toy-service.ts";
+import { callUnary, startToy, Toy } from "../../rpc/testing/toy-service.ts";
 import { CallSpans } from "./call-spans.ts";
 
 const TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -40,10 +40,10 @@ test("a call's span is a child of the client's span and the parent of the reques
   );
   const { toy, spans } = await startTraced([range], new AlwaysOffSampler());
   const request = Buffer.from(RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k") })));
-  await ask(toy.client, KV.range.path, request);
-  await ask(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-00` });
+  await callUnary(toy.client, KV.range.path, request);
+  await callUnary(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-00` });
   assert.deepEqual(spans(), [], "neither the sampler nor the client wants these");
-  await ask(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-01` });
+  await callUnary(toy.client, KV.range.path, request, { traceparent: `00-${TRACE}-${PARENT}-01` });
   const [inner, outer] = spans();
   assert.deepEqual([inner?.name, outer?.name], ["range", "etcdserverpb.KV/Range"]);
   assert.equal(outer!.spanContext().traceId, TRACE);
@@ -68,7 +68,7 @@ test("only server errors mark a span as failed", async () => {
   });
   const { toy, spans } = await startTraced([fail], new AlwaysOnSampler());
   for (const code of [GrpcCode.NotFound, GrpcCode.DeadlineExceeded]) {
-    await ask(toy.client, Toy.echo.path, String(code));
+    await callUnary(toy.client, Toy.echo.path, String(code));
   }
   assert.deepEqual(
     spans().map(({ attributes, status }) => [attributes["rpc.response.status_code"], status]),

@@ -14,7 +14,7 @@ import type { Call } from "../../rpc/service.ts";
 import { describeRequest } from "./request-span.ts";
 
 /** Status codes that indicate a server error. Other codes do not mark a span as failed. */
-const FAULTS: ReadonlySet<number> = new Set([
+const SERVER_ERRORS: ReadonlySet<number> = new Set([
   GrpcCode.Unknown,
   GrpcCode.DeadlineExceeded,
   GrpcCode.Unimplemented,
@@ -84,7 +84,7 @@ export class CallSpans implements Interceptor {
     this.#open.delete(call);
     spans.request?.end();
     spans.call.setAttribute("rpc.response.status_code", statusName(code));
-    if (FAULTS.has(code)) spans.call.setStatus({ code: SpanStatusCode.ERROR, message });
+    if (SERVER_ERRORS.has(code)) spans.call.setStatus({ code: SpanStatusCode.ERROR, message });
     spans.call.end();
   }
 }

@@ -27,7 +27,7 @@ const MILLION = 1_000_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 
 /** Selects the proxy for the collector, using the same environment variables and rules as any client. */
-async function chooseWay(address: string): Promise<void> {
+async function configureProxy(address: string): Promise<void> {
   const { proxyFor } = await import("@kvorum/client");
   const { hostname, port } = new URL(`http://${address}`);
   const host = hostname.replace(/^\[(.*)\]$/, "$1");
@@ -41,7 +41,7 @@ export class Tracing {
   readonly #log: Log;
 
   static async open(settings: TracingSettings, env: Env): Promise<Tracing> {
-    await chooseWay(settings.address);
+    await configureProxy(settings.address);
     return new Tracing(settings, env);
   }
 
@@ -50,7 +50,7 @@ export class Tracing {
     this.#clock = clock;
     this.#log = log;
     const collector = new OTLPTraceExporter({ url: `http://${address}` });
-    const exporter = new CandidExporter(collector, this.#log);
+    const exporter = new LoggingExporter(collector, this.#log);
     this.#provider = new TracerProvider({
       resource: resourceFromAttributes({
         "service.name": serviceName,
@@ -83,7 +83,7 @@ export class Tracing {
 }
 
 /** Logs when exports start failing and when they recover, because the library reports neither. */
-class CandidExporter implements SpanExporter {
+class LoggingExporter implements SpanExporter {
   readonly #exporter: SpanExporter;
   readonly #log: Log;
   #isFailing = false;

@@ -14,10 +14,10 @@ import type { JoinToken } from "../../lib/join-token.ts";
 import { StartError } from "../../member/founding/founding.ts";
 
 const TIMEOUT_MS = 15_000;
-const PAUSE_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 
 /** Transient errors: another member is joining, or the membership has just changed. */
-const PASSING = [
+const TRANSIENT_ERRORS = [
   EtcdErrors.tooManyLearners,
   EtcdErrors.notSupportedForLearner,
   EtcdErrors.memberNotEnoughStarted,
@@ -28,10 +28,10 @@ const NO_INVITATIONS = new Error(
 );
 
 /** The fields of the join request that describe the joining member. */
-export type Newcomer = Pick<JoinRequest, "name" | "peerUrls"> &
+export type Joiner = Pick<JoinRequest, "name" | "peerUrls"> &
   Partial<Pick<JoinRequest, "publicKey" | "hosts">>;
 
-export interface Line {
+export interface JoinContext {
   readonly env: Env;
   /** Undefined for a cluster without TLS. */
   readonly tls: TlsOptions | undefined;
@@ -41,22 +41,22 @@ export interface Line {
  * Retries while the cluster is temporarily unable to add a member. Rejects with StartError if it rejects this
  * one.
  */
-export async function askCluster(
+export async function requestJoin(
   { endpoints, invitation, secret, clusterId }: JoinToken,
-  newcomer: Newcomer,
-  { env: { clock, log }, tls }: Line,
+  joiner: Joiner,
+  { env: { clock, log }, tls }: JoinContext,
 ): Promise<JoinResponse> {
   const client = createClient({ endpoints, tls, failFast: true, commandTimeoutMs: TIMEOUT_MS });
   try {
     for (;;) {
       try {
         const time = Math.floor(clock.wallMs());
-        const request = { ...newcomer, invitation, secret, clusterId, time };
+        const request = { ...joiner, invitation, secret, clusterId, time };
         return await client.call(Invitations.join, request, { retry: "repeatable" });
       } catch (error) {
-        if (!isPassing(error)) throw refusal(error);
+        if (!isPassing(error)) throw joinError(error);
         log.warn("the cluster cannot add a member yet; retrying", { error });
-        await sleep(clock, PAUSE_MS);
+        await sleep(clock, RETRY_DELAY_MS);
       }
     }
   } finally {
@@ -70,15 +70,15 @@ function isPassing(error: unknown): boolean {
   if (failures?.every(({ isTransient }) => !isTransient) === true) return false;
   if (error.code === GrpcCode.Unavailable || error.code === GrpcCode.DeadlineExceeded) return true;
   // Match by prefix, because the cluster may have appended an explanation.
-  return PASSING.some(({ code, message }) => {
+  return TRANSIENT_ERRORS.some(({ code, message }) => {
     return error.code === code && error.message.startsWith(message);
   });
 }
 
 /** The logger appends the cause to the message. */
-function refusal(error: unknown): StartError {
-  const isUnknown = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
+function joinError(error: unknown): StartError {
+  const isUnimplemented = error instanceof EtcdError && error.code === GrpcCode.Unimplemented;
   const isUnreachable = error instanceof EtcdError && error.cause instanceof UnreachableError;
-  const cause = isUnknown ? NO_INVITATIONS : isUnreachable ? error.cause : error;
+  const cause = isUnimplemented ? NO_INVITATIONS : isUnreachable ? error.cause : error;
   return new StartError("cannot join the cluster", { cause });
 }

@@ -7,7 +7,7 @@ import { StartError } from "../../member/founding/founding.ts";
 const TIMEOUT_MS = 5_000;
 
 /** Tries the endpoints in order. Rejects with StartError if none is reachable. */
-export async function findWay(endpoints: readonly string[]): Promise<string> {
+export async function findSourceAddress(endpoints: readonly string[]): Promise<string> {
   const failures: string[] = [];
   for (const endpoint of endpoints) {
     try {

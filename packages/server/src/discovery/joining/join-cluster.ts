@@ -10,37 +10,37 @@ import { tryStat } from "../../env/file-io.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { isJoinToken, type JoinToken, parseJoinToken } from "../../lib/join-token.ts";
 import { StartError } from "../../member/founding/founding.ts";
-import { refuseUnfinishedRestore } from "../../member/founding/unfinished-restore.ts";
+import { checkNoUnfinishedRestore } from "../../member/founding/unfinished-restore.ts";
 import { formatId } from "../../membership/member.ts";
-import { askCluster } from "./ask-cluster.ts";
-import { findWay } from "./find-way.ts";
-import { keepSettings } from "./kept-settings.ts";
-import { createOwnKey } from "./own-key.ts";
+import { requestJoin } from "./ask-cluster.ts";
+import { findSourceAddress } from "./find-way.ts";
+import { saveJoinSettings } from "./kept-settings.ts";
+import { createJoinerKey } from "./own-key.ts";
 import { chooseUrls } from "./own-urls.ts";
 import { trustedTls } from "./trust.ts";
 
 /** Rejects with StartError, leaving the cluster and this host unchanged. */
 export async function joinCluster(config: Config, join: JoinSettings, env: Env): Promise<void> {
   const { dataDir, name } = config;
-  await refuseUsedDirectory(dataDir, env);
-  await refuseUnfinishedRestore(env.fs, dataDir);
+  await checkDirectoryUnused(dataDir, env);
+  await checkNoUnfinishedRestore(env.fs, dataDir);
   const token = tokenOf(join.from);
-  const address = await findWay(token.endpoints);
+  const address = await findSourceAddress(token.endpoints);
   const own = await chooseUrls(config, join.given, address);
   const tls = await trustedTls(token, config, env);
-  const key = token.authority === "" ? undefined : await createOwnKey(own);
+  const key = token.caFingerprint === "" ? undefined : await createJoinerKey(own);
   const isNew = await createPrivateDirectory(env.fs, dataDir);
   const peerUrls = [...own.peers.advertise];
   const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls };
   env.log.info("joining a running cluster", { ...fields, "data-dir": dataDir });
   let response: JoinResponse;
   try {
-    response = await askCluster(token, { name, peerUrls, ...key?.request }, { env, tls });
+    response = await requestJoin(token, { name, peerUrls, ...key?.request }, { env, tls });
   } catch (error) {
     if (isNew) await env.fs.remove(dataDir);
     throw error;
   }
-  await keepSettings({ config, join, token, own, key, response }, env.fs);
+  await saveJoinSettings({ config, join, token, own, key, response }, env.fs);
   const msg = "the cluster added this member and will promote it once it has caught up";
   const id = formatId(response.memberId);
   env.log.info(msg, { "local-member-id": id, "data-dir": dataDir });
@@ -56,16 +56,16 @@ function tokenOf(from: string): JoinToken {
     secret: new Uint8Array(),
     expiresMs: 0,
     name: "",
-    authority: "",
+    caFingerprint: "",
     certificate: new Uint8Array(),
   };
 }
 
-async function refuseUsedDirectory(dataDir: string, { fs }: Env): Promise<void> {
+async function checkDirectoryUnused(dataDir: string, { fs }: Env): Promise<void> {
   if ((await tryStat(fs, `${dataDir}/member`)) === undefined) return;
-  const isOfEtcd = (await tryStat(fs, `${dataDir}/member/snap/db`)) !== undefined;
+  const isEtcd = (await tryStat(fs, `${dataDir}/member/snap/db`)) !== undefined;
   throw new StartError(
-    `data directory ${dataDir} already contains ${isOfEtcd ? "an etcd member" : "a member"}: ` +
+    `data directory ${dataDir} already contains ${isEtcd ? "an etcd member" : "a member"}: ` +
       "choose another directory with --data-dir, or start the member there without --join",
   );
 }

@@ -8,34 +8,34 @@ import type { Config } from "../../config/config.ts";
 import type { JoinSettings } from "../../config/join-settings.ts";
 import {
   JOINED_FILE,
-  JOINED_FOLDER,
+  JOINED_DIR,
   type JoinedSettings,
-  keptFile,
+  savedFileName,
 } from "../../config/joined-settings.ts";
 import { replaceFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { formatId } from "../../membership/member.ts";
-import type { OwnKey } from "./own-key.ts";
-import type { OwnSides } from "./own-urls.ts";
+import type { JoinerKey } from "./own-key.ts";
+import type { JoinerUrls } from "./own-urls.ts";
 
-export interface Joined {
+export interface JoinResult {
   readonly config: Pick<Config, "dataDir" | "name">;
   readonly join: JoinSettings;
   readonly token: JoinToken;
-  readonly own: OwnSides;
-  readonly key: OwnKey | undefined;
+  readonly own: JoinerUrls;
+  readonly key: JoinerKey | undefined;
   readonly response: JoinResponse;
 }
 
-export async function keepSettings(joined: Joined, fs: FileSystem): Promise<void> {
+export async function saveJoinSettings(joined: JoinResult, fs: FileSystem): Promise<void> {
   const { config, token, response } = joined;
-  const directory = `${config.dataDir}/${JOINED_FOLDER}`;
+  const directory = `${config.dataDir}/${JOINED_DIR}`;
   await createPrivateDirectory(fs, directory);
   const files = filesOf(joined);
   for (const [flag, content] of files) {
-    await replaceFile(fs, directory, keptFile(flag), Buffer.from(content, "latin1"));
+    await replaceFile(fs, directory, savedFileName(flag), Buffer.from(content, "latin1"));
   }
   const settings: JoinedSettings = {
     invitation: token.invitation,
@@ -49,7 +49,7 @@ export async function keepSettings(joined: Joined, fs: FileSystem): Promise<void
 }
 
 /** Returns the files that the cluster sent, plus this member's private key for each of its certificates. */
-function filesOf({ key, response }: Joined): Map<string, string> {
+function filesOf({ key, response }: JoinResult): Map<string, string> {
   const files = new Map(response.files.map(({ flag, content }) => [flag, content]));
   if (key === undefined) return files;
   for (const flag of [...files.keys()].filter((name) => name.endsWith("cert-file"))) {
@@ -66,15 +66,15 @@ function settingsOf({ settings }: JoinResponse): Record<string, string> {
  * Returns the TLS files given on the command line, which are needed when the cluster cannot sign
  * certificates.
  */
-function givenFiles({ join }: Joined): Record<string, string> {
+function givenFiles({ join }: JoinResult): Record<string, string> {
   const files = [...join.given].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
   return Object.fromEntries(files.map(([flag, path]) => [flag, resolve(path)]));
 }
 
-function urlsOf({ config, token, own, response }: Joined): Record<string, string> {
+function urlsOf({ config, token, own, response }: JoinResult): Record<string, string> {
   const { memberId, members } = response;
   const peerUrls = members.find(({ ID }) => ID === memberId)?.peerURLs ?? [];
-  const known = members
+  const named = members
     .map((member) => ({ ...member, name: member.ID === memberId ? config.name : member.name }))
     .filter(({ name }) => name !== "");
   const [clients = "", peers = ""] = [token.endpoints[0], peerUrls[0]];
@@ -84,7 +84,7 @@ function urlsOf({ config, token, own, response }: Joined): Record<string, string
     "advertise-client-urls": withSchemeOf(own.clients.advertise, clients),
     "listen-peer-urls": withSchemeOf(own.peers.listen, peers),
     "initial-advertise-peer-urls": peerUrls.join(","),
-    "initial-cluster": known
+    "initial-cluster": named
       .flatMap(({ name, peerURLs }) => peerURLs.map((url) => `${name}=${url}`))
       .join(","),
     "initial-cluster-state": "existing",
@@ -92,7 +92,7 @@ function urlsOf({ config, token, own, response }: Joined): Record<string, string
 }
 
 /** URLs without a scheme get the scheme that the cluster uses. */
-function withSchemeOf(urls: readonly string[], like: string): string {
-  const scheme = like.startsWith("https:") ? "https" : "http";
+function withSchemeOf(urls: readonly string[], clusterUrl: string): string {
+  const scheme = clusterUrl.startsWith("https:") ? "https" : "http";
   return urls.map((url) => withScheme(url, scheme)).join(",");
 }

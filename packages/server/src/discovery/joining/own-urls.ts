@@ -12,17 +12,17 @@ import { StartError } from "../../member/founding/founding.ts";
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
 const LOOPBACK = "127.0.0.1";
-const EVERYWHERE: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
 /** A defaulted URL has no scheme yet, because the cluster determines whether TLS is used. */
-export interface OwnUrls {
+export interface ListenerUrls {
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
 }
 
-export interface OwnSides {
-  readonly clients: OwnUrls;
-  readonly peers: OwnUrls;
+export interface JoinerUrls {
+  readonly clients: ListenerUrls;
+  readonly peers: ListenerUrls;
 }
 
 /** `address` is the local address used to reach the cluster. Rejects with StartError if a port is in use. */
@@ -30,66 +30,66 @@ export async function chooseUrls(
   config: Config,
   given: ReadonlyMap<string, string>,
   address: string,
-): Promise<OwnSides> {
+): Promise<JoinerUrls> {
   const isLocal = address === "::1" || address.startsWith("127.");
   const [clientPort = 0, peerPort = 0] = isLocal
-    ? await portsOfLoopback(address)
+    ? await loopbackPorts(address)
     : [CLIENT_PORT, PEER_PORT];
-  const client = at(address, clientPort);
-  const clients = complete(
+  const client = joinHostPort(address, clientPort);
+  const clients = withDefaults(
     given.has("listen-client-urls") ? config.listenClientUrls : undefined,
     given.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
-    { listen: isLocal ? [client] : [client, at(LOOPBACK, clientPort)], advertise: [client] },
+    { listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)], advertise: [client] },
   );
-  const peer = at(address, peerPort);
-  const peers = complete(
+  const peer = joinHostPort(address, peerPort);
+  const peers = withDefaults(
     given.has("listen-peer-urls") ? config.listenPeerUrls : undefined,
     given.has("initial-advertise-peer-urls") ? config.advertisePeerUrls : undefined,
     { listen: [peer], advertise: [peer] },
   );
-  for (const url of clients.listen) await refuseUsed(url, "--listen-client-urls");
-  for (const url of peers.listen) await refuseUsed(url, "--listen-peer-urls");
+  for (const url of clients.listen) await checkPortFree(url, "--listen-client-urls");
+  for (const url of peers.listen) await checkPortFree(url, "--listen-peer-urls");
   return { clients, peers };
 }
 
-function at(address: string, port: number): string {
+function joinHostPort(address: string, port: number): string {
   return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
 /** Several members on one host are a test setup, so any free ports will do if the defaults are in use. */
-async function portsOfLoopback(address: string): Promise<readonly number[]> {
-  const usual = [CLIENT_PORT, PEER_PORT];
-  const free = await Promise.all(usual.map((port) => isFree(port, address)));
-  return free.includes(false) ? freePorts(2) : usual;
+async function loopbackPorts(address: string): Promise<readonly number[]> {
+  const defaults = [CLIENT_PORT, PEER_PORT];
+  const free = await Promise.all(defaults.map((port) => isFree(port, address)));
+  return free.includes(false) ? freePorts(2) : defaults;
 }
 
-function complete(
+function withDefaults(
   listen: readonly MemberUrl[] | undefined,
   advertise: readonly MemberUrl[] | undefined,
-  usual: OwnUrls,
-): OwnUrls {
+  defaults: ListenerUrls,
+): ListenerUrls {
   const texts = (urls: readonly MemberUrl[]): string[] => urls.map(({ text }) => text);
   if (listen !== undefined) {
-    const reached = listen.map(({ port }) => usual.advertise[0]!.replace(/[0-9]+$/, port));
-    const isEverywhere = listen.some(({ hostname }) => EVERYWHERE.has(hostname));
-    const derived = isEverywhere ? reached : texts(listen);
+    const reachable = listen.map(({ port }) => defaults.advertise[0]!.replace(/[0-9]+$/, port));
+    const isWildcard = listen.some(({ hostname }) => WILDCARD_HOSTS.has(hostname));
+    const derived = isWildcard ? reachable : texts(listen);
     return {
       listen: texts(listen),
       advertise: advertise === undefined ? derived : texts(advertise),
     };
   }
-  if (advertise === undefined) return usual;
-  return { listen: advertise.map(listenerOf), advertise: texts(advertise) };
+  if (advertise === undefined) return defaults;
+  return { listen: advertise.map(listenUrlOf), advertise: texts(advertise) };
 }
 
 /** A listener needs an IP address, and an advertised host name may resolve to a router. */
-function listenerOf(url: MemberUrl): string {
+function listenUrlOf(url: MemberUrl): string {
   if (isSocketUrl(url) || isIP(url.hostname) !== 0) return url.text;
   return `${url.scheme}://0.0.0.0:${url.port}`;
 }
 
 /** Checked before the join request is sent. Otherwise the cluster would wait for a member that cannot start. */
-async function refuseUsed(text: string, flag: string): Promise<void> {
+async function checkPortFree(text: string, flag: string): Promise<void> {
   const url = parseUrl(withScheme(text, "http"));
   if (isSocketUrl(url) || (await isFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
   throw new StartError(`cannot listen on ${text}: specify another address with ${flag}`);

@@ -20,19 +20,19 @@ export async function trustedTls(
   env: Env,
 ): Promise<TlsOptions | undefined> {
   if (!token.endpoints.some((endpoint) => endpoint.startsWith("https:"))) return undefined;
-  if (token.authority === "") return givenTls(config, env);
+  if (token.caFingerprint === "") return configuredTls(config, env);
   const pair = pairOf(token);
-  const { authority, time } = await findAuthority(token, pair);
+  const { authority, time } = await fetchCa(token, pair);
   // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to
   // diagnose.
-  const awayMs = Math.abs(env.clock.wallMs() - time);
-  if (awayMs > DAY_MS) {
-    const days = Math.round(awayMs / DAY_MS);
+  const skewMs = Math.abs(env.clock.wallMs() - time);
+  if (skewMs > DAY_MS) {
+    const days = Math.round(skewMs / DAY_MS);
     throw new StartError(
       `this machine's clock differs from the cluster's by ${days} days: correct it, then run the same command again`,
     );
   }
-  if (!isAuthority(authority, token.authority)) {
+  if (!matchesFingerprint(authority, token.caFingerprint)) {
     throw new StartError(
       `the CA at ${token.endpoints.join(", ")} does not match the invitation: ` +
         "this may be a different cluster or a man-in-the-middle attack",
@@ -46,19 +46,19 @@ export async function trustedTls(
  * is checked against the token, so the connection need not be verified. Resolves to the last response if none
  * matches the token.
  */
-async function findAuthority(
-  { endpoints, authority }: JoinToken,
+async function fetchCa(
+  { endpoints, caFingerprint }: JoinToken,
   pair: Pick<TlsOptions, "cert" | "key">,
 ): Promise<GreetResponse> {
   const tls = { ...pair, insecureSkipVerify: true };
   const client = createClient({ endpoints, tls, failFast: true, commandTimeoutMs: TIMEOUT_MS });
-  let answer: GreetResponse | undefined;
+  let response: GreetResponse | undefined;
   let failure: unknown;
   try {
     for (const endpoint of endpoints) {
       try {
-        answer = await client.call(Invitations.greet, {}, { retry: "repeatable", endpoint });
-        if (isAuthority(answer.authority, authority)) break;
+        response = await client.call(Invitations.greet, {}, { retry: "repeatable", endpoint });
+        if (matchesFingerprint(response.authority, caFingerprint)) break;
       } catch (error) {
         failure = error;
       }
@@ -66,7 +66,7 @@ async function findAuthority(
   } finally {
     client.close();
   }
-  if (answer !== undefined) return answer;
+  if (response !== undefined) return response;
   throw new StartError("cannot join the cluster", { cause: reasonOf(failure) });
 }
 
@@ -75,7 +75,7 @@ function reasonOf(failure: unknown): unknown {
   return failure instanceof Error ? (failure.cause ?? failure) : failure;
 }
 
-function isAuthority(pem: string, fingerprint: string): boolean {
+function matchesFingerprint(pem: string, fingerprint: string): boolean {
   try {
     return fingerprintOf(new X509Certificate(pem)) === fingerprint;
   } catch (error) {
@@ -98,7 +98,7 @@ function pairOf({ certificate, secret }: JoinToken): Pick<TlsOptions, "cert" | "
 }
 
 /** Uses the certificates that the operator supplied, and presents them to the cluster as well. */
-async function givenTls({ clientTls, peerTls }: Config, { fs }: Env): Promise<TlsOptions> {
+async function configuredTls({ clientTls, peerTls }: Config, { fs }: Env): Promise<TlsOptions> {
   const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
   const files = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };
   const { served, ca } = toCertificates(await readContents(fs, files), files);

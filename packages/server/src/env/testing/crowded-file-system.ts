@@ -4,20 +4,20 @@ import { FaultFileSystem, growingKinds } from "./fault-file-system.ts";
 const MIB = 1024 * 1024;
 
 /** A file system on a 1 GiB disk whose free space is set by the test. */
-export class CrowdedFileSystem extends FaultFileSystem {
+export class LimitedSpaceFileSystem extends FaultFileSystem {
   freeMib = 1000;
   /**
    * Fails allocating operations with ENOSPC despite free space, like a volume that advertises more than it
    * has.
    */
-  refuses = false;
+  rejectsWrites = false;
   /** The number of calls that failed with ENOSPC. */
-  refused = 0;
+  rejectedCalls = 0;
 
   constructor(inner: FileSystem) {
     super(inner, ({ kind }) => {
-      if (!growingKinds.has(kind) || (this.freeMib > 0 && !this.refuses)) return undefined;
-      this.refused += 1;
+      if (!growingKinds.has(kind) || (this.freeMib > 0 && !this.rejectsWrites)) return undefined;
+      this.rejectedCalls += 1;
       return { kind: "error", code: "ENOSPC" };
     });
   }

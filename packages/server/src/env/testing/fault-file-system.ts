@@ -61,7 +61,7 @@ export type Fault =
   | { readonly kind: "last"; readonly act: () => void };
 
 /** Per-operation hooks needed to inject some of the faults. */
-export interface FaultyWays<T> {
+export interface FaultHooks<T> {
   readonly short?: (bytes: number) => Promise<T>;
   readonly file?: File;
 }
@@ -136,7 +136,7 @@ export class FaultFileSystem implements FileSystem {
     kind: OperationKind,
     path: string,
     operation: () => Promise<T>,
-    ways: FaultyWays<T> = {},
+    hooks: FaultHooks<T> = {},
   ): Promise<T> {
     const fault = this.decide({ kind, path });
     switch (fault?.kind) {
@@ -146,11 +146,11 @@ export class FaultFileSystem implements FileSystem {
         return Promise.reject(new FileSystemError(fault.code, kind, path));
       case "cached": {
         const done = operation();
-        if (ways.file instanceof MemoryFile) ways.file.failWriteback();
+        if (hooks.file instanceof MemoryFile) hooks.file.failWriteback();
         return done.then(() => Promise.reject(new FileSystemError(fault.code, kind, path)));
       }
       case "short":
-        return ways.short === undefined ? operation() : ways.short(fault.bytes);
+        return hooks.short === undefined ? operation() : hooks.short(fault.bytes);
       case "hang":
         return new Promise<T>(() => undefined);
       case "last":

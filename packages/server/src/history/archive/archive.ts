@@ -18,14 +18,14 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import type {
   CompactionJob,
-  CompactionTools,
-  DroppedRevisions,
-  VersionKeeper,
+  CompactionContext,
+  DroppedRevisionSink,
+  VersionArchive,
 } from "../../mvcc/compaction.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
+import { type Foreground, TimeSlicer } from "../../mvcc/turn.ts";
 import type { Backend } from "../../storage/backend.ts";
-import type { Origins } from "../origins/origins.ts";
+import type { RevisionMetaStore } from "../origins/origins.ts";
 import {
   CHUNK_BYTES,
   fetchSegment,
@@ -34,15 +34,15 @@ import {
   type Transfer,
   unlessAborted,
 } from "./backfill.ts";
-import { joinable } from "./chain.ts";
-import { KeptCompaction } from "./kept-compaction.ts";
+import { mergeCandidates } from "./chain.ts";
+import { CompactionArchiver } from "./kept-compaction.ts";
 import type { Purge, Purges } from "./purges.ts";
-import { noteRemoval, readRemoval } from "./removal-mark.ts";
-import { joinSegments, type LaterChange } from "./rewrite-segments.ts";
+import { writeRemovalMark, readRemovalMark } from "./removal-mark.ts";
+import { mergeSegments, type NextChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
 import { type ArchiveLimits, Segments } from "./segments.ts";
-import { Turns } from "./turns.ts";
+import { UpgradableLock } from "./turns.ts";
 
 export interface ArchiveOptions {
   readonly fs: FileSystem;
@@ -51,7 +51,7 @@ export interface ArchiveOptions {
   readonly directory: string;
   /** A getter, because the limits can change at run time. */
   readonly limits: () => ArchiveLimits;
-  readonly origins: () => Origins;
+  readonly revisionMeta: () => RevisionMetaStore;
   readonly purges: () => Purges;
 }
 
@@ -65,18 +65,18 @@ export interface CompactionMarks {
   readonly scheduled: number;
 }
 
-export class Archive implements VersionKeeper {
+export class Archive implements VersionArchive {
   readonly #options: ArchiveOptions;
   readonly #files: SegmentFiles;
   readonly #segments: Segments;
   /** Ensures that readers see each version exactly once, either in the index or in a segment. */
-  readonly #turns = new Turns();
+  readonly #lock = new UpgradableLock();
   readonly #started = createDeferred<void>();
   /** Resolves when the archive first becomes readable. */
   readonly #readable = createDeferred<void>();
   /** The newest compaction that has changed the index. */
   #compactedTo = 0;
-  #tickedMs = -Infinity;
+  #lastTickMs = -Infinity;
   #isReadable = false;
   /**
    * Settles when the running merge or backfill finishes. Purges wait for it, or purged versions could
@@ -106,7 +106,7 @@ export class Archive implements VersionKeeper {
   }
 
   /** The oldest revision that can be read. */
-  get reach(): number {
+  get oldestRevision(): number {
     return this.#segments.all[0]?.previous ?? this.#compactedTo;
   }
 
@@ -131,7 +131,7 @@ export class Archive implements VersionKeeper {
     for (;;) {
       await this.#purging;
       // Another purge may arrive while the reader waits for the lock.
-      const done = await this.#turns.read(async () =>
+      const done = await this.#lock.read(async () =>
         this.#purging === undefined ? { result: await work() } : undefined,
       );
       if (done !== undefined) return done.result;
@@ -155,17 +155,17 @@ export class Archive implements VersionKeeper {
     try {
       // The first release records no revision metadata and may already have started to remove compacted
       // versions.
-      const isForeign = this.#options.origins().find(currentRevision) === undefined;
-      if (scheduled > finished && isForeign) noteRemoval(backend, scheduled);
+      const lacksRevisionMeta = this.#options.revisionMeta().find(currentRevision) === undefined;
+      if (scheduled > finished && lacksRevisionMeta) writeRemovalMark(backend, scheduled);
       // Holding the lock makes a concurrently received snapshot wait before it removes the files.
-      await this.#turns.change(async () => {
+      await this.#lock.write(async () => {
         await this.#segments.load(finished);
         for (const purge of this.#options.purges().all) {
-          await this.#segments.purge(purge, laterChangeIn(index));
+          await this.#segments.purge(purge, nextChangeIn(index));
         }
       });
     } catch (error) {
-      await this.#segments.lose("failed to read the history", error);
+      await this.#segments.resetAfterError("failed to read the history", error);
     }
     this.#started.resolve();
     await settled;
@@ -177,32 +177,32 @@ export class Archive implements VersionKeeper {
    * Discards all history. Must be called synchronously after another member's snapshot replaces the store.
    * That member may have been partway through removing compacted versions.
    */
-  forget(backend: Backend, { scheduled }: CompactionMarks): void {
+  reset(backend: Backend, { scheduled }: CompactionMarks): void {
     this.#compactedTo = scheduled;
     this.#purgeCount++;
     this.abortBackfill();
-    noteRemoval(backend, scheduled);
-    this.#segments.disown();
-    void this.#turns.change(() => this.#segments.removeAll());
+    writeRemovalMark(backend, scheduled);
+    this.#segments.invalidateAll();
+    void this.#lock.write(() => this.#segments.removeAll());
   }
 
   /** Removes expired segments and merges small ones. Call it periodically. Never rejects. */
   async tick(foreground: Foreground): Promise<void> {
     const nowMs = this.#options.clock.wallMs();
-    if (Math.abs(nowMs - this.#tickedMs) < TICK_MS) return;
-    this.#tickedMs = nowMs;
+    if (Math.abs(nowMs - this.#lastTickMs) < TICK_MS) return;
+    this.#lastTickMs = nowMs;
     await this.#started.promise;
-    await this.#turns.change(() => this.#trim());
+    await this.#lock.write(() => this.#trim());
     if (this.#rewriting !== undefined || this.#purging !== undefined) return;
-    const small = joinable(this.#segments.all, this.#options.limits().retentionMs);
+    const small = mergeCandidates(this.#segments.all, this.#options.limits().retentionMs);
     if (small.length === 0) return;
-    await this.#rewrite(this.#join(small, new TurnSlicer(this.#options.clock, foreground)));
+    await this.#rewrite(this.#merge(small, new TimeSlicer(this.#options.clock, foreground)));
   }
 
   /** True if history is enabled, older history may exist, and `backfill` can start now. */
   get canBackfill(): boolean {
     const isIdle = this.#isReadable && this.#rewriting === undefined && this.#purging === undefined;
-    return isIdle && this.reach > 0 && this.#options.limits().retentionMs > 0;
+    return isIdle && this.oldestRevision > 0 && this.#options.limits().retentionMs > 0;
   }
 
   /**
@@ -215,7 +215,7 @@ export class Archive implements VersionKeeper {
     const { clock } = this.#options;
     this.#backfill = new AbortController();
     const { signal } = this.#backfill;
-    const slicer = new TurnSlicer(clock, foreground);
+    const slicer = new TimeSlicer(clock, foreground);
     try {
       return await this.#rewrite(
         this.#fetch({ files: this.#files, source, clock, slicer, signal }),
@@ -232,16 +232,16 @@ export class Archive implements VersionKeeper {
 
   async #fetch(transfer: Transfer): Promise<boolean> {
     const { source, signal } = transfer;
-    const { reach } = this;
+    const { oldestRevision } = this;
     const offered = (await unlessAborted(source.list(), signal)).find(
       ({ previous, revision }) =>
-        previous < reach && reach <= revision && revision <= this.#compactedTo,
+        previous < oldestRevision && oldestRevision <= revision && revision <= this.#compactedTo,
     );
-    if (offered === undefined || !(await this.#segments.admits(offered))) return false;
+    if (offered === undefined || !(await this.#segments.canAccept(offered))) return false;
     const overlapped = this.#segments.all.filter(({ previous }) => previous < offered.revision);
     const segment = await fetchSegment(offered, overlapped, transfer);
-    return this.#turns.change(async () => {
-      const isNext = !signal.aborted && this.reach === reach;
+    return this.#lock.write(async () => {
+      const isNext = !signal.aborted && this.oldestRevision === oldestRevision;
       if (isNext) return this.#segments.replace(overlapped, segment);
       await this.#files.remove([segment]);
       return false;
@@ -263,7 +263,7 @@ export class Archive implements VersionKeeper {
   /** Reads the chunk of an offered segment that starts at `offset`. */
   chunk({ previous, revision, bytes }: OfferedSegment, offset: number): Promise<Uint8Array> {
     return this.read(async () => {
-      const segment = this.#segments.all.find((one) => one.revision === revision);
+      const segment = this.#segments.all.find((candidate) => candidate.revision === revision);
       if (segment?.previous !== previous || segment.bytes !== bytes) {
         throw new Error("the segment has been rewritten or removed");
       }
@@ -278,16 +278,16 @@ export class Archive implements VersionKeeper {
       this.abortBackfill();
       await Promise.all([this.#purging, this.#rewriting]);
     }
-    await this.#rewrite(this.#turns.change(() => this.#segments.sweep()));
+    await this.#rewrite(this.#lock.write(() => this.#segments.sweep()));
   }
 
   /** Blocks purges and other rewrites until `work` finishes. */
   #rewrite<T>(work: Promise<T>): Promise<T> {
-    const ended = work.finally(() => {
+    const finished = work.finally(() => {
       this.#rewriting = undefined;
     });
-    this.#rewriting = ended.catch(() => undefined);
-    return ended;
+    this.#rewriting = finished.catch(() => undefined);
+    return finished;
   }
 
   /**
@@ -298,28 +298,28 @@ export class Archive implements VersionKeeper {
     this.#purgeCount++;
     this.abortBackfill();
     this.#segments.version++;
-    const purging = this.#purge(purge, laterChangeIn(index)).finally(() => {
+    const purging = this.#purge(purge, nextChangeIn(index)).finally(() => {
       if (this.#purging === purging) this.#purging = undefined;
     });
     this.#purging = purging;
     return purging;
   }
 
-  async #purge(purge: Purge, laterChange: LaterChange): Promise<number> {
+  async #purge(purge: Purge, nextChange: NextChange): Promise<number> {
     await Promise.all([this.#started.promise, this.#rewriting, this.#purging]);
-    return this.#turns.change(async () => {
+    return this.#lock.write(async () => {
       try {
-        return await this.#segments.purge(purge, laterChange);
+        return await this.#segments.purge(purge, nextChange);
       } catch (error) {
-        await this.#segments.lose("failed to purge the history", error);
+        await this.#segments.resetAfterError("failed to purge the history", error);
         return 0;
       }
     });
   }
 
   /** Discards an unreadable segment and all older ones. Never rejects. */
-  async giveUp({ revision }: Segment, error: unknown): Promise<void> {
-    await this.#turns.change(async () => {
+  async discardThrough({ revision }: Segment, error: unknown): Promise<void> {
+    await this.#lock.write(async () => {
       const at = this.#segments.all.findIndex((segment) => segment.revision === revision);
       if (at < 0) return;
       this.#options.log?.warn("discarded unreadable history", { "up-to": revision, error });
@@ -330,51 +330,51 @@ export class Archive implements VersionKeeper {
   async begin(
     state: StoreState,
     job: CompactionJob,
-    tools: CompactionTools,
-  ): Promise<DroppedRevisions> {
+    tools: CompactionContext,
+  ): Promise<DroppedRevisionSink> {
     await this.#started.promise;
     // The compaction deletes the purge records, which a restart needs to resume an interrupted rewrite.
     await this.#purging;
-    const turn = await this.#turns.take();
-    await turn.stayAlone();
-    const { clock, limits, origins, purges } = this.#options;
-    const isKept = limits().retentionMs > 0 && !tools.isAbandoned();
-    const keptTo = isKept
-      ? await this.#segments.resume(job, readRemoval(state.backend))
+    const guard = await this.#lock.acquire();
+    await guard.upgrade();
+    const { clock, limits, revisionMeta, purges } = this.#options;
+    const isEnabled = limits().retentionMs > 0 && !tools.isCanceled();
+    const archivedTo = isEnabled
+      ? await this.#segments.resume(job, readRemovalMark(state.backend))
       : job.revision;
     // A retried compaction may have archived versions that are still in the index. Readers stay blocked in
     // that case.
-    if (keptTo === Math.max(0, job.previousRevision)) turn.admitReaders();
+    if (archivedTo === Math.max(0, job.previousRevision)) guard.downgrade();
     const onDropped = async (): Promise<void> => {
       this.#compactedTo = job.revision;
       this.#segments.version++;
-      await (isKept ? this.#trim() : this.#segments.removeAll());
+      await (isEnabled ? this.#trim() : this.#segments.removeAll());
     };
-    const running = { state, job, tools, turn, keptTo, segments: this.#segments, onDropped };
-    return new KeptCompaction({ ...running, clock, origins: origins(), purges: purges() });
+    const running = { state, job, tools, guard, archivedTo, segments: this.#segments, onDropped };
+    return new CompactionArchiver({ ...running, clock, revisionMeta: revisionMeta(), purges: purges() });
   }
 
   async #trim(): Promise<void> {
     try {
-      await this.#segments.drop(await this.#segments.countOutdated());
+      await this.#segments.drop(await this.#segments.countExpired());
     } catch (error) {
-      await this.#segments.lose("failed to remove old history", error);
+      await this.#segments.resetAfterError("failed to remove old history", error);
     }
   }
 
   /** Runs concurrently with readers and compactions. Never rejects. */
-  async #join(small: readonly Segment[], slicer: TurnSlicer): Promise<void> {
+  async #merge(small: readonly Segment[], slicer: TimeSlicer): Promise<void> {
     try {
-      const joined = await joinSegments(this.#files, small, slicer);
-      await this.#turns.change(() => this.#segments.replace(small, joined));
+      const merged = await mergeSegments(this.#files, small, slicer);
+      await this.#lock.write(() => this.#segments.replace(small, merged));
     } catch (error) {
       const isRemoved = small.some((segment) => !this.#segments.all.includes(segment));
-      if (!isRemoved) await this.giveUp(small.at(-1)!, error);
+      if (!isRemoved) await this.discardThrough(small.at(-1)!, error);
     }
   }
 }
 
-function laterChangeIn(index: StoreState["index"]): LaterChange {
+function nextChangeIn(index: StoreState["index"]): NextChange {
   return (key, main) => {
     const keyIndex = index.get(key);
     if (keyIndex === undefined || keyIndex.main <= main) return Infinity;

@@ -11,8 +11,8 @@
 import type { Clock } from "../../env/env.ts";
 import { writeFully } from "../../env/file-io.ts";
 import { sleep } from "../../env/sleep.ts";
-import type { TurnSlicer } from "../../mvcc/turn.ts";
-import { joinSegments } from "./rewrite-segments.ts";
+import type { TimeSlicer } from "../../mvcc/turn.ts";
+import { mergeSegments } from "./rewrite-segments.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
@@ -37,7 +37,7 @@ export interface Transfer {
   readonly files: SegmentFiles;
   readonly source: SegmentSource;
   readonly clock: Clock;
-  readonly slicer: TurnSlicer;
+  readonly slicer: TimeSlicer;
   readonly signal: AbortSignal;
 }
 
@@ -57,8 +57,8 @@ export async function fetchSegment(
       signal.throwIfAborted();
     });
     return overlapped.length === 0
-      ? await files.adopt(fetched)
-      : await joinSegments(files, [fetched, ...overlapped], slicer);
+      ? await files.install(fetched)
+      : await mergeSegments(files, [fetched, ...overlapped], slicer);
   } finally {
     await files.fs.remove(fetched.path);
   }
@@ -83,11 +83,11 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
 }
 
 /** A purge waits for the transfer that it aborts, so the transfer must not block on an unresponsive peer. */
-export function unlessAborted<T>(answer: Promise<T>, signal: AbortSignal): Promise<T> {
+export function unlessAborted<T>(response: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason as Error);
     if (signal.aborted) onAbort();
     signal.addEventListener("abort", onAbort);
-    void answer.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
+    void response.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
   });
 }

@@ -1,9 +1,9 @@
 import type { Segment } from "./segment-reader.ts";
 
 /** Larger segments are not merged, because it would be slow and save little. */
-const JOINED_BYTES_MAX = 16 * 1024 * 1024;
+const MERGE_BYTES_MAX = 16 * 1024 * 1024;
 /** The retention period is divided into this many time windows. The segments in each window are merged. */
-const SPANS = 24;
+const WINDOWS = 24;
 
 /**
  * Returns the contiguous chain of segments that ends at `revision`, oldest first. A merged segment takes
@@ -26,28 +26,28 @@ export function chainTo(segments: readonly Segment[], revision: number): Segment
 }
 
 /** Returns how many of the oldest segments must be removed to satisfy the age and size limits. */
-export function outdated(
+export function countExpired(
   segments: readonly Segment[],
   { oldestMs, bytesMax }: { readonly oldestMs: number; readonly bytesMax: number },
 ): number {
-  let left = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  let remaining = segments.reduce((sum, { bytes }) => sum + bytes, 0);
   let count = 0;
   for (const { timeMs, bytes } of segments) {
-    if (timeMs >= oldestMs && left <= bytesMax) break;
-    left -= bytes;
+    if (timeMs >= oldestMs && remaining <= bytesMax) break;
+    remaining -= bytes;
     count++;
   }
   return count;
 }
 
 /** Returns the first run of two or more small segments in the same completed time window, or an empty array. */
-export function joinable(segments: readonly Segment[], retentionMs: number): Segment[] {
-  const spanOf = ({ timeMs }: Segment): number => Math.floor((timeMs * SPANS) / retentionMs);
+export function mergeCandidates(segments: readonly Segment[], retentionMs: number): Segment[] {
+  const windowOf = ({ timeMs }: Segment): number => Math.floor((timeMs * WINDOWS) / retentionMs);
   const last = segments.at(-1);
   let found: Segment[] = [];
   for (const segment of segments) {
-    const isSmall = segment.bytes <= JOINED_BYTES_MAX && spanOf(segment) !== spanOf(last!);
-    const isNext = found.length === 0 || spanOf(segment) === spanOf(found[0]!);
+    const isSmall = segment.bytes <= MERGE_BYTES_MAX && windowOf(segment) !== windowOf(last!);
+    const isNext = found.length === 0 || windowOf(segment) === windowOf(found[0]!);
     if (isSmall && isNext) {
       found.push(segment);
       continue;

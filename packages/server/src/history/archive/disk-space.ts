@@ -1,4 +1,4 @@
-import { ampleBytes } from "../../env/disk-room.ts";
+import { lowDiskClearBytes } from "../../env/disk-room.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 
 /**
@@ -6,14 +6,14 @@ import type { SegmentFiles } from "./segment-files.ts";
  * that the history never causes a low-disk condition.
  */
 const RESERVE_BYTES = 1024 ** 3;
-const RESERVE_SHARE = 1 / 20;
+const RESERVE_FRACTION = 1 / 20;
 
 /** Returns the bytes that the history must free to grow by `growth`; 0 if free space is sufficient or unknown. */
-export async function missingBytes({ fs, directory }: SegmentFiles, growth = 0): Promise<number> {
-  // `DiskRoom` measures the same disk and logs the failure.
+export async function bytesToFree({ fs, directory }: SegmentFiles, growth = 0): Promise<number> {
+  // `DiskSpaceMonitor` measures the same disk and logs the failure.
   const space = await fs.space?.(directory).catch(() => undefined);
   if (space === undefined) return 0;
-  const share = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_SHARE);
-  const reserve = Math.max(share, ampleBytes(space));
+  const baseReserve = Math.min(RESERVE_BYTES, space.totalBytes * RESERVE_FRACTION);
+  const reserve = Math.max(baseReserve, lowDiskClearBytes(space));
   return Math.max(0, reserve + growth - space.freeBytes);
 }

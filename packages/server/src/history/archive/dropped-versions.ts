@@ -1,38 +1,38 @@
 /** The versions that a compaction drops from the index, ordered by key and revision. */
-import { LongList, LongNumbers } from "../../lib/long-list.ts";
+import { ChunkedList, ChunkedNumberList } from "../../lib/long-list.ts";
 import { sortedRevisions } from "../../mvcc/sorted-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { TurnSlicer } from "../../mvcc/turn.ts";
-import { type Gap, widened } from "./gaps.ts";
+import type { TimeSlicer } from "../../mvcc/turn.ts";
+import { type Gap, extendGap } from "./gaps.ts";
 import { singleKey } from "./key-ranges.ts";
-import { type Purge, purgeOf, type Purges, purgesOf } from "./purges.ts";
-import { type PlacedVersions, recordParts } from "./record-parts.ts";
+import { type Purge, findPurge, type Purges, purgesForKey } from "./purges.ts";
+import { type VersionList, recordParts } from "./record-parts.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 export interface DroppedVersionsOptions {
   /** The latest compaction whose versions are already archived. */
-  readonly keptTo: number;
+  readonly archivedTo: number;
   readonly purges: Purges;
 }
 
-export interface WriteTools {
-  readonly slicer: TurnSlicer;
-  readonly isAbandoned: () => boolean;
+export interface WriteContext {
+  readonly slicer: TimeSlicer;
+  readonly isCanceled: () => boolean;
 }
 
-export class DroppedVersions implements PlacedVersions {
+export class DroppedVersions implements VersionList {
   readonly #options: DroppedVersionsOptions;
-  readonly #keys = new LongList<string>();
-  readonly #mains = new LongNumbers();
+  readonly #keys = new ChunkedList<string>();
+  readonly #mains = new ChunkedNumberList();
   /** Sub revision × 2, plus 1 for a tombstone. */
-  readonly #subs = new LongNumbers();
+  readonly #subs = new ChunkedNumberList();
   /** The revision that replaced or deleted each version. */
-  readonly #ends = new LongNumbers();
+  readonly #ends = new ChunkedNumberList();
   readonly #purged = new Map<Purge, Gap>();
   /** The revisions before `archivedTo` at which versions were written. */
-  readonly #earlierMains = new LongNumbers();
+  readonly #earlierMains = new ChunkedNumberList();
   /** Revisions of the current key as (main, sub) pairs, with sub encoded as in `#subs`. */
-  #open: number[] = [];
+  #current: number[] = [];
 
   constructor(options: DroppedVersionsOptions) {
     this.#options = options;
@@ -40,41 +40,41 @@ export class DroppedVersions implements PlacedVersions {
 
   /** Adds a revision of the current key. */
   readonly add = (main: number, sub: number, isDeletion: boolean): void => {
-    this.#open.push(main, sub * 2 + (isDeletion ? 1 : 0));
+    this.#current.push(main, sub * 2 + (isDeletion ? 1 : 0));
   };
 
   /** Finishes the current key. `nextMain` is its oldest surviving revision, if any. */
   endKey(key: string, nextMain: number | undefined): void {
-    const open = this.#open;
-    const ofKey = open.length === 0 ? [] : purgesOf(this.#options.purges.all, key);
-    for (let at = 0; at < open.length; at += 2) {
-      const main = open[at]!;
-      const sub = open[at + 1]!;
-      const endedAt = open[at + 2] ?? nextMain ?? main;
-      if (!this.#admit(ofKey, main, sub % 2 === 1, endedAt)) continue;
-      if (main < this.#options.keptTo) this.#earlierMains.push(main);
+    const current = this.#current;
+    const keyPurges = current.length === 0 ? [] : purgesForKey(this.#options.purges.all, key);
+    for (let at = 0; at < current.length; at += 2) {
+      const main = current[at]!;
+      const sub = current[at + 1]!;
+      const endedAt = current[at + 2] ?? nextMain ?? main;
+      if (!this.#shouldArchive(keyPurges, main, sub % 2 === 1, endedAt)) continue;
+      if (main < this.#options.archivedTo) this.#earlierMains.push(main);
       this.#keys.push(key);
       this.#mains.push(main);
       this.#subs.push(sub);
       this.#ends.push(endedAt);
     }
-    this.#open = [];
+    this.#current = [];
   }
 
   get length(): number {
     return this.#keys.length;
   }
 
-  mainAt(place: number): number {
-    return this.#mains.at(place);
+  mainAt(index: number): number {
+    return this.#mains.at(index);
   }
 
-  subAt(place: number): number {
-    return Math.floor(this.#subs.at(place) / 2);
+  subAt(index: number): number {
+    return Math.floor(this.#subs.at(index) / 2);
   }
 
-  isDeletion(place: number): boolean {
-    return this.#subs.at(place) % 2 === 1;
+  isDeletion(index: number): boolean {
+    return this.#subs.at(index) % 2 === 1;
   }
 
   /** Returns the revisions before `archivedTo` at which versions were written, sorted. */
@@ -89,36 +89,36 @@ export class DroppedVersions implements PlacedVersions {
   async writeTo(
     writer: SegmentWriter,
     state: StoreState,
-    { slicer, isAbandoned }: WriteTools,
+    { slicer, isCanceled }: WriteContext,
   ): Promise<void> {
     const pause = (): Promise<void> => slicer.pause();
     for (const gap of this.#purged.values()) writer.addGap(gap);
     for await (const part of recordParts(state, this, { pause })) {
-      for (let place = part.start; place < part.end; place++) {
-        const [key, main, sub] = [this.#keys.at(place), this.mainAt(place), this.subAt(place)];
-        const record = part.recordAt(place);
+      for (let index = part.start; index < part.end; index++) {
+        const [key, main, sub] = [this.#keys.at(index), this.mainAt(index), this.subAt(index)];
+        const record = part.recordAt(index);
         if (record === undefined) writer.addTombstone(key, main, sub);
         else writer.addPut(key, main, sub, record);
-        if (record === undefined && !this.isDeletion(place)) {
-          writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(place) });
+        if (record === undefined && !this.isDeletion(index)) {
+          writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(index) });
         }
-        if (!slicer.isOver) continue;
-        await writer.relieve();
+        if (!slicer.shouldYield) continue;
+        await writer.maybeFlush();
         await slicer.pause();
-        if (isAbandoned()) return;
+        if (isCanceled()) return;
       }
     }
   }
 
   /** Reports whether the version belongs in the segment. Records a gap for a purged value. */
-  #admit(ofKey: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
-    const { keptTo } = this.#options;
+  #shouldArchive(keyPurges: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
+    const { archivedTo } = this.#options;
     // The version may already be archived if the process crashed during the compaction that dropped it.
-    if (isDeletion) return main >= keptTo && purgeOf(ofKey, main) === undefined;
-    if (endedAt <= keptTo) return false;
-    const purge = purgeOf(ofKey, endedAt);
+    if (isDeletion) return main >= archivedTo && findPurge(keyPurges, main) === undefined;
+    if (endedAt <= archivedTo) return false;
+    const purge = findPurge(keyPurges, endedAt);
     if (purge === undefined) return true;
-    this.#purged.set(purge, widened(this.#purged.get(purge), purge, main, endedAt));
+    this.#purged.set(purge, extendGap(this.#purged.get(purge), purge, main, endedAt));
     return false;
   }
 }

@@ -4,10 +4,10 @@
  * purge stores the purged range rather than individual keys, because key names may be secret too.
  */
 import { byStart, hull } from "./key-ranges.ts";
-import type { Keys } from "./segment-reader.ts";
+import type { KeyInterval } from "./segment-reader.ts";
 
 /** Keys in the range may have had values at revisions in [from, to) that are missing from the segment. */
-export interface Gap extends Keys {
+export interface Gap extends KeyInterval {
   readonly from: number;
   readonly to: number;
 }
@@ -16,18 +16,18 @@ export interface Gap extends Keys {
 const GAPS_MAX = 1024;
 
 /** Extends a gap to cover a missing version that was current in [from, to). */
-export function widened(gap: Gap | undefined, { start, end }: Keys, from: number, to: number): Gap {
+export function extendGap(gap: Gap | undefined, { start, end }: KeyInterval, from: number, to: number): Gap {
   return { start, end, from: Math.min(gap?.from ?? from, from), to: Math.max(gap?.to ?? to, to) };
 }
 
 /** Returns at most `GAPS_MAX` gaps that cover the input, merging neighbors at the cost of precision. */
-export function bounded(gaps: readonly Gap[]): Gap[] {
+export function coalesceGaps(gaps: readonly Gap[]): Gap[] {
   const sorted = gaps.toSorted(byStart);
   const groupSize = Math.ceil(sorted.length / GAPS_MAX);
   const merged: Gap[] = [];
   for (let at = 0; at < sorted.length; at += groupSize) {
     const group = sorted.slice(at, at + groupSize);
-    merged.push(group.reduce((all, gap) => widened(all, hull(all, gap), gap.from, gap.to)));
+    merged.push(group.reduce((all, gap) => extendGap(all, hull(all, gap), gap.from, gap.to)));
   }
   return merged;
 }

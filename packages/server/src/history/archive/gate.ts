@@ -1,53 +1,53 @@
 /** A fair (FIFO) readers-writer lock, so neither readers nor writers starve. Not reentrant. */
-export class Gate {
+export class RwLock {
   #readers = 0;
   #isWriting = false;
-  readonly #waiting: { readonly isWriter: boolean; readonly enter: () => void }[] = [];
+  readonly #waiters: { readonly isWriter: boolean; readonly grant: () => void }[] = [];
 
   /** Runs `work` with the read lock held. */
   async read<T>(work: () => Promise<T>): Promise<T> {
-    const leave = await this.#enter(false);
+    const release = await this.#acquire(false);
     try {
       return await work();
     } finally {
-      leave();
+      release();
     }
   }
 
   /** Runs `work` with the write lock held. */
   async write<T>(work: () => Promise<T>): Promise<T> {
-    const leave = await this.enterAlone();
+    const release = await this.acquireWrite();
     try {
       return await work();
     } finally {
-      leave();
+      release();
     }
   }
 
   /** Acquires the write lock. Call the returned function exactly once to release it. */
-  enterAlone(): Promise<() => void> {
-    return this.#enter(true);
+  acquireWrite(): Promise<() => void> {
+    return this.#acquire(true);
   }
 
-  async #enter(isWriter: boolean): Promise<() => void> {
+  async #acquire(isWriter: boolean): Promise<() => void> {
     await new Promise<void>((resolve) => {
-      this.#waiting.push({ isWriter, enter: resolve });
-      this.#admit();
+      this.#waiters.push({ isWriter, grant: resolve });
+      this.#grantWaiters();
     });
     return () => {
       if (isWriter) this.#isWriting = false;
       else this.#readers--;
-      this.#admit();
+      this.#grantWaiters();
     };
   }
 
-  #admit(): void {
-    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+  #grantWaiters(): void {
+    for (let next = this.#waiters[0]; next !== undefined; next = this.#waiters[0]) {
       if (this.#isWriting || (next.isWriter && this.#readers > 0)) return;
-      this.#waiting.shift();
+      this.#waiters.shift();
       if (next.isWriter) this.#isWriting = true;
       else this.#readers++;
-      next.enter();
+      next.grant();
     }
   }
 }

@@ -1,51 +1,51 @@
 /** Set operations on key ranges. */
-import type { Keys } from "./segment-reader.ts";
+import type { KeyInterval } from "./segment-reader.ts";
 
-export function singleKey(key: string): Keys {
+export function singleKey(key: string): KeyInterval {
   return { start: key, end: `${key}\0` };
 }
 
-export function isSingleKey({ start, end }: Keys): boolean {
+export function isSingleKey({ start, end }: KeyInterval): boolean {
   return end === `${start}\0`;
 }
 
-export function hasKey({ start, end }: Keys, key: string): boolean {
+export function hasKey({ start, end }: KeyInterval, key: string): boolean {
   return key >= start && (end === undefined || key < end);
 }
 
-export function contains(outer: Keys, inner: Keys): boolean {
-  return inner.start >= outer.start && laterEnd(outer.end, inner.end) === outer.end;
+export function contains(outer: KeyInterval, inner: KeyInterval): boolean {
+  return inner.start >= outer.start && maxEnd(outer.end, inner.end) === outer.end;
 }
 
 /** Returns undefined if the ranges are disjoint. */
-export function intersection(a: Keys, b: Keys): Keys | undefined {
+export function intersection(a: KeyInterval, b: KeyInterval): KeyInterval | undefined {
   const start = a.start > b.start ? a.start : b.start;
-  const end = laterEnd(a.end, b.end) === a.end ? b.end : a.end;
+  const end = maxEnd(a.end, b.end) === a.end ? b.end : a.end;
   return end === undefined || start < end ? { start, end } : undefined;
 }
 
 /** Returns the smallest range that contains both ranges. */
-export function hull(a: Keys, b: Keys): Keys {
-  return { start: a.start < b.start ? a.start : b.start, end: laterEnd(a.end, b.end) };
+export function hull(a: KeyInterval, b: KeyInterval): KeyInterval {
+  return { start: a.start < b.start ? a.start : b.start, end: maxEnd(a.end, b.end) };
 }
 
-export function byStart(a: Keys, b: Keys): number {
+export function byStart(a: KeyInterval, b: KeyInterval): number {
   return Number(a.start > b.start) - Number(a.start < b.start);
 }
 
 /** Merges the input into sorted, disjoint ranges. */
-export function union(ranges: readonly Keys[]): Keys[] {
-  const merged: Keys[] = [];
+export function union(ranges: readonly KeyInterval[]): KeyInterval[] {
+  const merged: KeyInterval[] = [];
   for (const range of ranges.toSorted(byStart)) {
     const last = merged.at(-1);
-    const isApart = last === undefined || (last.end !== undefined && last.end < range.start);
-    if (isApart) merged.push(range);
+    const isDisjoint = last === undefined || (last.end !== undefined && last.end < range.start);
+    if (isDisjoint) merged.push(range);
     else merged[merged.length - 1] = hull(last, range);
   }
   return merged;
 }
 
-function laterEnd(a: string | undefined, b: string | undefined): string | undefined {
+function maxEnd(a: string | undefined, b: string | undefined): string | undefined {
   if (a === undefined || b === undefined) return undefined;
   return a > b ? a : b;
 }

@@ -1,9 +1,9 @@
-import { Heap, type InHeap } from "../../lib/heap.ts";
-import { compareVersions, type PastVersion } from "./past-version.ts";
+import { Heap, type HeapItem } from "../../lib/heap.ts";
+import { compareVersions, type HistoryVersion } from "./past-version.ts";
 
 const BATCH = 512;
 
-export type Versions = AsyncGenerator<PastVersion[], void, void>;
+export type Versions = AsyncGenerator<HistoryVersion[], void, void>;
 
 /** Merges sources that are sorted by key and revision into one sorted stream of batches. */
 export async function* mergeVersions(sources: readonly Versions[]): Versions {
@@ -13,7 +13,7 @@ export async function* mergeVersions(sources: readonly Versions[]): Versions {
       const cursor = new Cursor(source);
       if (await cursor.refill()) heap.push(cursor);
     }
-    let batch: PastVersion[] = [];
+    let batch: HistoryVersion[] = [];
     for (let cursor = heap.pop(); cursor !== undefined; cursor = heap.pop()) {
       batch.push(cursor.take());
       if (!cursor.isEmpty || (await cursor.refill())) heap.push(cursor);
@@ -28,10 +28,10 @@ export async function* mergeVersions(sources: readonly Versions[]): Versions {
   }
 }
 
-class Cursor implements InHeap {
-  place = 0;
+class Cursor implements HeapItem {
+  heapIndex = 0;
   readonly #source: Versions;
-  #versions: readonly PastVersion[] = [];
+  #versions: readonly HistoryVersion[] = [];
   #at = 0;
 
   constructor(source: Versions) {
@@ -43,12 +43,12 @@ class Cursor implements InHeap {
   }
 
   isBefore(other: Cursor): boolean {
-    const mine = this.#versions[this.#at]!;
-    const others = other.#versions[other.#at]!;
-    return mine.key === others.key ? compareVersions(mine, others) < 0 : mine.key < others.key;
+    const left = this.#versions[this.#at]!;
+    const right = other.#versions[other.#at]!;
+    return left.key === right.key ? compareVersions(left, right) < 0 : left.key < right.key;
   }
 
-  take(): PastVersion {
+  take(): HistoryVersion {
     return this.#versions[this.#at++]!;
   }
 

@@ -1,6 +1,6 @@
 import type { Pause } from "../../lib/key-order.ts";
-import { OriginPage } from "../origins/origin-page.ts";
-import type { Origins } from "../origins/origins.ts";
+import { RevisionMetaPage } from "../origins/origin-page.ts";
+import type { RevisionMetaStore } from "../origins/origins.ts";
 
 const PAGE_REVISIONS = 8192;
 
@@ -9,22 +9,22 @@ const PAGE_REVISIONS = 8192;
  * revisions between the segment's two compactions (inclusive) and the earlier revisions at which its versions
  * were written (`mains`, sorted).
  */
-export async function* originsFor(
-  origins: Origins,
+export async function* segmentRevisionMeta(
+  revisionMeta: RevisionMetaStore,
   mains: Float64Array,
   { previous, revision }: { readonly previous: number; readonly revision: number },
   pause: Pause,
-): AsyncGenerator<OriginPage> {
-  let page = new OriginPage();
+): AsyncGenerator<RevisionMetaPage> {
+  let page = new RevisionMetaPage();
   let next = 0;
-  for (const source of origins.pagesUpTo(revision)) {
+  for (const source of revisionMeta.pagesUpTo(revision)) {
     for (let at = 0; at < source.length && source.mainAt(at) <= revision; at++) {
       const main = source.mainAt(at);
       while (mains[next]! < main) next++;
       if (main < previous && mains[next] !== main) continue;
       if (page.length === PAGE_REVISIONS) {
         yield page;
-        page = new OriginPage();
+        page = new RevisionMetaPage();
       }
       page.copy(source, at);
     }

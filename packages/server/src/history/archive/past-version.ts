@@ -1,7 +1,7 @@
 import type { SegmentReader } from "./segment-reader.ts";
 
 /** A version of a key, or a tombstone, without the value. */
-export interface PastVersion {
+export interface HistoryVersion {
   /** Latin1-encoded. */
   readonly key: string;
   readonly main: number;
@@ -17,6 +17,6 @@ export interface PastVersion {
 }
 
 /** Orders versions by revision. */
-export function compareVersions(a: PastVersion, b: PastVersion): number {
+export function compareVersions(a: HistoryVersion, b: HistoryVersion): number {
   return a.main - b.main || a.sub - b.sub;
 }

@@ -8,7 +8,7 @@
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { contains, hasKey, isSingleKey } from "./key-ranges.ts";
-import type { Keys } from "./segment-reader.ts";
+import type { KeyInterval } from "./segment-reader.ts";
 
 const KEY = Buffer.from("purges");
 const NAMES_KEY = Buffer.from("purgedKeys");
@@ -16,12 +16,12 @@ const NAMES_KEY = Buffer.from("purgedKeys");
 const NAMES_MAX = 1000;
 const NAMES_BYTES_MAX = 128 * 1024;
 
-export interface Purge extends Keys {
+export interface Purge extends KeyInterval {
   readonly revision: number;
 }
 
 /** Returns the purges that cover a key. This is a linear scan, so call it once per key, not per version. */
-export function purgesOf(purges: readonly Purge[], key: string): readonly Purge[] {
+export function purgesForKey(purges: readonly Purge[], key: string): readonly Purge[] {
   return purges.length === 0 ? purges : purges.filter((purge) => hasKey(purge, key));
 }
 
@@ -29,8 +29,8 @@ export function purgesOf(purges: readonly Purge[], key: string): readonly Purge[
  * Returns the purge that removes a version overwritten or deleted at `endedAt`, if any. For a tombstone,
  * `endedAt` is its own revision.
  */
-export function purgeOf(ofKey: readonly Purge[], endedAt: number): Purge | undefined {
-  return ofKey.find((purge) => endedAt <= purge.revision);
+export function findPurge(keyPurges: readonly Purge[], endedAt: number): Purge | undefined {
+  return keyPurges.find((purge) => endedAt <= purge.revision);
 }
 
 export class Purges {
@@ -52,7 +52,7 @@ export class Purges {
   /** Adds a purge, which supersedes earlier purges inside its range. */
   add(purge: Purge): void {
     this.#set([...this.#all.filter((earlier) => !contains(purge, earlier)), purge]);
-    if (isSingleKey(purge)) this.#remember(purge.start);
+    if (isSingleKey(purge)) this.#addName(purge.start);
   }
 
   /** True if the key was purged individually. Repeating such a purge must not treat the key as a prefix. */
@@ -66,12 +66,12 @@ export class Purges {
    * Removes the purges that a compaction to `revision` applied from its start. A purge at exactly that
    * revision remains, because the store retains tombstones at the compacted revision.
    */
-  compacted(revision: number, heeded: readonly Purge[]): void {
-    const left = this.#all.filter((purge) => purge.revision >= revision || !heeded.includes(purge));
-    if (left.length < this.#all.length) this.#set(left);
+  compacted(revision: number, applied: readonly Purge[]): void {
+    const remaining = this.#all.filter((purge) => purge.revision >= revision || !applied.includes(purge));
+    if (remaining.length < this.#all.length) this.#set(remaining);
   }
 
-  #remember(key: string): void {
+  #addName(key: string): void {
     const names = [key, ...this.#names.filter((name) => name !== key)].slice(0, NAMES_MAX);
     let bytes = 0;
     this.#names = names.filter((name, at) => (bytes += name.length) <= NAMES_BYTES_MAX || at === 0);

@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../lib/prng.ts";
-import { type PlacedVersions, recordParts } from "./record-parts.ts";
+import { type VersionList, recordParts } from "./record-parts.ts";
 
 const PART_BYTES = 200_000;
 
 /** Versions at random revisions. Some are tombstones and some have a corrupt record. */
-class Versions implements PlacedVersions {
+class Versions implements VersionList {
   readonly records = new Map<number, Buffer>();
   readonly #mains: number[] = [];
   readonly #deletions = new Set<number>();
 
   /** Every `largeEvery`-th record is very large. */
-  constructor(length: number, longEach: number) {
+  constructor(length: number, largeEvery: number) {
     const random = new Prng(11);
-    for (let place = 0; place < length; place++) {
-      const main = random.nextInt(1_000_000) * length + place;
+    for (let index = 0; index < length; index++) {
+      const main = random.nextInt(1_000_000) * length + index;
       this.#mains.push(main);
-      if (random.chance(0.1)) this.#deletions.add(place);
-      const bytes = place % longEach === 7 ? 300_000 : 1 + random.nextInt(300);
+      if (random.chance(0.1)) this.#deletions.add(index);
+      const bytes = index % largeEvery === 7 ? 300_000 : 1 + random.nextInt(300);
       if (random.chance(0.9)) this.records.set(main, Buffer.alloc(bytes, String(main)));
     }
   }
@@ -27,25 +27,25 @@ class Versions implements PlacedVersions {
     return this.#mains.length;
   }
 
-  mainAt(place: number): number {
-    return this.#mains[place]!;
+  mainAt(index: number): number {
+    return this.#mains[index]!;
   }
 
   subAt(): number {
     return 0;
   }
 
-  isDeletion(place: number): boolean {
-    return this.#deletions.has(place);
+  isDeletion(index: number): boolean {
+    return this.#deletions.has(index);
   }
 }
 
-for (const { what, longEach } of [
+for (const { what, longEach: largeEvery } of [
   { what: "short records", longEach: Infinity },
   { what: "records of which some exceed the limit alone", longEach: 900 },
 ]) {
   test(`yields all records in index order: ${what}`, async () => {
-    const versions = new Versions(6000, longEach);
+    const versions = new Versions(6000, largeEvery);
     const readRecords = async (mains: readonly number[]): Promise<(Buffer | undefined)[]> =>
       mains.map((main) => versions.records.get(main));
     const options = { pause: async () => undefined, partBytes: PART_BYTES };

@@ -6,7 +6,7 @@
 import type { Pause } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
-import { LongRecords, recordSlabs } from "../../mvcc/long-records.ts";
+import { RecordBuffer, recordSlabs } from "../../mvcc/long-records.ts";
 import { fullOrder } from "../../mvcc/read-order.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
@@ -15,7 +15,7 @@ const PART_BYTES = 64 * 1024 * 1024;
 /** Number of versions in the first part. Later parts are sized from the observed record sizes. */
 const FIRST_PART = 1024;
 /** Parts target this fraction of the limit, because record sizes vary. */
-const PLANNED_SHARE = 0.8;
+const TARGET_FILL = 0.8;
 /** Maximum factor by which the version count grows from one part to the next. */
 const GROWTH_MAX = 256;
 /** Initial and maximum number of records per read. */
@@ -24,15 +24,15 @@ const BATCH_MAX = 128;
 /** The batch size is halved when a batch exceeds this many bytes. */
 const BATCH_BYTES = 512 * 1024;
 /** Slots initialized between yields, which takes a fraction of a millisecond. */
-const PIECE = 4096;
+const YIELD_INTERVAL = 4096;
 
 /** An indexed list of versions. */
-export interface PlacedVersions {
+export interface VersionList {
   readonly length: number;
-  mainAt(place: number): number;
-  subAt(place: number): number;
+  mainAt(index: number): number;
+  subAt(index: number): number;
   /** Tombstones have no record. */
-  isDeletion(place: number): boolean;
+  isDeletion(index: number): boolean;
 }
 
 export interface RecordPartsOptions {
@@ -45,7 +45,7 @@ type RecordSource = Pick<StoreState, "readRecords">;
 /** Yields all records in parts. Each part is valid until the next one is requested. */
 export async function* recordParts(
   source: RecordSource,
-  versions: PlacedVersions,
+  versions: VersionList,
   { pause, partBytes = PART_BYTES }: RecordPartsOptions,
 ): AsyncGenerator<RecordPart, void, void> {
   // All parts reuse the same memory, because fresh allocations trigger more garbage collection.
@@ -58,7 +58,7 @@ export async function* recordParts(
       if (await part.read(source, versions, partBytes, pause)) {
         yield part;
         start = part.end;
-        const planned = (length * partBytes * PLANNED_SHARE) / part.bytes;
+        const planned = (length * partBytes * TARGET_FILL) / part.bytes;
         length = Math.ceil(Math.min(planned, length * GROWTH_MAX));
       } else {
         length = Math.ceil(length / 2);
@@ -75,27 +75,27 @@ export class RecordPart {
   readonly end: number;
   /** Total size of the records; at least 1. */
   bytes = 1;
-  readonly #records: LongRecords;
+  readonly #records: RecordBuffer;
   /** Holds the blocks that records are copied from. */
   readonly #memory: SlabArena;
 
   constructor(start: number, end: number, slabs: SlabPool) {
     this.start = start;
     this.end = end;
-    this.#records = new LongRecords(slabs);
+    this.#records = new RecordBuffer(slabs);
     this.#memory = new SlabArena(slabs);
   }
 
   /** Returns undefined for a tombstone or a corrupt record. */
-  recordAt(place: number): Uint8Array | undefined {
-    const at = place - this.start;
+  recordAt(index: number): Uint8Array | undefined {
+    const at = index - this.start;
     return this.#records.lengthAt(at) > 0 ? this.#records.at(at) : undefined;
   }
 
   /** Reads the records. Resolves to false if they exceed `bytesMax`. */
   async read(
     source: RecordSource,
-    versions: PlacedVersions,
+    versions: VersionList,
     bytesMax: number,
     pause: Pause,
   ): Promise<boolean> {
@@ -104,7 +104,7 @@ export class RecordPart {
     const order = await fullOrder(length, (at) => versions.mainAt(start + at), pause);
     for (let at = 0; at < length; at++) {
       this.#records.push(undefined);
-      if (at % PIECE === 0) await pause();
+      if (at % YIELD_INTERVAL === 0) await pause();
     }
     let batch = FIRST_BATCH;
     for (let at = 0; at < length; ) {
@@ -125,7 +125,7 @@ export class RecordPart {
   /** Resolves to the number of record bytes read. */
   async #readBatch(
     source: RecordSource,
-    versions: PlacedVersions,
+    versions: VersionList,
     positions: Uint32Array,
   ): Promise<number> {
     const puts = [...positions].filter((at) => !versions.isDeletion(this.start + at));

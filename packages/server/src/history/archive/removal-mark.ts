@@ -9,7 +9,7 @@ import type { Backend } from "../../storage/backend.ts";
 const KEY = Buffer.from("removedToRev");
 
 /** Returns 0 if no compaction has removed anything. */
-export function readRemoval(backend: Backend): number {
+export function readRemovalMark(backend: Backend): number {
   return readCompactRevision(backend, KEY) ?? 0;
 }
 
@@ -17,6 +17,6 @@ export function readRemoval(backend: Backend): number {
  * Call this before the compaction removes anything, so that no checkpoint contains a removal without the
  * mark.
  */
-export function noteRemoval(backend: Backend, revision: number): void {
-  if (revision > readRemoval(backend)) writeCompactRevision(backend, KEY, revision);
+export function writeRemovalMark(backend: Backend, revision: number): void {
+  if (revision > readRemovalMark(backend)) writeCompactRevision(backend, KEY, revision);
 }

@@ -1,116 +1,116 @@
-import type { TurnSlicer } from "../../mvcc/turn.ts";
-import { OriginPage } from "../origins/origin-page.ts";
-import { type Gap, widened } from "./gaps.ts";
+import type { TimeSlicer } from "../../mvcc/turn.ts";
+import { RevisionMetaPage } from "../origins/origin-page.ts";
+import { type Gap, extendGap } from "./gaps.ts";
 import { hasKey } from "./key-ranges.ts";
 import { mergeVersions } from "./merge-versions.ts";
-import { compareVersions, type PastVersion } from "./past-version.ts";
+import { compareVersions, type HistoryVersion } from "./past-version.ts";
 import type { SegmentFiles } from "./segment-files.ts";
-import { type Keys, type Segment, SegmentReader } from "./segment-reader.ts";
+import { type KeyInterval, type Segment, SegmentReader } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
-const ALL_KEYS: Keys = { start: "", end: undefined };
+const ALL_KEYS: KeyInterval = { start: "", end: undefined };
 const PAGE_REVISIONS = 8192;
 
 /** Returns a revision above `main` at which the key changed, or Infinity if none is known. */
-export type LaterChange = (key: string, main: number) => number;
+export type NextChange = (key: string, main: number) => number;
 
 /** Rewrites a segment in place without the given keys. Resolves to undefined if it contains none of them. */
 export async function purgeSegment(
   files: SegmentFiles,
   segment: Segment,
-  { keys, laterChange }: { readonly keys: Keys; readonly laterChange: LaterChange },
-  slicer: TurnSlicer,
+  { keys, nextChange }: { readonly keys: KeyInterval; readonly nextChange: NextChange },
+  slicer: TimeSlicer,
 ): Promise<{ readonly segment: Segment; readonly removed: number } | undefined> {
   const reader = new SegmentReader(files.fs, segment);
   let removed = 0;
   let gap: Gap | undefined;
-  let last: PastVersion | undefined;
-  const endLast = (next: PastVersion | undefined): void => {
+  let last: HistoryVersion | undefined;
+  const finishLast = (next: HistoryVersion | undefined): void => {
     if (last === undefined || last.version === 0) return;
-    const endedAt = next?.key === last.key ? next.main : laterChange(last.key, last.main);
-    gap = widened(gap, keys, last.main, Math.min(endedAt, segment.revision));
+    const endedAt = next?.key === last.key ? next.main : nextChange(last.key, last.main);
+    gap = extendGap(gap, keys, last.main, Math.min(endedAt, segment.revision));
   };
   for await (const versions of reader.versions(keys, Infinity)) {
     for (const version of versions) {
-      endLast(version);
+      finishLast(version);
       last = version;
       if (!reader.isPlaceholder(version)) removed++;
     }
     await slicer.pause();
   }
   if (last === undefined) return undefined;
-  endLast(undefined);
+  finishLast(undefined);
   const purged = await files.write(segment, Infinity, async (writer) => {
     if (gap !== undefined) writer.addGap(gap);
     await copyVersions([reader], writer, (key) => hasKey(keys, key), slicer);
-    for await (const page of reader.originPages()) writer.addOrigins(page);
+    for await (const page of reader.revisionMetaPages()) writer.addRevisionMeta(page);
     return true;
   });
   return { segment: purged!, removed };
 }
 
 /** Merges adjacent or overlapping segments into a new one. Does not remove the input files. */
-export async function joinSegments(
+export async function mergeSegments(
   files: SegmentFiles,
   segments: readonly Segment[],
-  slicer: TurnSlicer,
+  slicer: TimeSlicer,
 ): Promise<Segment> {
   const { previous } = segments[0]!;
   const { revision, timeMs } = segments.at(-1)!;
   const readers = segments.map((segment) => new SegmentReader(files.fs, segment));
-  const joined = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
+  const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
     await copyVersions(readers, writer, () => false, slicer);
-    await joinOrigins(readers, writer, slicer);
+    await mergeRevisionMeta(readers, writer, slicer);
     return true;
   });
-  return joined!;
+  return merged!;
 }
 
 async function copyVersions(
   readers: readonly SegmentReader[],
   writer: SegmentWriter,
   isOmitted: (key: string) => boolean,
-  slicer: TurnSlicer,
+  slicer: TimeSlicer,
 ): Promise<void> {
   for (const reader of readers) for (const gap of await reader.gaps()) writer.addGap(gap);
   const sources = readers.map((reader) => reader.versions(ALL_KEYS, Infinity));
-  let last: PastVersion | undefined;
+  let last: HistoryVersion | undefined;
   for await (const versions of mergeVersions(sources)) {
     for (const version of versions) {
       const { key, main, sub, segment } = version;
-      const isRepeated = last?.key === key && compareVersions(last, version) === 0;
+      const isDuplicate = last?.key === key && compareVersions(last, version) === 0;
       last = version;
-      if (isRepeated || isOmitted(key)) continue;
+      if (isDuplicate || isOmitted(key)) continue;
       if (version.version === 0) writer.addTombstone(key, main, sub);
       else writer.addPut(key, main, sub, await segment!.record(version));
       await slicer.pause();
     }
-    await writer.relieve();
+    await writer.maybeFlush();
   }
 }
 
 /** Deduplicates entries, because several segments may hold metadata for the same revision. */
-async function joinOrigins(
+async function mergeRevisionMeta(
   readers: readonly SegmentReader[],
   writer: SegmentWriter,
-  slicer: TurnSlicer,
+  slicer: TimeSlicer,
 ): Promise<void> {
-  const places = new Map<number, readonly [OriginPage, number]>();
+  const locations = new Map<number, readonly [RevisionMetaPage, number]>();
   for (const reader of readers) {
-    for await (const page of reader.originPages()) {
-      for (let at = 0; at < page.length; at++) places.set(page.mainAt(at), [page, at]);
+    for await (const page of reader.revisionMetaPages()) {
+      for (let at = 0; at < page.length; at++) locations.set(page.mainAt(at), [page, at]);
       await slicer.pause();
     }
   }
-  let joined = new OriginPage();
-  for (const main of Float64Array.from(places.keys()).sort()) {
-    const [page, at] = places.get(main)!;
-    joined.copy(page, at);
-    if (joined.length === PAGE_REVISIONS) {
-      writer.addOrigins(joined);
-      joined = new OriginPage();
+  let merged = new RevisionMetaPage();
+  for (const main of Float64Array.from(locations.keys()).sort()) {
+    const [page, at] = locations.get(main)!;
+    merged.copy(page, at);
+    if (merged.length === PAGE_REVISIONS) {
+      writer.addRevisionMeta(merged);
+      merged = new RevisionMetaPage();
       await slicer.pause();
     }
   }
-  if (joined.length > 0) writer.addOrigins(joined);
+  if (merged.length > 0) writer.addRevisionMeta(merged);
 }

@@ -6,7 +6,7 @@ import { parseSegmentName, segmentName, type SegmentSpan } from "./segment-forma
 import type { Segment } from "./segment-reader.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 
-const UNFINISHED = ".tmp";
+const TEMP_SUFFIX = ".tmp";
 
 export class SegmentFiles {
   readonly fs: FileSystem;
@@ -24,7 +24,7 @@ export class SegmentFiles {
     for (const name of await this.fs.readdir(this.directory)) {
       const span = parseSegmentName(name);
       const path = `${this.directory}/${name}`;
-      if (name.endsWith(UNFINISHED)) await this.fs.remove(path);
+      if (name.endsWith(TEMP_SUFFIX)) await this.fs.remove(path);
       if (span !== undefined) {
         segments.push({ ...span, path, bytes: (await this.fs.stat(path)).size });
       }
@@ -43,7 +43,7 @@ export class SegmentFiles {
   ): Promise<Segment | undefined> {
     await this.createDirectory();
     const path = `${this.directory}/${segmentName(span)}`;
-    const temporary = `${path}${UNFINISHED}`;
+    const temporary = `${path}${TEMP_SUFFIX}`;
     try {
       const bytes = await this.#fill(temporary, bytesMax, write);
       if (bytes !== undefined) {
@@ -61,7 +61,7 @@ export class SegmentFiles {
 
   /** The path of a peer's segment until it is verified. */
   get downloadPath(): string {
-    return `${this.directory}/backfill${UNFINISHED}`;
+    return `${this.directory}/backfill${TEMP_SUFFIX}`;
   }
 
   async createDirectory(): Promise<void> {
@@ -69,7 +69,7 @@ export class SegmentFiles {
   }
 
   /** Renames a complete, durable file to its final segment name. */
-  async adopt(segment: Segment): Promise<Segment> {
+  async install(segment: Segment): Promise<Segment> {
     const path = `${this.directory}/${segmentName(segment)}`;
     await this.fs.rename(segment.path, path);
     await this.fs.syncDirectory(this.directory);

@@ -29,7 +29,7 @@ const INFLATE_CHUNK_BYTES = 33 * 1024;
 const DIRECTORY_PART_CHARS = 32 * 1024;
 
 /** Offset, length and CRC-32C of the compressed bytes. */
-export type Place = readonly [offset: number, length: number, crc: number];
+export type PartHandle = readonly [offset: number, length: number, crc: number];
 
 export interface VersionPage {
   /** The key of the first version, as a latin1 string. */
@@ -38,26 +38,26 @@ export interface VersionPage {
   readonly recordsStart: number;
   /** Lowest main revision. */
   readonly oldest: number;
-  readonly place: Place;
+  readonly place: PartHandle;
 }
 
 export interface RecordBlock {
   /** Offset of the block in the segment's record stream. */
   readonly start: number;
-  readonly place: Place;
+  readonly place: PartHandle;
 }
 
-export interface OriginPlace {
+export interface RevisionMetaHandle {
   readonly firstRevision: number;
   /** Absent in segments written by release 0.2.0. */
   readonly span?: TimeSpan;
-  readonly place: Place;
+  readonly place: PartHandle;
 }
 
 export interface SegmentDirectory {
   readonly pages: readonly VersionPage[];
   readonly records: readonly RecordBlock[];
-  readonly origins: readonly OriginPlace[];
+  readonly origins: readonly RevisionMetaHandle[];
   /** Release 0.2.0 neither writes nor reads gaps. */
   readonly gaps?: readonly Gap[];
 }
@@ -79,12 +79,12 @@ function looksRandom(part: Uint8Array): boolean {
 }
 
 /** Throws `CorruptionError`. */
-export function decompress(path: string, [offset, , crc]: Place, bytes: Uint8Array): Buffer {
+export function decompress(path: string, [offset, , crc]: PartHandle, bytes: Uint8Array): Buffer {
   if (crc32c(bytes) !== crc) throw new CorruptionError(path, offset, "checksum mismatch");
   return inflateRawSync(bytes, { chunkSize: INFLATE_CHUNK_BYTES });
 }
 
-export function encodeFooter([offset, length, crc]: Place): Buffer {
+export function encodeFooter([offset, length, crc]: PartHandle): Buffer {
   const footer = Buffer.alloc(FOOTER_BYTES);
   putUint64(footer, 0, offset);
   putUint32(footer, 8, length);
@@ -96,13 +96,13 @@ export function encodeFooter([offset, length, crc]: Place): Buffer {
 }
 
 /** Returns the location of the directory. Throws `CorruptionError`. */
-export function decodeFooter(path: string, footer: Uint8Array): Place {
-  const isWhole =
+export function decodeFooter(path: string, footer: Uint8Array): PartHandle {
+  const isValid =
     footer.length === FOOTER_BYTES &&
     getUint32(footer, FOOTER_BYTES - 4) === crc32c(footer, 0, 0, FOOTER_BYTES - 4) &&
     MAGIC.equals(footer.subarray(20, 28)) &&
     getUint32(footer, 16) === FORMAT;
-  if (!isWhole) throw new CorruptionError(path, "its end", "invalid footer");
+  if (!isValid) throw new CorruptionError(path, "its end", "invalid footer");
   return [getUint64(footer, 0), getUint32(footer, 8), getUint32(footer, 12)];
 }
 
@@ -110,23 +110,23 @@ export function decodeFooter(path: string, footer: Uint8Array): Place {
 export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> {
   let text = "";
   let separator = "{";
-  for (const [name, places] of Object.entries(directory)) {
+  for (const [name, entries] of Object.entries(directory)) {
     text += `${separator}"${name}":`;
     separator = "[";
-    for (const place of places) {
+    for (const place of entries) {
       text += `${separator}${JSON.stringify(place)}`;
       separator = ",";
       if (text.length < DIRECTORY_PART_CHARS) continue;
       yield deflateRawSync(text, { level: LEVEL, finishFlush: constants.Z_SYNC_FLUSH });
       text = "";
     }
-    text += places.length === 0 ? "[]" : "]";
+    text += entries.length === 0 ? "[]" : "]";
     separator = ",";
   }
   yield deflateRawSync(`${text}}`, { level: LEVEL });
 }
 
-export function decodeDirectory(path: string, place: Place, bytes: Uint8Array): SegmentDirectory {
+export function decodeDirectory(path: string, place: PartHandle, bytes: Uint8Array): SegmentDirectory {
   const text = asBuffer(decompress(path, place, bytes)).toString();
   return JSON.parse(text) as SegmentDirectory;
 }
@@ -144,7 +144,7 @@ export interface SegmentSpan {
 const NAME = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{14})\.past$/;
 
 export function segmentName({ previous, revision, timeMs }: SegmentSpan): string {
-  const numbers = [previous, revision, timeMs].map((one) => one.toString(16).padStart(14, "0"));
+  const numbers = [previous, revision, timeMs].map((value) => value.toString(16).padStart(14, "0"));
   return `${numbers.join("-")}.past`;
 }
 

@@ -7,16 +7,16 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { KeyMetaReader } from "../../mvcc/key-meta.ts";
-import { type Origin, OriginPage, type TimedPage } from "../origins/origin-page.ts";
+import { type RevisionMeta, RevisionMetaPage, type TimedPage } from "../origins/origin-page.ts";
 import type { Gap } from "./gaps.ts";
 import { isSingleKey } from "./key-ranges.ts";
-import type { PastVersion } from "./past-version.ts";
+import type { HistoryVersion } from "./past-version.ts";
 import {
   decodeDirectory,
   decodeFooter,
   decompress,
   FOOTER_BYTES,
-  type Place,
+  type PartHandle,
   type SegmentDirectory,
   type SegmentSpan,
 } from "./segment-format.ts";
@@ -27,7 +27,7 @@ export interface Segment extends SegmentSpan {
   readonly bytes: number;
 }
 
-export interface Keys {
+export interface KeyInterval {
   readonly start: string;
   /** Exclusive; undefined for no upper bound. */
   readonly end: string | undefined;
@@ -41,10 +41,10 @@ export class SegmentReader {
   #directory: SegmentDirectory | undefined = undefined;
   /** The most recently read record block, revision metadata page and version page. */
   #block: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
-  #origins: { readonly at: number; readonly page: OriginPage } | undefined = undefined;
+  #revisionMeta: { readonly at: number; readonly page: RevisionMetaPage } | undefined = undefined;
   #page: { readonly at: number; readonly bytes: Buffer } | undefined = undefined;
   #gapStarts: ReadonlySet<string> | undefined = undefined;
-  #ahead: { readonly offset: number; readonly bytes: Buffer } = {
+  #readAhead: { readonly offset: number; readonly bytes: Buffer } = {
     offset: 0,
     bytes: Buffer.alloc(0),
   };
@@ -61,7 +61,7 @@ export class SegmentReader {
   }
 
   /** Yields the versions of a key range up to `revision`, one page at a time, ordered by key and revision. */
-  async *versions({ start, end }: Keys, revision: number): AsyncGenerator<PastVersion[]> {
+  async *versions({ start, end }: KeyInterval, revision: number): AsyncGenerator<HistoryVersion[]> {
     const { pages } = await this.#open();
     // Versions of `start` may also be in the page before the first page that starts with that key.
     const first = lastWhere(pages, ({ firstKey }) => firstKey < start);
@@ -70,17 +70,17 @@ export class SegmentReader {
       if (end !== undefined && firstKey >= end) return;
       if (oldest > revision) continue;
       if (this.#page?.at !== at) this.#page = { at, bytes: await this.#part(place) };
-      const found: PastVersion[] = [];
+      const found: HistoryVersion[] = [];
       for (const version of this.#decode(this.#page.bytes, recordsStart)) {
-        const isInside = version.key >= start && (end === undefined || version.key < end);
-        if (isInside && version.main <= revision) found.push(version);
+        const isInRange = version.key >= start && (end === undefined || version.key < end);
+        if (isInRange && version.main <= revision) found.push(version);
       }
       if (found.length > 0) yield found;
     }
   }
 
   /** Reads the encoded `mvccpb.KeyValue` of a version. The caller owns the returned buffer. */
-  async record({ recordStart, recordBytes }: PastVersion): Promise<Uint8Array> {
+  async record({ recordStart, recordBytes }: HistoryVersion): Promise<Uint8Array> {
     const { records } = await this.#open();
     const at = lastWhere(records, ({ start }) => start <= recordStart);
     const found = records[at];
@@ -111,7 +111,7 @@ export class SegmentReader {
   }
 
   /** True if the version is a tombstone that stands in for a corrupt record. */
-  isPlaceholder({ key, main, version }: PastVersion): boolean {
+  isPlaceholder({ key, main, version }: HistoryVersion): boolean {
     if (version > 0) return false;
     this.#gapStarts ??= new Set(
       this.#directory?.gaps?.filter(isSingleKey).map(({ from, start }) => `${from} ${start}`),
@@ -119,42 +119,42 @@ export class SegmentReader {
     return this.#gapStarts.size > 0 && this.#gapStarts.has(`${main} ${key}`);
   }
 
-  async origin(revision: number): Promise<Origin | undefined> {
-    const page = await this.#originsWhere(({ firstRevision }) => firstRevision <= revision);
+  async revisionMeta(revision: number): Promise<RevisionMeta | undefined> {
+    const page = await this.#findRevisionMetaPage(({ firstRevision }) => firstRevision <= revision);
     const position = page?.positionOf(revision) ?? -1;
     const isFound = position >= 0 && page?.mainAt(position) === revision;
-    return isFound ? page.originAt(position) : undefined;
+    return isFound ? page.metaAt(position) : undefined;
   }
 
   /** Returns all revision metadata pages, oldest first. */
   async timedPages(): Promise<TimedPage[]> {
     const { origins } = await this.#open();
-    return origins.map(({ span }, at) => ({ span, read: () => this.#originPage(at) }));
+    return origins.map(({ span }, at) => ({ span, read: () => this.#revisionMetaPage(at) }));
   }
 
   /** Yields all revision metadata pages, for copying into a replacement segment. */
-  async *originPages(): AsyncGenerator<OriginPage> {
+  async *revisionMetaPages(): AsyncGenerator<RevisionMetaPage> {
     const { origins } = await this.#open();
-    for (let at = 0; at < origins.length; at++) yield await this.#originPage(at);
+    for (let at = 0; at < origins.length; at++) yield await this.#revisionMetaPage(at);
   }
 
-  async #originsWhere(
-    holds: (one: { readonly firstRevision: number }) => boolean,
-  ): Promise<OriginPage | undefined> {
+  async #findRevisionMetaPage(
+    predicate: (page: { readonly firstRevision: number }) => boolean,
+  ): Promise<RevisionMetaPage | undefined> {
     const { origins } = await this.#open();
-    const at = lastWhere(origins, holds);
-    return at < 0 ? undefined : this.#originPage(at);
+    const at = lastWhere(origins, predicate);
+    return at < 0 ? undefined : this.#revisionMetaPage(at);
   }
 
-  async #originPage(at: number): Promise<OriginPage> {
-    if (this.#origins?.at !== at) {
+  async #revisionMetaPage(at: number): Promise<RevisionMetaPage> {
+    if (this.#revisionMeta?.at !== at) {
       const { origins } = await this.#open();
-      this.#origins = { at, page: OriginPage.decode(await this.#part(origins[at]!.place)) };
+      this.#revisionMeta = { at, page: RevisionMetaPage.decode(await this.#part(origins[at]!.place)) };
     }
-    return this.#origins.page;
+    return this.#revisionMeta.page;
   }
 
-  *#decode(page: Buffer, recordsStart: number): Generator<PastVersion> {
+  *#decode(page: Buffer, recordsStart: number): Generator<HistoryVersion> {
     const meta = new KeyMetaReader();
     let recordStart = recordsStart;
     meta.open(page);
@@ -184,7 +184,7 @@ export class SegmentReader {
     return this.#directory;
   }
 
-  async #part(place: Place): Promise<Buffer> {
+  async #part(place: PartHandle): Promise<Buffer> {
     try {
       return decompress(this.segment.path, place, await this.#read(place[0], place[1]));
     } catch (error) {
@@ -196,16 +196,16 @@ export class SegmentReader {
   /** Reads ahead, because opening the file costs more than reading a compressed part. */
   async #read(offset: number, length: number): Promise<Buffer> {
     if (offset < 0 || length > this.segment.bytes) throw this.#corrupt(offset, "too short");
-    const start = offset - this.#ahead.offset;
-    if (start >= 0 && start + length <= this.#ahead.bytes.length) {
-      return this.#ahead.bytes.subarray(start, start + length);
+    const start = offset - this.#readAhead.offset;
+    if (start >= 0 && start + length <= this.#readAhead.bytes.length) {
+      return this.#readAhead.bytes.subarray(start, start + length);
     }
     const file = await this.#fs.open(this.segment.path);
     try {
       const isNear = start > 0 && start < 2 * READ_AHEAD_BYTES;
       const bytes = Buffer.allocUnsafe(isNear ? Math.max(length, READ_AHEAD_BYTES) : length);
       const read = bytes.subarray(0, await readFully(file, bytes, offset));
-      if (length <= READ_AHEAD_BYTES) this.#ahead = { offset, bytes: read };
+      if (length <= READ_AHEAD_BYTES) this.#readAhead = { offset, bytes: read };
       return read.subarray(0, length);
     } finally {
       await file.close();
@@ -221,12 +221,12 @@ export class SegmentReader {
  * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if
  * none does.
  */
-function lastWhere<T>(items: readonly T[], holds: (item: T) => boolean): number {
+function lastWhere<T>(items: readonly T[], predicate: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (holds(items[middle]!)) low = middle + 1;
+    if (predicate(items[middle]!)) low = middle + 1;
     else high = middle;
   }
   return low - 1;

@@ -5,14 +5,14 @@ import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/key-meta.ts";
 import { RecordHead } from "../../mvcc/record-head.ts";
-import type { OriginPage } from "../origins/origin-page.ts";
-import { bounded, type Gap } from "./gaps.ts";
+import type { RevisionMetaPage } from "../origins/origin-page.ts";
+import { coalesceGaps, type Gap } from "./gaps.ts";
 import {
   compress,
   directoryParts,
   encodeFooter,
-  type OriginPlace,
-  type Place,
+  type RevisionMetaHandle,
+  type PartHandle,
   type RecordBlock,
   type SegmentDirectory,
   type VersionPage,
@@ -27,7 +27,7 @@ const WRITE_BYTES = 256 * 1024;
 const SYNC_BYTES = 1024 * 1024;
 
 /** Thrown if the file would exceed its size limit. */
-export class SegmentTooLongError extends Error {
+export class SegmentTooLargeError extends Error {
   override readonly name = "SegmentTooLongError";
 }
 
@@ -37,20 +37,20 @@ export class SegmentWriter {
   readonly #bytesMax: number;
   readonly #pages: VersionPage[] = [];
   readonly #blocks: RecordBlock[] = [];
-  readonly #origins: OriginPlace[] = [];
+  readonly #revisionMeta: RevisionMetaHandle[] = [];
   readonly #gaps: Gap[] = [];
   readonly #head = new RecordHead();
-  #page = new Part();
+  #page = new PartBuffer();
   #firstKey = "";
   #oldest = Infinity;
   #pageRecordsStart = 0;
-  #block = new Part();
+  #block = new PartBuffer();
   #blockStart = 0;
   /** Total bytes of the records added so far. */
   #recordBytes = 0;
   /** Compressed parts that have not been written yet. */
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  #buffered: Buffer[] = [];
+  #bufferedBytes = 0;
   #written = 0;
   #synced = 0;
 
@@ -82,14 +82,14 @@ export class SegmentWriter {
     this.#gaps.push(gap);
   }
 
-  addOrigins(page: OriginPage): void {
+  addRevisionMeta(page: RevisionMetaPage): void {
     const place = this.#emit(page.encode());
-    this.#origins.push({ firstRevision: page.mainAt(0), span: page.span, place });
+    this.#revisionMeta.push({ firstRevision: page.mainAt(0), span: page.span, place });
   }
 
   /** Writes the buffered parts if there are enough. Rejects with `SegmentTooLargeError` above the size limit. */
-  async relieve(): Promise<void> {
-    if (this.#waitingBytes >= WRITE_BYTES) await this.#write();
+  async maybeFlush(): Promise<void> {
+    if (this.#bufferedBytes >= WRITE_BYTES) await this.#flush();
   }
 
   /** Completes and syncs the file and resolves to its size. The caller must sync the directory entry. */
@@ -99,11 +99,11 @@ export class SegmentWriter {
     const directory = {
       pages: this.#pages,
       records: this.#blocks,
-      origins: this.#origins,
-      gaps: bounded(this.#gaps),
+      origins: this.#revisionMeta,
+      gaps: coalesceGaps(this.#gaps),
     };
     this.#append(encodeFooter(await this.#writeDirectory(directory)));
-    await this.#write();
+    await this.#flush();
     await this.#file.sync();
     return this.#written;
   }
@@ -113,8 +113,8 @@ export class SegmentWriter {
     return this.#file.close();
   }
 
-  async #writeDirectory(directory: SegmentDirectory): Promise<Place> {
-    const offset = this.#written + this.#waitingBytes;
+  async #writeDirectory(directory: SegmentDirectory): Promise<PartHandle> {
+    const offset = this.#written + this.#bufferedBytes;
     let length = 0;
     let crc = 0;
     for (const part of directoryParts(directory)) {
@@ -122,7 +122,7 @@ export class SegmentWriter {
       length += part.length;
       crc = crc32c(part, crc);
       // Each write yields to the event loop.
-      await this.#write();
+      await this.#flush();
     }
     return [offset, length, crc];
   }
@@ -158,24 +158,24 @@ export class SegmentWriter {
     this.#blockStart = this.#recordBytes;
   }
 
-  #emit(part: Uint8Array): Place {
+  #emit(part: Uint8Array): PartHandle {
     return this.#append(compress(part));
   }
 
-  #append(bytes: Buffer): Place {
-    const offset = this.#written + this.#waitingBytes;
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
+  #append(bytes: Buffer): PartHandle {
+    const offset = this.#written + this.#bufferedBytes;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
     return [offset, bytes.length, crc32c(bytes)];
   }
 
-  async #write(): Promise<void> {
-    const bytes = Buffer.concat(this.#waiting);
-    if (this.#written + bytes.length > this.#bytesMax) throw new SegmentTooLongError();
+  async #flush(): Promise<void> {
+    const bytes = Buffer.concat(this.#buffered);
+    if (this.#written + bytes.length > this.#bytesMax) throw new SegmentTooLargeError();
     await writeFully(this.#file, bytes, this.#written);
     this.#written += bytes.length;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     if (this.#written - this.#synced < SYNC_BYTES) return;
     await this.#file.datasync();
     this.#synced = this.#written;
@@ -183,18 +183,18 @@ export class SegmentWriter {
 }
 
 /** A growable, reusable buffer. */
-class Part {
+class PartBuffer {
   bytes = 0;
   #buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
 
-  add(piece: Uint8Array): void {
-    const end = this.bytes + piece.length;
+  add(chunk: Uint8Array): void {
+    const end = this.bytes + chunk.length;
     if (end > this.#buffer.length) {
       const larger = Buffer.allocUnsafeSlow(end);
       larger.set(this.#buffer.subarray(0, this.bytes));
       this.#buffer = larger;
     }
-    this.#buffer.set(piece, this.bytes);
+    this.#buffer.set(chunk, this.bytes);
     this.bytes = end;
   }
 

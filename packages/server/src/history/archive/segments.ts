@@ -2,13 +2,13 @@
 import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import type { CompactionJob } from "../../mvcc/compaction.ts";
-import { TurnSlicer } from "../../mvcc/turn.ts";
+import { TimeSlicer } from "../../mvcc/turn.ts";
 import { captureCallSite } from "../../lib/call-site.ts";
 import type { OfferedSegment } from "./backfill.ts";
-import { chainTo, outdated } from "./chain.ts";
-import { missingBytes } from "./disk-space.ts";
+import { chainTo, countExpired } from "./chain.ts";
+import { bytesToFree } from "./disk-space.ts";
 import type { Purge } from "./purges.ts";
-import { type LaterChange, purgeSegment } from "./rewrite-segments.ts";
+import { type NextChange, purgeSegment } from "./rewrite-segments.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import type { Segment } from "./segment-reader.ts";
@@ -34,7 +34,7 @@ export class Segments {
   readonly #options: SegmentsOptions;
   #all: Segment[] = [];
   /** Segments written by a compaction that the store has to retry. */
-  #ahead: Segment[] = [];
+  #pending: Segment[] = [];
 
   constructor(options: SegmentsOptions) {
     this.#options = options;
@@ -49,13 +49,13 @@ export class Segments {
     const { files, log } = this.#options;
     const found = await files.list();
     this.#all = chainTo(found, revision);
-    this.#ahead = found.filter(({ previous }) => previous >= revision);
+    this.#pending = found.filter(({ previous }) => previous >= revision);
     this.version++;
-    const isUseful = (one: Segment): boolean =>
-      this.#all.includes(one) || this.#ahead.includes(one);
-    const useless = found.filter((one) => !isUseful(one));
-    await files.remove(useless);
-    if (this.#all.length === 0 && useless.length > 0) {
+    const isLive = (segment: Segment): boolean =>
+      this.#all.includes(segment) || this.#pending.includes(segment);
+    const obsolete = found.filter((segment) => !isLive(segment));
+    await files.remove(obsolete);
+    if (this.#all.length === 0 && obsolete.length > 0) {
       log?.warn("removed history that ends before the last compaction", {
         "compact-revision": revision,
       });
@@ -70,14 +70,14 @@ export class Segments {
   async resume({ previousRevision, revision }: CompactionJob, removedTo: number): Promise<number> {
     // `previousRevision` is −1 before the first compaction.
     const previous = Math.max(0, previousRevision);
-    for (const segment of this.#ahead.splice(0)) {
+    for (const segment of this.#pending.splice(0)) {
       const isNext = segment.previous === (this.#all.at(-1)?.revision ?? previous);
       if (isNext && segment.revision <= revision) this.#all.push(segment);
       else await this.#options.files.remove([segment]).catch(() => undefined);
     }
-    const keptTo = this.#all.at(-1)?.revision ?? previous;
+    const archivedTo = this.#all.at(-1)?.revision ?? previous;
     const lostTo = Math.max(previous, removedTo);
-    if (keptTo >= lostTo) return keptTo;
+    if (archivedTo >= lostTo) return archivedTo;
     await this.removeAll();
     return lostTo;
   }
@@ -89,11 +89,11 @@ export class Segments {
   write(
     span: SegmentSpan,
     write: (writer: SegmentWriter) => Promise<boolean>,
-    alone: (work: () => Promise<void>) => Promise<void>,
+    exclusive: (work: () => Promise<void>) => Promise<void>,
   ): Promise<Segment | undefined> {
     const { files, limits } = this.#options;
     const { bytesMax } = limits();
-    return this.#makingRoom(() => files.write(span, bytesMax, write), alone);
+    return this.#retryOnNoSpace(() => files.write(span, bytesMax, write), exclusive);
   }
 
   add(segment: Segment): void {
@@ -110,15 +110,15 @@ export class Segments {
    * Replaces the adjacent `inputs` with `merged`, or prepends `merged` if `inputs` is empty. If any input has
    * been removed in the meantime, deletes `merged` and resolves to false.
    */
-  async replace(former: readonly Segment[], joined: Segment): Promise<boolean> {
-    const first = former.length === 0 ? 0 : this.#all.indexOf(former[0]!);
-    if (former.some((segment, at) => this.#all[first + at] !== segment)) {
-      await this.#options.files.remove([joined]);
+  async replace(inputs: readonly Segment[], merged: Segment): Promise<boolean> {
+    const first = inputs.length === 0 ? 0 : this.#all.indexOf(inputs[0]!);
+    if (inputs.some((segment, at) => this.#all[first + at] !== segment)) {
+      await this.#options.files.remove([merged]);
       return false;
     }
-    this.#all.splice(first, former.length, joined);
+    this.#all.splice(first, inputs.length, merged);
     this.version++;
-    await this.#options.files.remove(former);
+    await this.#options.files.remove(inputs);
     return true;
   }
 
@@ -126,22 +126,22 @@ export class Segments {
    * True if a peer's older segment fits the limits. One that does not would be fetched and dropped
    * repeatedly.
    */
-  async admits({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
+  async canAccept({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
     const { files, clock, limits } = this.#options;
     const { retentionMs, bytesMax } = limits();
     const total = this.#all.reduce((sum, segment) => sum + segment.bytes, bytes);
-    if (this.#ahead.length > 0 || timeMs < clock.wallMs() - retentionMs || total > bytesMax) {
+    if (this.#pending.length > 0 || timeMs < clock.wallMs() - retentionMs || total > bytesMax) {
       return false;
     }
     // Measuring free space requires the directory to exist. A merge needs space for the fetched bytes twice.
     await files.createDirectory();
-    return (await missingBytes(files, 2 * bytes)) === 0;
+    return (await bytesToFree(files, 2 * bytes)) === 0;
   }
 
   /** Removes unreferenced files left by a failed removal. Must not run while a segment is being written. */
   async sweep(): Promise<void> {
     const { files } = this.#options;
-    const used = new Set([...this.#all, ...this.#ahead].map(({ path }) => path));
+    const used = new Set([...this.#all, ...this.#pending].map(({ path }) => path));
     await files.remove((await files.list()).filter(({ path }) => !used.has(path)));
   }
 
@@ -149,14 +149,14 @@ export class Segments {
    * Removes the purged keys from all segments up to the purge's revision. Resolves to the number of versions
    * removed.
    */
-  async purge(purge: Purge, laterChange: LaterChange): Promise<number> {
+  async purge(purge: Purge, nextChange: NextChange): Promise<number> {
     const { files, clock } = this.#options;
-    const scope = { keys: purge, laterChange };
+    const scope = { keys: purge, nextChange };
     let removed = 0;
-    for (const segments of [this.#all, this.#ahead]) {
+    for (const segments of [this.#all, this.#pending]) {
       for (const [at, segment] of segments.entries()) {
         if (segment.revision > purge.revision) continue;
-        const purged = await purgeSegment(files, segment, scope, new TurnSlicer(clock));
+        const purged = await purgeSegment(files, segment, scope, new TimeSlicer(clock));
         if (purged === undefined) continue;
         segments[at] = purged.segment;
         removed += purged.removed;
@@ -167,14 +167,14 @@ export class Segments {
   }
 
   /** Counts the segments to drop because of their age, the size limit or low disk space. */
-  async countOutdated(): Promise<number> {
+  async countExpired(): Promise<number> {
     const { files, clock, limits } = this.#options;
     const { retentionMs, bytesMax } = limits();
     const bytes = this.#all.reduce((sum, segment) => sum + segment.bytes, 0);
-    const missing = bytes === 0 ? 0 : await missingBytes(files);
-    return outdated(this.#all, {
+    const toFree = bytes === 0 ? 0 : await bytesToFree(files);
+    return countExpired(this.#all, {
       oldestMs: clock.wallMs() - retentionMs,
-      bytesMax: Math.min(bytesMax, bytes - missing),
+      bytesMax: Math.min(bytesMax, bytes - toFree),
     });
   }
 
@@ -186,7 +186,7 @@ export class Segments {
   }
 
   /** Logs the error and removes all segments. Never rejects. */
-  async lose(what: string, error: unknown): Promise<void> {
+  async resetAfterError(what: string, error: unknown): Promise<void> {
     const message = `${what}; the history restarts at the next compaction`;
     this.#options.log?.warn(message, { error }, captureCallSite(1));
     await this.removeAll();
@@ -195,9 +195,9 @@ export class Segments {
   /** Never rejects. */
   async removeAll(): Promise<void> {
     const { files, log } = this.#options;
-    const hasAny = this.#all.length + this.#ahead.length > 0;
+    const hasAny = this.#all.length + this.#pending.length > 0;
     this.#all = [];
-    this.#ahead = [];
+    this.#pending = [];
     this.version++;
     if (!hasAny) return;
     await files.removeAll().catch((error: unknown) => {
@@ -206,23 +206,23 @@ export class Segments {
   }
 
   /** Hides all segments immediately. `removeAll` deletes their files. */
-  disown(): void {
-    this.#ahead = [...this.#ahead, ...this.#all];
+  invalidateAll(): void {
+    this.#pending = [...this.#pending, ...this.#all];
     this.#all = [];
     this.version++;
   }
 
   /** On ENOSPC, drops the older half of the segments and retries. */
-  async #makingRoom<T>(
+  async #retryOnNoSpace<T>(
     write: () => Promise<T>,
-    alone: (work: () => Promise<void>) => Promise<void>,
+    exclusive: (work: () => Promise<void>) => Promise<void>,
   ): Promise<T> {
     for (;;) {
       try {
         return await write();
       } catch (error) {
         if (errorCode(error) !== "ENOSPC" || this.#all.length === 0) throw error;
-        await alone(() => this.drop(Math.ceil(this.#all.length / 2)));
+        await exclusive(() => this.drop(Math.ceil(this.#all.length / 2)));
       }
     }
   }

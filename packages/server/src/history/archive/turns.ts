@@ -1,62 +1,62 @@
-import { Gate } from "./gate.ts";
+import { RwLock } from "./gate.ts";
 
 /**
  * An upgradable readers-writer lock. Writers run one at a time, and a writer blocks readers only while it is
  * upgraded to exclusive access.
  */
-export class Turns {
-  readonly #queue = new Gate();
-  readonly #gate = new Gate();
+export class UpgradableLock {
+  readonly #writers = new RwLock();
+  readonly #lock = new RwLock();
 
   /** Runs `work` with the read lock held. Not reentrant. */
   read<T>(work: () => Promise<T>): Promise<T> {
-    return this.#gate.read(work);
+    return this.#lock.read(work);
   }
 
   /** Runs `work` with exclusive access, after all earlier writers. */
-  async change<T>(work: () => Promise<T>): Promise<T> {
-    const turn = await this.take();
+  async write<T>(work: () => Promise<T>): Promise<T> {
+    const guard = await this.acquire();
     try {
-      return await turn.alone(work);
+      return await guard.exclusive(work);
     } finally {
-      turn.end();
+      guard.release();
     }
   }
 
   /** Waits for earlier writers and acquires the lock without blocking readers. */
-  async take(): Promise<Turn> {
-    return new Turn(this.#gate, await this.#queue.enterAlone());
+  async acquire(): Promise<LockGuard> {
+    return new LockGuard(this.#lock, await this.#writers.acquireWrite());
   }
 }
 
-export class Turn {
-  readonly #gate: Gate;
-  readonly #end: () => void;
-  #admit: (() => void) | undefined;
+export class LockGuard {
+  readonly #lock: RwLock;
+  readonly #release: () => void;
+  #releaseExclusive: (() => void) | undefined;
 
-  constructor(gate: Gate, end: () => void) {
-    this.#gate = gate;
-    this.#end = end;
+  constructor(lock: RwLock, release: () => void) {
+    this.#lock = lock;
+    this.#release = release;
   }
 
   /** Runs `work` with exclusive access. */
-  async alone<T>(work: () => Promise<T>): Promise<T> {
-    return this.#admit === undefined ? this.#gate.write(work) : work();
+  async exclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.#releaseExclusive === undefined ? this.#lock.write(work) : work();
   }
 
   /** Waits for active readers and blocks new ones until `downgrade` or `release`. */
-  async stayAlone(): Promise<void> {
-    this.#admit ??= await this.#gate.enterAlone();
+  async upgrade(): Promise<void> {
+    this.#releaseExclusive ??= await this.#lock.acquireWrite();
   }
 
-  admitReaders(): void {
-    this.#admit?.();
-    this.#admit = undefined;
+  downgrade(): void {
+    this.#releaseExclusive?.();
+    this.#releaseExclusive = undefined;
   }
 
   /** Must be called exactly once, even after an error. */
-  end(): void {
-    this.admitReaders();
-    this.#end();
+  release(): void {
+    this.downgrade();
+    this.#release();
   }
 }

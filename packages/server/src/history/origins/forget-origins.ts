@@ -1,8 +1,8 @@
-import { LongNumbers } from "../../lib/long-list.ts";
+import { ChunkedNumberList } from "../../lib/long-list.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { sortedRevisions } from "../../mvcc/sorted-revisions.ts";
-import type { TurnSlicer } from "../../mvcc/turn.ts";
-import type { Origins } from "./origins.ts";
+import type { TimeSlicer } from "../../mvcc/turn.ts";
+import type { RevisionMetaStore } from "./origins.ts";
 
 const SLICE_KEYS = 512;
 
@@ -10,14 +10,14 @@ const SLICE_KEYS = 512;
  * Prunes the metadata of revisions that have no version left in the store, once they make up about half of
  * the total. The compaction to `revision` must already have updated the index.
  */
-export async function forgetOrigins(
-  origins: Origins,
+export async function pruneRevisionMeta(
+  revisionMeta: RevisionMetaStore,
   state: StoreState,
   revision: number,
-  slicer: TurnSlicer,
+  slicer: TimeSlicer,
 ): Promise<void> {
-  if (!origins.isWorthSifting(state.keysTotal)) return;
-  const mains = new LongNumbers();
+  if (!revisionMeta.shouldPrune(state.keysTotal)) return;
+  const mains = new ChunkedNumberList();
   let next: string | undefined = "";
   while (next !== undefined) {
     next = state.index.visitSlice(next, undefined, SLICE_KEYS, (_key, keyIndex) => {
@@ -26,5 +26,5 @@ export async function forgetOrigins(
     await slicer.pause();
   }
   const pause = (): Promise<void> => slicer.pause();
-  await origins.sift(await sortedRevisions(mains, pause), revision, pause);
+  await revisionMeta.prune(await sortedRevisions(mains, pause), revision, pause);
 }

@@ -37,21 +37,21 @@ export interface TimeSpan {
 /** A lazily loaded page. Lookups can skip reading it if its time span is known. */
 export interface TimedPage {
   readonly span: TimeSpan | undefined;
-  readonly read: () => Promise<OriginPage> | OriginPage;
+  readonly read: () => Promise<RevisionMetaPage> | RevisionMetaPage;
 }
 
-export interface Origin extends Author {
+export interface RevisionMeta extends Author {
   /** Milliseconds since the Unix epoch. */
   readonly timeMs: number;
 }
 
-export class OriginPage {
+export class RevisionMetaPage {
   readonly #authors: Author[] = [];
   readonly #mains: number[] = [];
   readonly #times: number[] = [];
   readonly #highWaters: number[] = [];
   /** For each revision, the index of its author in `#authors`. */
-  readonly #by: number[] = [];
+  readonly #authorIndexes: number[] = [];
 
   get length(): number {
     return this.#mains.length;
@@ -71,8 +71,8 @@ export class OriginPage {
   }
 
   /** Returns undefined for a revision that was only observed. */
-  originAt(position: number): Origin | undefined {
-    const { user, address, leaseExpired, isObserved } = this.#authors[this.#by[position]!]!;
+  metaAt(position: number): RevisionMeta | undefined {
+    const { user, address, leaseExpired, isObserved } = this.#authors[this.#authorIndexes[position]!]!;
     return isObserved ? undefined : { user, address, leaseExpired, timeMs: this.#times[position]! };
   }
 
@@ -85,12 +85,12 @@ export class OriginPage {
     this.#mains.push(main);
     this.#times.push(timeMs);
     this.#highWaters.push(highWaterMs);
-    this.#by.push(this.#numberOf(author));
+    this.#authorIndexes.push(this.#authorIndexOf(author));
   }
 
   /** Appends a revision from another page. */
-  copy(page: OriginPage, position: number): void {
-    const author = page.#authors[page.#by[position]!]!;
+  copy(page: RevisionMetaPage, position: number): void {
+    const author = page.#authors[page.#authorIndexes[position]!]!;
     this.add(page.#mains[position]!, page.#times[position]!, author, page.#highWaters[position]);
   }
 
@@ -114,13 +114,13 @@ export class OriginPage {
     let at = writeVarint(revisions, 0, this.length);
     let main = 0;
     let timeMs = 0;
-    let by = 0;
+    let authorIndex = 0;
     for (let i = 0; i < this.length; i++) {
-      const isOther = this.#by[i] !== by;
-      at = writeVarint(revisions, at, (this.#mains[i]! - main) * 2 + (isOther ? 1 : 0));
-      if (isOther) at = writeVarint(revisions, at, this.#by[i]!);
+      const authorChanged = this.#authorIndexes[i] !== authorIndex;
+      at = writeVarint(revisions, at, (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0));
+      if (authorChanged) at = writeVarint(revisions, at, this.#authorIndexes[i]!);
       at = writeVarint(revisions, at, this.#highWaters[i]! - timeMs);
-      [main, timeMs, by] = [this.#mains[i]!, this.#highWaters[i]!, this.#by[i]!];
+      [main, timeMs, authorIndex] = [this.#mains[i]!, this.#highWaters[i]!, this.#authorIndexes[i]!];
     }
     if (this.#times.some((time, i) => time !== this.#highWaters[i])) {
       for (const [i, time] of this.#times.entries()) {
@@ -135,10 +135,10 @@ export class OriginPage {
   }
 
   /** Throws `CorruptionError`. */
-  static decode(bytes: Uint8Array): OriginPage {
-    const page = new OriginPage();
+  static decode(bytes: Uint8Array): RevisionMetaPage {
+    const page = new RevisionMetaPage();
     const reader = new PageReader(bytes);
-    for (let left = reader.number(); left > 0; left--) {
+    for (let remaining = reader.number(); remaining > 0; remaining--) {
       const kind = reader.number();
       const leaseExpired = kind === KIND.leaseExpiry;
       const author = { leaseExpired, user: reader.text(), address: reader.text() };
@@ -146,16 +146,16 @@ export class OriginPage {
     }
     let main = 0;
     let timeMs = 0;
-    let by = 0;
-    for (let left = reader.number(); left > 0; left--) {
-      const distanceAndMark = reader.number();
-      if (distanceAndMark % 2 === 1) by = reader.number();
-      if (by >= page.#authors.length) reader.fail();
-      main += Math.floor(distanceAndMark / 2);
+    let authorIndex = 0;
+    for (let remaining = reader.number(); remaining > 0; remaining--) {
+      const deltaAndFlag = reader.number();
+      if (deltaAndFlag % 2 === 1) authorIndex = reader.number();
+      if (authorIndex >= page.#authors.length) reader.fail();
+      main += Math.floor(deltaAndFlag / 2);
       timeMs += reader.number();
       page.#mains.push(main);
       page.#highWaters.push(timeMs);
-      page.#by.push(by);
+      page.#authorIndexes.push(authorIndex);
     }
     const hasLags = !reader.isAtEnd;
     for (const mark of page.#highWaters) page.#times.push(mark - (hasLags ? reader.number() : 0));
@@ -163,10 +163,10 @@ export class OriginPage {
   }
 
   /** Checks the last author first, because consecutive revisions usually share one. */
-  #numberOf(author: Author): number {
-    const last = this.#by.at(-1);
-    if (last !== undefined && isSame(this.#authors[last]!, author)) return last;
-    const known = this.#authors.findIndex((other) => isSame(other, author));
+  #authorIndexOf(author: Author): number {
+    const last = this.#authorIndexes.at(-1);
+    if (last !== undefined && isSameAuthor(this.#authors[last]!, author)) return last;
+    const known = this.#authors.findIndex((other) => isSameAuthor(other, author));
     return known >= 0 ? known : this.#authors.push(author) - 1;
   }
 }
@@ -183,7 +183,7 @@ export function lastUpTo(numbers: readonly number[], bound: number): number {
   return low - 1;
 }
 
-function isSame(a: Author, b: Author): boolean {
+function isSameAuthor(a: Author, b: Author): boolean {
   if (a === b) return true;
   return a.address === b.address && a.user === b.user && kindOf(a) === kindOf(b);
 }

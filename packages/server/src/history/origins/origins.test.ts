@@ -5,12 +5,12 @@ import { nodeClock } from "../../env/node-env.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { engineKey } from "../../storage/bucket-iterator.ts";
-import { buckets, originsPrefix } from "../../storage/buckets.ts";
+import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
 import { ListBatch } from "../../storage/engine.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import { type Author, type Origin, OriginPage } from "./origin-page.ts";
-import { Origins } from "./origins.ts";
+import { type Author, type RevisionMeta, RevisionMetaPage } from "./origin-page.ts";
+import { RevisionMetaStore } from "./origins.ts";
 
 const APPLIED = { index: 1, term: 1, confState: new Uint8Array() };
 const ann: Author = { user: "ann", address: "10.0.0.1", leaseExpired: false };
@@ -19,14 +19,14 @@ const cluster: Author = { user: "", address: "", leaseExpired: true };
 
 test("revision metadata: a page round-trips its entries in a few bytes per revision", () => {
   const random = new Prng(1);
-  const page = new OriginPage();
+  const page = new RevisionMetaPage();
   for (let main = 5; main < 2000; main += random.nextInt(10) === 0 ? 3 : 1) {
     page.add(main, 1.8e12 + main * 40, random.nextInt(50) === 0 ? bob : ann);
   }
   const bytes = page.encode();
   assert.ok(bytes.length < 3 * page.length, `${bytes.length} bytes for ${page.length}`);
-  assert.deepEqual(OriginPage.decode(bytes), page);
-  assert.throws(() => OriginPage.decode(bytes.subarray(0, -1)), { name: "CorruptionError" });
+  assert.deepEqual(RevisionMetaPage.decode(bytes), page);
+  assert.throws(() => RevisionMetaPage.decode(bytes.subarray(0, -1)), { name: "CorruptionError" });
 });
 
 test("revision metadata: lookups by revision and by time succeed, also after a crash and reload", async () => {
@@ -34,9 +34,9 @@ test("revision metadata: lookups by revision and by time succeed, also after a c
   await fs.mkdir("store", 0o700);
   const open = async (): Promise<Backend> => openBackend(await new MemoryEngines(fs).open("store"));
   const random = new Prng(2);
-  const known = new Map<number, Origin>();
+  const known = new Map<number, RevisionMeta>();
   let backend = await open();
-  let origins = await Origins.load(backend);
+  let revisionMeta = await RevisionMetaStore.load(backend);
   let revision = 1;
   let timeMs = 1000;
   for (let round = 0; round < 12; round++) {
@@ -45,26 +45,26 @@ test("revision metadata: lookups by revision and by time succeed, also after a c
       const stampMs = timeMs + random.nextInt(9) - (known.size === 0 ? 0 : 4);
       timeMs = Math.max(timeMs, stampMs);
       const author = [ann, bob, cluster][random.nextInt(3)]!;
-      origins.note(revision, stampMs, author);
+      revisionMeta.record(revision, stampMs, author);
       known.set(revision, { ...author, timeMs });
     }
     await backend.checkpoint(() => {
-      origins.save();
+      revisionMeta.save();
       return APPLIED;
     });
     if (round % 3 === 0) {
       await backend.close();
       backend = await open();
-      origins = await Origins.load(backend);
+      revisionMeta = await RevisionMetaStore.load(backend);
     }
   }
   for (let main = 0; main <= revision + 1; main++) {
-    assert.deepEqual(origins.find(main), known.get(main), `revision ${main}`);
+    assert.deepEqual(revisionMeta.find(main), known.get(main), `revision ${main}`);
   }
   for (let i = 0; i < 300; i++) {
     const at = 990 + random.nextInt(timeMs - 980);
-    const [expected = 0] = [...known].findLast(([, origin]) => origin.timeMs <= at) ?? [];
-    assert.equal(origins.lastKnownAt(at), expected, `time ${at}`);
+    const [expected = 0] = [...known].findLast(([, meta]) => meta.timeMs <= at) ?? [];
+    assert.equal(revisionMeta.lastKnownAt(at), expected, `time ${at}`);
   }
   await backend.close();
 });
@@ -74,15 +74,15 @@ test("revision metadata: a corrupt page loses only the metadata of its own revis
   await fs.mkdir("store", 0o700);
   const engines = new MemoryEngines(fs);
   let backend = await openBackend(await engines.open("store"));
-  const origins = await Origins.load(backend);
-  for (let revision = 2; revision < 5000; revision++) origins.note(revision, revision, ann);
-  origins.save();
+  const revisionMeta = await RevisionMetaStore.load(backend);
+  for (let revision = 2; revision < 5000; revision++) revisionMeta.record(revision, revision, ann);
+  revisionMeta.save();
   await backend.checkpoint(() => APPLIED);
   await backend.close();
 
   const engine = await engines.open("store");
   const range = {
-    gte: engineKey(buckets.meta, originsPrefix),
+    gte: engineKey(buckets.meta, revisionMetaPrefix),
     lt: Uint8Array.of(buckets.meta + 1),
   };
   const [, second] = await engine.iterate(range).next(2);
@@ -91,9 +91,9 @@ test("revision metadata: a corrupt page loses only the metadata of its own revis
   await engine.write(batch);
 
   backend = await openBackend(engine);
-  const damaged = await Origins.load(backend);
-  assert.equal(damaged.find(2)?.user, "ann");
-  assert.equal(damaged.find(2000), undefined);
-  assert.equal(damaged.find(4000)?.user, "ann");
+  const corrupt = await RevisionMetaStore.load(backend);
+  assert.equal(corrupt.find(2)?.user, "ann");
+  assert.equal(corrupt.find(2000), undefined);
+  assert.equal(corrupt.find(4000)?.user, "ann");
   await backend.close();
 });

@@ -9,22 +9,22 @@
 import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { Backend } from "../../storage/backend.ts";
-import { buckets, originsPrefix } from "../../storage/buckets.ts";
+import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
 import {
   type Author,
   lastUpTo,
-  type Origin,
-  OriginPage,
+  type RevisionMeta,
+  RevisionMetaPage,
   type TimedPage,
   type TimeSpan,
 } from "./origin-page.ts";
 
-const PREFIX = originsPrefix;
+const PREFIX = revisionMetaPrefix;
 /** About 4 KiB. A checkpoint writes half of it on average. */
 const PAGE_REVISIONS = 1500;
 const LOAD_KEYS = 1000;
 /** This many sparsely used pages are tolerated before pruning. */
-const IDLE_PAGES_MAX = 32;
+const SPARSE_PAGES_MAX = 32;
 /** Number of decoded pages to cache. */
 const CACHED_PAGES = 8;
 
@@ -43,40 +43,40 @@ export interface TimedRevision {
   readonly timeMs: number;
 }
 
-export class Origins {
+export class RevisionMetaStore {
   readonly #backend: Backend;
   /** The first revision of each full page, in order. */
-  #firsts: number[];
-  #open: OriginPage;
+  #firstRevisions: number[];
+  #open: RevisionMetaPage;
   /** Timestamp of the newest revision. */
   #lastMs = 0;
   #highWaterMs = 0;
   #isSaved = true;
-  readonly #cache = new Map<number, OriginPage>();
+  readonly #cache = new Map<number, RevisionMetaPage>();
   /** Cached time spans of the full pages that lookups by time have read. */
   readonly #spans = new Map<number, TimeSpan>();
 
-  private constructor(backend: Backend, firsts: number[]) {
+  private constructor(backend: Backend, firstRevisions: number[]) {
     this.#backend = backend;
-    this.#firsts = firsts;
-    const last = firsts.pop();
-    this.#open = last === undefined ? new OriginPage() : this.#read(last);
+    this.#firstRevisions = firstRevisions;
+    const last = firstRevisions.pop();
+    this.#open = last === undefined ? new RevisionMetaPage() : this.#read(last);
     if (this.#open.length === 0) return;
     this.#lastMs = this.#open.timeAt(this.#open.length - 1);
     this.#highWaterMs = this.#open.highWaterAt(this.#open.length - 1);
   }
 
   /** Must be called before anything is written to the backend. */
-  static async load(backend: Backend): Promise<Origins> {
-    const firsts: number[] = [];
+  static async load(backend: Backend): Promise<RevisionMetaStore> {
+    const firstRevisions: number[] = [];
     const range = { gte: PREFIX, lt: prefixEnd(PREFIX), keysOnly: true };
     const iterator = backend.iterate(buckets.meta, range);
     try {
       for (;;) {
         const entries = await iterator.next(LOAD_KEYS);
-        if (entries.length === 0) return new Origins(backend, firsts);
+        if (entries.length === 0) return new RevisionMetaStore(backend, firstRevisions);
         for (const [key] of entries) {
-          if (key.length === PREFIX.length + 8) firsts.push(getUint64(key, PREFIX.length));
+          if (key.length === PREFIX.length + 8) firstRevisions.push(getUint64(key, PREFIX.length));
         }
       }
     } finally {
@@ -85,10 +85,10 @@ export class Origins {
   }
 
   /** Records the metadata of a revision. A timestamp slightly before the previous one is clamped to it. */
-  note(revision: number, timeMs: number, author: Author): void {
-    if (this.#open.length >= PAGE_REVISIONS) this.#close();
-    const isStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
-    this.#lastMs = isStep ? timeMs : Math.max(this.#lastMs, timeMs);
+  record(revision: number, timeMs: number, author: Author): void {
+    if (this.#open.length >= PAGE_REVISIONS) this.#sealPage();
+    const isClockStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
+    this.#lastMs = isClockStep ? timeMs : Math.max(this.#lastMs, timeMs);
     this.#highWaterMs = Math.max(this.#highWaterMs, timeMs);
     this.#open.add(revision, this.#lastMs, author, this.#highWaterMs);
     this.#isSaved = false;
@@ -98,14 +98,14 @@ export class Origins {
   observe(revision: number, timeMs: number): void {
     const { length } = this.#open;
     if (length === 0 || this.#open.mainAt(length - 1) < revision) {
-      this.note(revision, timeMs, OBSERVER);
+      this.record(revision, timeMs, OBSERVER);
     }
   }
 
   /** Timestamp of the newest known write. */
   get lastWriteMs(): number | undefined {
     const { length } = this.#open;
-    return length === 0 ? undefined : this.#open.originAt(length - 1)?.timeMs;
+    return length === 0 ? undefined : this.#open.metaAt(length - 1)?.timeMs;
   }
 
   /** Must be called synchronously when a checkpoint starts. */
@@ -115,11 +115,11 @@ export class Origins {
   }
 
   /** Returns undefined if the revision has no metadata. */
-  find(revision: number): Origin | undefined {
+  find(revision: number): RevisionMeta | undefined {
     const page = this.#pageOf(revision);
     const position = page.positionOf(revision);
     return position >= 0 && page.mainAt(position) === revision
-      ? page.originAt(position)
+      ? page.metaAt(position)
       : undefined;
   }
 
@@ -128,9 +128,9 @@ export class Origins {
    * it.
    */
   timeFrom(revision: number): number | undefined {
-    const first = Math.max(0, lastUpTo(this.#firsts, revision));
-    for (let place = first; place <= this.#firsts.length; place++) {
-      const page = this.#pageAt(place);
+    const first = Math.max(0, lastUpTo(this.#firstRevisions, revision));
+    for (let pageIndex = first; pageIndex <= this.#firstRevisions.length; pageIndex++) {
+      const page = this.#pageAt(pageIndex);
       const position = page.positionOf(revision - 1) + 1;
       if (position < page.length) return page.highWaterAt(position);
     }
@@ -140,7 +140,7 @@ export class Origins {
   /** Returns the newest known revision whose high-water mark is ≤ `timeMs`, or 0 if there is none. */
   lastKnownAt(timeMs: number): number {
     let low = 0;
-    let high = this.#firsts.length + 1;
+    let high = this.#firstRevisions.length + 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const page = this.#pageAt(middle);
@@ -155,9 +155,9 @@ export class Origins {
   /** Returns all pages, oldest first. The result is valid until the next `prune`. */
   timedPages(): TimedPage[] {
     const open = this.#open;
-    const full = this.#firsts.map((first) => ({
+    const full = this.#firstRevisions.map((first) => ({
       span: this.#spans.get(first),
-      read: (): OriginPage => {
+      read: (): RevisionMetaPage => {
         const page = this.#read(first);
         this.#spans.set(first, page.span);
         return page;
@@ -167,50 +167,50 @@ export class Origins {
   }
 
   /** Yields the pages with revisions up to `revision`, oldest first. The last page may extend beyond it. */
-  *pagesUpTo(revision: number): Generator<OriginPage> {
-    for (let place = 0; place <= this.#firsts.length; place++) {
-      const page = this.#pageAt(place);
+  *pagesUpTo(revision: number): Generator<RevisionMetaPage> {
+    for (let pageIndex = 0; pageIndex <= this.#firstRevisions.length; pageIndex++) {
+      const page = this.#pageAt(pageIndex);
       if (page.length > 0 && page.mainAt(0) > revision) return;
       yield page;
     }
   }
 
   /** True if at least about half of the stored revisions must be unused in a store with `keysTotal` keys. */
-  isWorthSifting(keysTotal: number): boolean {
-    return this.#firsts.length > IDLE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
+  shouldPrune(keysTotal: number): boolean {
+    return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
   }
 
   /**
    * Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining
    * pages.
    */
-  async sift(wanted: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
+  async prune(live: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
     let next = 0;
-    const isWanted = (main: number): boolean => {
-      while (wanted[next]! < main) next++;
-      return wanted[next] === main;
+    const isLive = (main: number): boolean => {
+      while (live[next]! < main) next++;
+      return live[next] === main;
     };
-    for (let place = 0; this.#endOf(place) <= revision; await pause()) {
-      const page = new OriginPage();
+    for (let pageIndex = 0; this.#endOf(pageIndex) <= revision; await pause()) {
+      const page = new RevisionMetaPage();
       let count = 0;
       do {
-        copyWanted(this.#pageAt(place + count), page, isWanted);
+        copyLive(this.#pageAt(pageIndex + count), page, isLive);
         count++;
-      } while (page.length < PAGE_REVISIONS / 2 && this.#endOf(place + count) <= revision);
-      this.#replace(place, count, page);
-      if (page.length > 0) place++;
+      } while (page.length < PAGE_REVISIONS / 2 && this.#endOf(pageIndex + count) <= revision);
+      this.#replace(pageIndex, count, page);
+      if (page.length > 0) pageIndex++;
     }
   }
 
   /** Returns the first revision after a full page; Infinity if there is no such page or nothing follows it. */
-  #endOf(place: number): number {
-    if (place >= this.#firsts.length) return Infinity;
-    return this.#firsts[place + 1] ?? (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity);
+  #endOf(pageIndex: number): number {
+    if (pageIndex >= this.#firstRevisions.length) return Infinity;
+    return this.#firstRevisions[pageIndex + 1] ?? (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity);
   }
 
-  #replace(place: number, count: number, page: OriginPage): void {
-    const firsts = page.length > 0 ? [page.mainAt(0)] : [];
-    for (const first of this.#firsts.splice(place, count, ...firsts)) {
+  #replace(pageIndex: number, count: number, page: RevisionMetaPage): void {
+    const firstRevisions = page.length > 0 ? [page.mainAt(0)] : [];
+    for (const first of this.#firstRevisions.splice(pageIndex, count, ...firstRevisions)) {
       this.#backend.delete(buckets.meta, pageKey(first));
       this.#cache.delete(first);
       this.#spans.delete(first);
@@ -218,24 +218,24 @@ export class Origins {
     if (page.length > 0) this.#write(page);
   }
 
-  #close(): void {
+  #sealPage(): void {
     this.#write(this.#open);
-    this.#firsts.push(this.#open.mainAt(0));
-    this.#open = new OriginPage();
+    this.#firstRevisions.push(this.#open.mainAt(0));
+    this.#open = new RevisionMetaPage();
   }
 
-  #write(page: OriginPage): void {
+  #write(page: RevisionMetaPage): void {
     this.#backend.put(buckets.meta, pageKey(page.mainAt(0)), page.encode());
   }
 
-  #pageOf(revision: number): OriginPage {
+  #pageOf(revision: number): RevisionMetaPage {
     const isInOpen = this.#open.length > 0 && this.#open.mainAt(0) <= revision;
-    if (isInOpen || this.#firsts.length === 0) return this.#open;
-    return this.#pageAt(Math.max(0, lastUpTo(this.#firsts, revision)));
+    if (isInOpen || this.#firstRevisions.length === 0) return this.#open;
+    return this.#pageAt(Math.max(0, lastUpTo(this.#firstRevisions, revision)));
   }
 
-  #pageAt(place: number): OriginPage {
-    const first = this.#firsts[place];
+  #pageAt(pageIndex: number): RevisionMetaPage {
+    const first = this.#firstRevisions[pageIndex];
     if (first === undefined) return this.#open;
     let page = this.#cache.get(first);
     if (page === undefined) {
@@ -252,19 +252,19 @@ export class Origins {
   }
 
   /** A corrupt page is treated as empty, so its revisions have no metadata. */
-  #read(first: number): OriginPage {
+  #read(first: number): RevisionMetaPage {
     try {
-      return OriginPage.decode(this.#backend.get(buckets.meta, pageKey(first)) ?? EMPTY);
+      return RevisionMetaPage.decode(this.#backend.get(buckets.meta, pageKey(first)) ?? EMPTY);
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
-      return new OriginPage();
+      return new RevisionMetaPage();
     }
   }
 }
 
-function copyWanted(from: OriginPage, to: OriginPage, isWanted: (main: number) => boolean): void {
+function copyLive(from: RevisionMetaPage, to: RevisionMetaPage, isLive: (main: number) => boolean): void {
   for (let at = 0; at < from.length; at++) {
-    if (isWanted(from.mainAt(at))) to.copy(from, at);
+    if (isLive(from.mainAt(at))) to.copy(from, at);
   }
 }
 

@@ -3,33 +3,33 @@
  * into typed arrays, because hundreds of thousands of objects would put pressure on the garbage collector.
  */
 import type { Pause } from "../../lib/key-order.ts";
-import type { PastVersion } from "../archive/past-version.ts";
+import type { HistoryVersion } from "../archive/past-version.ts";
 import type { SegmentReader } from "../archive/segment-reader.ts";
 
 export interface FoundChange {
-  readonly version: PastVersion;
+  readonly version: HistoryVersion;
   /** The version that the change overwrote or deleted, if requested and known. */
-  readonly previous: PastVersion | undefined;
+  readonly previous: HistoryVersion | undefined;
 }
 
 const [MAIN, SUB, VERSION, RECORD_START, RECORD_BYTES, SEGMENT] = [0, 1, 2, 3, 4, 5];
 const VERSION_FIELDS = 6;
 const ROW_FIELDS = 2 * VERSION_FIELDS;
-const FIRST_ROWS = 64;
+const INITIAL_ROWS = 64;
 const SLICE_ROWS = 1024;
 
 export class ChangeQueue {
   /** False once a change has been dropped because the queue was full. */
-  hasAll = true;
+  isComplete = true;
   readonly #capacity: number;
   /** 1 for oldest first, −1 for newest first. */
   readonly #direction: number;
   readonly #segments: readonly SegmentReader[];
-  #fields = new Float64Array(FIRST_ROWS * ROW_FIELDS);
+  #fields = new Float64Array(INITIAL_ROWS * ROW_FIELDS);
   readonly #keys: string[] = [];
   /** Row numbers. Until `sort`, they form a heap with the last change on top; afterward they are sorted. */
   readonly #rows: number[] = [];
-  #taken = 0;
+  #consumed = 0;
 
   constructor(capacity: number, newestFirst: boolean, segments: readonly SegmentReader[]) {
     this.#capacity = capacity;
@@ -39,10 +39,10 @@ export class ChangeQueue {
 
   /** The number of unconsumed changes. */
   get length(): number {
-    return this.#rows.length - this.#taken;
+    return this.#rows.length - this.#consumed;
   }
 
-  add(version: PastVersion, previous: PastVersion | undefined): void {
+  add(version: HistoryVersion, previous: HistoryVersion | undefined): void {
     const rows = this.#rows;
     if (rows.length < this.#capacity) {
       this.#store(rows.length, version, previous);
@@ -50,7 +50,7 @@ export class ChangeQueue {
       this.#siftUp(rows.length - 1);
       return;
     }
-    this.hasAll = false;
+    this.isComplete = false;
     if (!this.#isAfter(rows[0]!, version.main, version.sub)) return;
     this.#store(rows[0]!, version, previous);
     this.#siftDown(rows.length);
@@ -68,7 +68,7 @@ export class ChangeQueue {
 
   /** Returns the change at `position`. Its versions have no create revision. */
   at(position: number): FoundChange {
-    const row = this.#rows[this.#taken + position]!;
+    const row = this.#rows[this.#consumed + position]!;
     const [key, start] = [this.#keys[row]!, row * ROW_FIELDS];
     const hasPrevious = this.#fields[start + VERSION_FIELDS + MAIN] !== 0;
     return {
@@ -79,10 +79,10 @@ export class ChangeQueue {
 
   /** Removes the first `count` changes. */
   drop(count: number): void {
-    this.#taken += count;
+    this.#consumed += count;
   }
 
-  #store(row: number, version: PastVersion, previous: PastVersion | undefined): void {
+  #store(row: number, version: HistoryVersion, previous: HistoryVersion | undefined): void {
     const start = row * ROW_FIELDS;
     if (start === this.#fields.length) {
       const grown = new Float64Array(Math.min(2 * row, this.#capacity) * ROW_FIELDS);
@@ -95,7 +95,7 @@ export class ChangeQueue {
     else this.#pack(start + VERSION_FIELDS, previous);
   }
 
-  #pack(start: number, version: PastVersion): void {
+  #pack(start: number, version: HistoryVersion): void {
     const fields = this.#fields;
     fields[start + MAIN] = version.main;
     fields[start + SUB] = version.sub;
@@ -105,7 +105,7 @@ export class ChangeQueue {
     fields[start + SEGMENT] = version.segment ? this.#segments.indexOf(version.segment) : -1;
   }
 
-  #load(key: string, start: number): PastVersion {
+  #load(key: string, start: number): HistoryVersion {
     const fields = this.#fields;
     return {
       key,

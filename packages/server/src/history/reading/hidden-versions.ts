@@ -1,8 +1,8 @@
 /** Queries about versions that are still in the store but hidden by purges. */
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
-import { type Purge, purgeOf, purgesOf } from "../archive/purges.ts";
-import type { Keys } from "../archive/segment-reader.ts";
-import { endOf, type LiveSource } from "./live-versions.ts";
+import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+import { endRevisionOf, type LiveSource } from "./live-versions.ts";
 
 const SLICE_KEYS = 512;
 
@@ -20,11 +20,11 @@ export async function countHidden(
 ): Promise<HiddenCounts> {
   const counts = { hidden: 0, uncompacted: 0 };
   await someKey(source, purge, (key, keyIndex) => {
-    const ofKey = purgesOf(earlier, key);
+    const keyPurges = purgesForKey(earlier, key);
     for (let position = keyIndex.positionAt(purge.revision); position >= 0; position--) {
-      const endedAt = endOf(keyIndex, position);
+      const endedAt = endRevisionOf(keyIndex, position);
       if (endedAt > purge.revision) continue;
-      if (purgeOf(ofKey, endedAt) === undefined) counts.hidden++;
+      if (findPurge(keyPurges, endedAt) === undefined) counts.hidden++;
       const isValue = keyIndex.versionAt(position) > 0;
       if (isValue && endedAt > source.state.compactRevision) counts.uncompacted++;
     }
@@ -36,19 +36,19 @@ export async function countHidden(
 /** True if a purge at `purgedAt` hides a value that any of the keys had at `revision`. */
 export function hidesValueAt(
   source: LiveSource,
-  keys: Keys,
+  keys: KeyInterval,
   { revision, purgedAt }: { readonly revision: number; readonly purgedAt: number },
 ): Promise<boolean> {
   return someKey(source, keys, (_key, keyIndex) => {
     const position = keyIndex.positionAt(revision);
     if (position < 0 || keyIndex.versionAt(position) === 0) return false;
-    return endOf(keyIndex, position) <= purgedAt;
+    return endRevisionOf(keyIndex, position) <= purgedAt;
   });
 }
 
 async function someKey(
   { state, slicer }: LiveSource,
-  { start, end }: Keys,
+  { start, end }: KeyInterval,
   matches: (key: string, keyIndex: KeyIndex) => boolean,
 ): Promise<boolean> {
   let next: string | undefined = start;

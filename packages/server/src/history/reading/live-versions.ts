@@ -1,11 +1,11 @@
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { TurnSlicer } from "../../mvcc/turn.ts";
+import type { TimeSlicer } from "../../mvcc/turn.ts";
 import { intersection } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
-import type { PastVersion } from "../archive/past-version.ts";
-import { type Purge, purgeOf, purgesOf } from "../archive/purges.ts";
-import type { Keys } from "../archive/segment-reader.ts";
+import type { HistoryVersion } from "../archive/past-version.ts";
+import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
 
 const SLICE_KEYS = 512;
 
@@ -13,14 +13,14 @@ const SLICE_KEYS = 512;
 export interface LiveSource {
   readonly state: StoreState;
   readonly purges: readonly Purge[];
-  readonly slicer: TurnSlicer;
+  readonly slicer: TimeSlicer;
 }
 
 /**
  * Returns the revision that overwrote or deleted a version: its own for a tombstone, Infinity for the current
  * value.
  */
-export function endOf(keyIndex: KeyIndex, position: number): number {
+export function endRevisionOf(keyIndex: KeyIndex, position: number): number {
   const main = keyIndex.mainAt(position);
   if (keyIndex.versionAt(position) === 0) return main;
   return position + 1 < keyIndex.length ? keyIndex.mainAt(position + 1) : Infinity;
@@ -32,18 +32,18 @@ export function endOf(keyIndex: KeyIndex, position: number): number {
  */
 export async function* liveVersions(
   { state, purges, slicer }: LiveSource,
-  keys: Keys,
+  keys: KeyInterval,
   revision: number,
 ): Versions {
-  const hiding = purges.filter((purge) => intersection(purge, keys) !== undefined);
+  const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
   let next: string | undefined = keys.start;
   while (next !== undefined) {
-    const found: PastVersion[] = [];
+    const found: HistoryVersion[] = [];
     next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
-      const ofKey = purgesOf(hiding, key);
+      const keyPurges = purgesForKey(overlapping, key);
       const last = keyIndex.positionAt(revision);
       for (let position = 0; position <= last; position++) {
-        if (ofKey.length > 0 && purgeOf(ofKey, endOf(keyIndex, position))) continue;
+        if (keyPurges.length > 0 && findPurge(keyPurges, endRevisionOf(keyIndex, position))) continue;
         found.push({
           key,
           main: keyIndex.mainAt(position),

@@ -6,32 +6,32 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
+import { type Foreground, TimeSlicer } from "../../mvcc/turn.ts";
 import type { Archive } from "../archive/archive.ts";
 import { intersection, union } from "../archive/key-ranges.ts";
 import type { Versions } from "../archive/merge-versions.ts";
-import type { PastVersion } from "../archive/past-version.ts";
+import type { HistoryVersion } from "../archive/past-version.ts";
 import type { Purge } from "../archive/purges.ts";
-import type { Keys, SegmentReader } from "../archive/segment-reader.ts";
-import type { Origin } from "../origins/origin-page.ts";
-import type { Origins } from "../origins/origins.ts";
+import type { KeyInterval, SegmentReader } from "../archive/segment-reader.ts";
+import type { RevisionMeta } from "../origins/origin-page.ts";
+import type { RevisionMetaStore } from "../origins/origins.ts";
 import { hidesValueAt } from "./hidden-versions.ts";
 import { liveVersions } from "./live-versions.ts";
 
-export interface PastSources {
+export interface HistorySources {
   readonly store: { readonly state: StoreState };
-  readonly origins: Origins;
+  readonly revisionMeta: RevisionMetaStore;
   readonly archive: Archive;
   readonly clock: Clock;
   readonly foreground: Foreground;
 }
 
-export class PastView {
+export class HistoryView {
   readonly state: StoreState;
-  readonly origins: Origins;
-  readonly slicer: TurnSlicer;
+  readonly revisionMeta: RevisionMetaStore;
+  readonly slicer: TimeSlicer;
   /** The oldest revision that can be read. */
-  readonly reach: number;
+  readonly oldestRevision: number;
   /** The archive version at which the view was created. */
   readonly version: number;
   readonly readers: readonly SegmentReader[];
@@ -40,11 +40,11 @@ export class PastView {
   readonly purges: readonly Purge[];
   readonly purgeCount: number;
 
-  constructor({ store, origins, archive, clock, foreground }: PastSources) {
+  constructor({ store, revisionMeta, archive, clock, foreground }: HistorySources) {
     this.state = store.state;
-    this.origins = origins;
-    this.slicer = new TurnSlicer(clock, foreground);
-    this.reach = archive.reach;
+    this.revisionMeta = revisionMeta;
+    this.slicer = new TimeSlicer(clock, foreground);
+    this.oldestRevision = archive.oldestRevision;
     this.compactedTo = archive.compactedTo;
     this.version = archive.version;
     this.readers = archive.readers();
@@ -54,7 +54,7 @@ export class PastView {
 
   /** Throws the compacted or future-revision error. */
   checkReadable(revision: number): void {
-    if (revision < this.reach) throw EtcdError.from(EtcdErrors.compacted);
+    if (revision < this.oldestRevision) throw EtcdError.from(EtcdErrors.compacted);
     if (revision > this.state.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
   }
 
@@ -63,7 +63,7 @@ export class PastView {
    * `from`. Each yields its versions up to `to`, ordered by key and revision. A corrupt record reads as a
    * tombstone, which masks older versions.
    */
-  sources(keys: Keys, from: number, to: number): Versions[] {
+  sources(keys: KeyInterval, from: number, to: number): Versions[] {
     const upTo = Math.min(to, this.state.currentRevision);
     return [
       liveVersions(this, keys, upTo),
@@ -72,8 +72,8 @@ export class PastView {
   }
 
   /** Returns the subranges in which a key may have had a value at `revision` that is missing from the sources. */
-  async unknownAt(keys: Keys, revision: number): Promise<Keys[]> {
-    const unknown: Keys[] = [];
+  async unknownAt(keys: KeyInterval, revision: number): Promise<KeyInterval[]> {
+    const unknown: KeyInterval[] = [];
     for (const reader of this.#readersAbove(revision)) {
       for (const gap of await reader.gaps()) {
         const part = gap.from <= revision && revision < gap.to && intersection(gap, keys);
@@ -93,8 +93,8 @@ export class PastView {
   }
 
   /** Reads the encoded `mvccpb.KeyValue` of each version. Throws `CorruptRecordError`. */
-  async records(versions: readonly PastVersion[]): Promise<Map<PastVersion, Uint8Array>> {
-    const records = new Map<PastVersion, Uint8Array>();
+  async records(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
+    const records = new Map<HistoryVersion, Uint8Array>();
     const live = versions.filter(({ segment }) => segment === undefined);
     const found = await this.state.readRecords(
       live.map(({ main }) => main),
@@ -102,12 +102,12 @@ export class PastView {
     );
     for (const [at, version] of live.entries()) {
       const record = found[at];
-      if (record === undefined) throw this.state.damaged.met(version);
+      if (record === undefined) throw this.state.corruptRecords.report(version);
       records.set(version, copyBytes(record));
     }
     // Read in offset order, because adjacent records share a block.
-    const past = versions.filter(({ segment }) => segment !== undefined);
-    for (const version of past.sort((a, b) => a.recordStart - b.recordStart)) {
+    const archived = versions.filter(({ segment }) => segment !== undefined);
+    for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
       records.set(version, await version.segment!.record(version));
       await this.slicer.pause();
     }
@@ -116,14 +116,14 @@ export class PastView {
 
   /** Returns the timestamp of a revision, or 0 if it is unknown. */
   async timeOf(revision: number): Promise<number> {
-    const known = this.origins.find(revision);
+    const known = this.revisionMeta.find(revision);
     if (known !== undefined) return known.timeMs;
-    const isInside = ({ segment }: SegmentReader): boolean =>
+    const containsRevision = ({ segment }: SegmentReader): boolean =>
       segment.previous <= revision && revision <= segment.revision;
-    return (await this.readers.find(isInside)?.origin(revision))?.timeMs ?? 0;
+    return (await this.readers.find(containsRevision)?.revisionMeta(revision))?.timeMs ?? 0;
   }
 
-  async originOf({ main, segment }: PastVersion): Promise<Origin | undefined> {
-    return segment === undefined ? this.origins.find(main) : segment.origin(main);
+  async metaOf({ main, segment }: HistoryVersion): Promise<RevisionMeta | undefined> {
+    return segment === undefined ? this.revisionMeta.find(main) : segment.revisionMeta(main);
   }
 }

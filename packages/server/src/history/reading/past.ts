@@ -1,40 +1,40 @@
 /** Queries the retained history: earlier contents of the store, and who changed them. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Purge } from "../archive/purges.ts";
-import type { Keys } from "../archive/segment-reader.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../origins/origins.ts";
-import { Changes, type ChangesQuery, type KeyChange, type LargeQueries } from "./changes.ts";
+import { ChangeReader, type ChangesQuery, type KeyChange, type LargeQuerySlots } from "./changes.ts";
 import { countHidden, type HiddenCounts } from "./hidden-versions.ts";
-import { type PastSources, PastView } from "./past-view.ts";
-import { type KeyAt, RangeAt, type RangeAtQuery } from "./range-at.ts";
-import { checkSuccessor, lastRevisionUpTo } from "./revision-at.ts";
+import { type HistorySources, HistoryView } from "./past-view.ts";
+import { type KeyAt, RangeAtReader, type RangeAtQuery } from "./range-at.ts";
+import { checkNextRevision, lastRevisionUpTo } from "./revision-at.ts";
 
-export interface Part<T> {
+export interface ResultBatch<T> {
   readonly items: readonly T[];
   /**
    * The subranges in which an absent key may have existed. Set in the first batch of a range, which has no
    * items.
    */
-  readonly unknown?: readonly Keys[];
+  readonly unknown?: readonly KeyInterval[];
   /** Set in the last batch: whether the limit truncated the result and, for a range, the total key count. */
   readonly end?: { readonly hasMore: boolean; readonly count: number };
 }
 
-export class Past {
-  readonly #sources: () => PastSources;
+export class HistoryReader {
+  readonly #sources: () => HistorySources;
   /** Cached between batches, because a new view rereads all segment directories. */
-  #view: PastView | undefined = undefined;
+  #view: HistoryView | undefined = undefined;
 
   /** Create one per request. The sources change when another member's snapshot replaces the store. */
-  constructor(sources: () => PastSources) {
+  constructor(sources: () => HistorySources) {
     this.#sources = sources;
   }
 
   /** Returns the oldest readable revision and its timestamp (0 if unknown). */
-  reach(): Promise<TimedRevision> {
+  oldestRevision(): Promise<TimedRevision> {
     return this.#read(async (view) => ({
-      revision: view.reach,
-      timeMs: view.reach === 0 ? 0 : await view.timeOf(view.reach),
+      revision: view.oldestRevision,
+      timeMs: view.oldestRevision === 0 ? 0 : await view.timeOf(view.oldestRevision),
     }));
   }
 
@@ -58,7 +58,7 @@ export class Past {
       const nowMs = this.#sources().clock.wallMs();
       const found = await lastRevisionUpTo(view, timeMs, nowMs);
       if (found === undefined) throw EtcdError.from(EtcdErrors.compacted);
-      await checkSuccessor(view, found, { timeMs, nowMs });
+      await checkNextRevision(view, found, { timeMs, nowMs });
       return found;
     });
   }
@@ -67,7 +67,7 @@ export class Past {
   lastKnownAt(timeMs: number): Promise<number> {
     return this.#read(async (view) => {
       const found = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
-      return found?.revision ?? view.origins.lastKnownAt(timeMs);
+      return found?.revision ?? view.revisionMeta.lastKnownAt(timeMs);
     });
   }
 
@@ -75,9 +75,9 @@ export class Past {
   async *changes(
     query: ChangesQuery,
     check: () => void,
-    large: LargeQueries,
-  ): AsyncGenerator<Part<KeyChange>> {
-    const changes = new Changes(query, large);
+    large: LargeQuerySlots,
+  ): AsyncGenerator<ResultBatch<KeyChange>> {
+    const changes = new ChangeReader(query, large);
     try {
       for (;;) {
         check();
@@ -92,11 +92,11 @@ export class Past {
   }
 
   /** Yields a range in batches, like `changes`. Rejects with the compacted or future-revision error. */
-  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<Part<KeyAt>> {
-    const range = new RangeAt(query);
+  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<ResultBatch<KeyAt>> {
+    const range = new RangeAtReader(query);
     yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
     let found = 0;
-    while (!range.isOver) {
+    while (!range.isDone) {
       check();
       const items = await this.#read((view) => range.next(view));
       found += items.length;
@@ -112,7 +112,7 @@ export class Past {
   }
 
   /** Discards unreadable segments and retries without them. */
-  async #read<T>(work: (view: PastView) => Promise<T>): Promise<T> {
+  async #read<T>(work: (view: HistoryView) => Promise<T>): Promise<T> {
     for (;;) {
       const { archive } = this.#sources();
       try {
@@ -120,17 +120,17 @@ export class Past {
       } catch (error) {
         const unreadable = this.#view?.readers.findLast((reader) => reader.isUnreadable);
         if (unreadable === undefined) throw error;
-        await archive.giveUp(unreadable.segment, error);
+        await archive.discardThrough(unreadable.segment, error);
         this.#view = undefined;
       }
     }
   }
 
-  #current(): PastView {
+  #current(): HistoryView {
     const sources = this.#sources();
     const { archive, store } = sources;
     const isValid = this.#view?.version === archive.version && this.#view.state === store.state;
-    if (!isValid) this.#view = new PastView(sources);
+    if (!isValid) this.#view = new HistoryView(sources);
     return this.#view!;
   }
 }

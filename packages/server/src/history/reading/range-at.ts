@@ -1,54 +1,54 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { contains, singleKey } from "../archive/key-ranges.ts";
 import { mergeVersions } from "../archive/merge-versions.ts";
-import type { PastVersion } from "../archive/past-version.ts";
-import type { Keys } from "../archive/segment-reader.ts";
-import type { Origin } from "../origins/origin-page.ts";
-import { PartSize } from "./part-size.ts";
-import type { PastView } from "./past-view.ts";
+import type { HistoryVersion } from "../archive/past-version.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+import type { RevisionMeta } from "../origins/origin-page.ts";
+import { BatchSizer } from "./part-size.ts";
+import type { HistoryView } from "./past-view.ts";
 
 /** Maximum number of keys counted per batch. */
-const COUNTED_MAX = 20_000;
+const COUNT_BATCH_KEYS = 20_000;
 
 export interface RangeAtQuery {
-  readonly keys: Keys;
+  readonly keys: KeyInterval;
   readonly revision: number;
   readonly limit: number;
   readonly countOnly: boolean;
-  readonly withOrigins: boolean;
+  readonly withMeta: boolean;
 }
 
 export interface KeyAt {
   /** The encoded `mvccpb.KeyValue`. */
   readonly record: Uint8Array;
-  readonly origin: Origin | undefined;
+  readonly meta: RevisionMeta | undefined;
 }
 
 /** Reads a key range at a historical revision in batches. Writes and compactions may happen between batches. */
-export class RangeAt {
+export class RangeAtReader {
   /** The number of keys seen so far; the total once the read is done. */
   count = 0;
   readonly #query: RangeAtQuery;
-  readonly #size = new PartSize();
-  #left: number;
+  readonly #size = new BatchSizer();
+  #remaining: number;
   /** The first key of the next batch; undefined when done. */
   #next: string | undefined;
   /** The unknown ranges reported to the client, and the purge count at which they were last validated. */
-  #unknown: readonly Keys[] = [];
+  #unknown: readonly KeyInterval[] = [];
   #purgeCount = 0;
 
   constructor(query: RangeAtQuery) {
     this.#query = query;
-    this.#left = query.countOnly ? 0 : query.limit;
+    this.#remaining = query.countOnly ? 0 : query.limit;
     this.#next = query.keys.start;
   }
 
-  get isOver(): boolean {
+  get isDone(): boolean {
     return this.#next === undefined;
   }
 
   /** Must be called first. Returns the ranges in which an absent key may have existed. */
-  async begin(view: PastView): Promise<readonly Keys[]> {
+  async begin(view: HistoryView): Promise<readonly KeyInterval[]> {
     const { keys, revision } = this.#query;
     view.checkReadable(revision);
     this.#unknown = await view.unknownAt(keys, revision);
@@ -57,71 +57,71 @@ export class RangeAt {
   }
 
   /** Returns the next keys in order. A batch is empty while keys beyond the limit are being counted. */
-  async next(view: PastView): Promise<KeyAt[]> {
+  async next(view: HistoryView): Promise<KeyAt[]> {
     view.checkReadable(this.#query.revision);
     if (view.purgeCount !== this.#purgeCount) {
       const rest = { start: this.#next!, end: this.#query.keys.end };
-      for (const keys of await view.unknownAt(rest, this.#query.revision)) this.#checkTold(keys);
+      for (const keys of await view.unknownAt(rest, this.#query.revision)) this.#checkReported(keys);
       this.#purgeCount = view.purgeCount;
     }
-    const isCounting = this.#left === 0;
-    const most = isCounting ? COUNTED_MAX : Math.min(this.#left, this.#size.versions);
-    const { versions, next } = await this.#find(view, most);
+    const isCounting = this.#remaining === 0;
+    const maxKeys = isCounting ? COUNT_BATCH_KEYS : Math.min(this.#remaining, this.#size.versions);
+    const { versions, next } = await this.#find(view, maxKeys);
     const records = isCounting ? new Map() : await view.records(versions);
-    const found = isCounting ? [] : await this.#describe(view, versions, records);
+    const found = isCounting ? [] : await this.#toResults(view, versions, records);
     // Advance only after success, so that a failed batch can be retried.
     this.count += versions.length;
-    this.#left -= found.length;
+    this.#remaining -= found.length;
     this.#next = next;
     return found;
   }
 
   /** Throws unless `keys` was reported as unknown. The client assumes that any other absent key did not exist. */
-  #checkTold(keys: Keys): void {
-    if (this.#unknown.some((told) => contains(told, keys))) return;
+  #checkReported(keys: KeyInterval): void {
+    if (this.#unknown.some((reported) => contains(reported, keys))) return;
     const text = "history was purged or found to be corrupt during the read; retry the request";
     throw new EtcdError(GrpcCode.Aborted, text);
   }
 
-  async #describe(
-    view: PastView,
-    versions: readonly PastVersion[],
-    records: ReadonlyMap<PastVersion, Uint8Array>,
+  async #toResults(
+    view: HistoryView,
+    versions: readonly HistoryVersion[],
+    records: ReadonlyMap<HistoryVersion, Uint8Array>,
   ): Promise<KeyAt[]> {
     this.#size.adapt(records.values());
     const found: KeyAt[] = [];
     for (const version of versions) {
-      const origin = this.#query.withOrigins ? await view.originOf(version) : undefined;
-      found.push({ record: records.get(version)!, origin });
+      const meta = this.#query.withMeta ? await view.metaOf(version) : undefined;
+      found.push({ record: records.get(version)!, meta });
     }
     return found;
   }
 
   /** Finds the next keys and the key to resume from. */
   async #find(
-    view: PastView,
-    most: number,
-  ): Promise<{ versions: PastVersion[]; next: string | undefined }> {
+    view: HistoryView,
+    maxKeys: number,
+  ): Promise<{ versions: HistoryVersion[]; next: string | undefined }> {
     const { keys, revision } = this.#query;
     const rest = { start: this.#next!, end: keys.end };
-    const found: PastVersion[] = [];
+    const found: HistoryVersion[] = [];
     /** The newest version of the current key seen so far. */
-    let newest: PastVersion | undefined;
-    const take = (version: PastVersion): void => {
+    let newest: HistoryVersion | undefined;
+    const collect = (version: HistoryVersion): void => {
       if (version.version > 0) found.push(version);
-      else if (version.segment?.isPlaceholder(version)) this.#checkTold(singleKey(version.key));
+      else if (version.segment?.isPlaceholder(version)) this.#checkReported(singleKey(version.key));
     };
     for await (const versions of mergeVersions(view.sources(rest, revision, revision))) {
       for (const version of versions) {
         if (newest !== undefined && newest.key !== version.key) {
-          take(newest);
-          if (found.length === most) return { versions: found, next: version.key };
+          collect(newest);
+          if (found.length === maxKeys) return { versions: found, next: version.key };
         }
         newest = version;
       }
       await view.slicer.pause();
     }
-    if (newest !== undefined) take(newest);
+    if (newest !== undefined) collect(newest);
     return { versions: found, next: undefined };
   }
 }

@@ -7,7 +7,7 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { TimedPage } from "../origins/origin-page.ts";
 import type { TimedRevision } from "../origins/origins.ts";
-import type { PastView } from "./past-view.ts";
+import type { HistoryView } from "./past-view.ts";
 
 /** A timestamp counts as being in the future if it is more than this far ahead of the local clock. */
 const CLOCK_SKEW_MS = 2000;
@@ -22,11 +22,11 @@ interface Found extends TimedRevision {
  * far.
  */
 export async function lastRevisionUpTo(
-  view: PastView,
+  view: HistoryView,
   timeMs: number,
   nowMs: number,
 ): Promise<Found | undefined> {
-  const futureMs = futureOf(timeMs, nowMs);
+  const futureMs = futureThreshold(timeMs, nowMs);
   let found: Found | undefined;
   let laterMs = Infinity;
   for await (const { span, read, oldest } of pagesNewestFirst(view)) {
@@ -38,57 +38,57 @@ export async function lastRevisionUpTo(
     if (found !== undefined && (latestMs <= found.timeMs || earliestMs > futureMs)) continue;
     const page = await read();
     for (let at = page.length - 1; at >= 0 && page.mainAt(at) >= oldest; at--) {
-      const [revision, stampMs] = [page.mainAt(at), page.timeAt(at)];
-      if (found === undefined && stampMs > timeMs) {
-        laterMs = Math.min(laterMs, stampMs);
+      const [revision, timestampMs] = [page.mainAt(at), page.timeAt(at)];
+      if (found === undefined && timestampMs > timeMs) {
+        laterMs = Math.min(laterMs, timestampMs);
         continue;
       }
-      found ??= { revision, timeMs: stampMs, laterMs };
+      found ??= { revision, timeMs: timestampMs, laterMs };
       // An exact match means that the caller passed the timestamp displayed for this revision.
       if (found.timeMs === timeMs || page.highWaterAt(at) <= found.timeMs) return found;
-      if (stampMs > found.timeMs && stampMs <= futureMs) {
+      if (timestampMs > found.timeMs && timestampMs <= futureMs) {
         throw clocksDisagree(revision, found.revision);
       }
     }
     await view.slicer.pause();
   }
-  if (found !== undefined || view.reach > 0) return found;
+  if (found !== undefined || view.oldestRevision > 0) return found;
   // The first write creates revision 2.
   const isBeforeAll = view.state.currentRevision === 1 || (await view.timeOf(2)) > 0;
   return isBeforeAll ? { revision: 1, timeMs: 0, laterMs: Infinity } : undefined;
 }
 
 /** Throws unless the revision after `found` is known to be later than `timeMs`. */
-export async function checkSuccessor(
-  view: PastView,
+export async function checkNextRevision(
+  view: HistoryView,
   found: Found,
   { timeMs, nowMs }: { readonly timeMs: number; readonly nowMs: number },
 ): Promise<void> {
   if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
   const next = found.revision + 1;
-  const stampMs = await view.timeOf(next);
-  if (stampMs > 0 && stampMs <= Math.min(found.laterMs, futureOf(timeMs, nowMs))) return;
-  const why = stampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
-  throw refusal(
-    `revision ${next} ${why}, so that time could refer to revision ${found.revision} or a later one`,
+  const timestampMs = await view.timeOf(next);
+  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs))) return;
+  const reason = timestampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
+  throw ambiguousTimeError(
+    `revision ${next} ${reason}, so that time could refer to revision ${found.revision} or a later one`,
   );
 }
 
-const futureOf = (timeMs: number, nowMs: number): number => Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
+const futureThreshold = (timeMs: number, nowMs: number): number => Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
 
 function clocksDisagree(earlier: number, later: number): EtcdError {
-  return refusal(
+  return ambiguousTimeError(
     `the members' clocks disagreed at that time: revision ${earlier} has a later timestamp than revision ${later}`,
   );
 }
 
-function refusal(reason: string): EtcdError {
+function ambiguousTimeError(reason: string): EtcdError {
   return new EtcdError(GrpcCode.FailedPrecondition, `${reason}; specify a revision instead`);
 }
 
 /** Below `oldest`, a page holds only the revisions that still have a version. */
-async function* pagesNewestFirst(view: PastView): AsyncGenerator<TimedPage & { oldest: number }> {
-  for (const page of view.origins.timedPages().toReversed()) {
+async function* pagesNewestFirst(view: HistoryView): AsyncGenerator<TimedPage & { oldest: number }> {
+  for (const page of view.revisionMeta.timedPages().toReversed()) {
     yield { ...page, oldest: view.compactedTo };
   }
   for (const reader of view.readers.toReversed()) {

@@ -29,11 +29,11 @@ test("alarms are tracked per member and type, and survive a restart", async () =
     alarm: AlarmType.CORRUPT,
   });
   await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
-  const again = await AlarmStore.load(backend);
-  assert.ok(again.isRaised(AlarmType.NOSPACE));
-  assert.ok(!again.isRaised(AlarmType.CORRUPT));
+  const reloaded = await AlarmStore.load(backend);
+  assert.ok(reloaded.isRaised(AlarmType.NOSPACE));
+  assert.ok(!reloaded.isRaised(AlarmType.CORRUPT));
   assert.deepEqual(
-    again.list(AlarmType.NONE).map(({ memberID }) => memberID),
+    reloaded.list(AlarmType.NONE).map(({ memberID }) => memberID),
     [1n, 2n],
   );
   await backend.close();

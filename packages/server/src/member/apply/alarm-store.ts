@@ -17,7 +17,7 @@ export class AlarmStore {
   static async load(backend: Backend): Promise<AlarmStore> {
     const store = new AlarmStore(backend);
     for await (const entries of entryBatches(backend.iterate(buckets.alarm))) {
-      for (const [key] of entries) store.#remember(AlarmMember.decode(key));
+      for (const [key] of entries) store.#add(AlarmMember.decode(key));
     }
     return store;
   }
@@ -40,7 +40,7 @@ export class AlarmStore {
   /** Idempotent. */
   activate(memberID: bigint, alarm: AlarmType): AlarmMember {
     const raised: AlarmMember = { memberID, alarm };
-    this.#remember(raised);
+    this.#add(raised);
     this.#backend.put(buckets.alarm, AlarmMember.encode(raised), EMPTY);
     return raised;
   }
@@ -54,7 +54,7 @@ export class AlarmStore {
     return raised;
   }
 
-  #remember(raised: AlarmMember): void {
+  #add(raised: AlarmMember): void {
     this.#raised.set(keyOf(raised), raised);
   }
 }

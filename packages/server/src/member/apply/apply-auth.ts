@@ -15,7 +15,7 @@ export function applyAuthChange({ auth, tokens }: StateMachine, request: AuthReq
       return auth.enable();
     case "authDisable":
       auth.disable();
-      return tokens.forgetAll();
+      return tokens.invalidateAll();
     case "authenticate": {
       const { name, simpleToken } = request.message;
       if (!auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
@@ -28,11 +28,11 @@ export function applyAuthChange({ auth, tokens }: StateMachine, request: AuthReq
     }
     case "authUserDelete":
       auth.deleteUser(request.message.name);
-      return tokens.forgetUser(request.message.name);
+      return tokens.invalidateUser(request.message.name);
     case "authUserChangePassword": {
       const { name, hashedPassword } = request.message;
       auth.changePassword(name, Buffer.from(hashedPassword, "base64"));
-      return tokens.forgetUser(name);
+      return tokens.invalidateUser(name);
     }
     case "authUserGrantRole":
       return auth.grantRole(request.message.user, request.message.role);

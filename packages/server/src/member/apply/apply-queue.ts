@@ -49,8 +49,8 @@ export interface ApplyQueueOptions {
 /** A time slice ends at the first clock check after this many milliseconds. */
 const SLICE_MS = 5;
 /** The queue checks the clock after this many entries or bytes. */
-const ENTRIES_PER_LOOK = 32;
-const BYTES_PER_LOOK = 16 * 1024;
+const ENTRIES_PER_CLOCK_CHECK = 32;
+const BYTES_PER_CLOCK_CHECK = 16 * 1024;
 
 export class ApplyQueue {
   readonly #options: ApplyQueueOptions;
@@ -61,7 +61,7 @@ export class ApplyQueue {
   /** The long apply in progress. */
   #long: Promise<void> | undefined;
   /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
-  #heldSinceMs: number | undefined;
+  #stalledSinceMs: number | undefined;
   #slowTotal = 0;
   #stopped = false;
 
@@ -104,7 +104,7 @@ export class ApplyQueue {
    */
   skipAll(): void {
     const skipped = this.#batches.splice(0);
-    this.#heldSinceMs = undefined;
+    this.#stalledSinceMs = undefined;
     this.#next = 0;
     for (const batch of skipped) batch.done();
   }
@@ -127,10 +127,10 @@ export class ApplyQueue {
     const endMs = startMs + SLICE_MS;
     while (!this.#stopped && !this.isEmpty && this.#long === undefined) {
       if (isPaused()) {
-        this.#heldSinceMs ??= startMs;
+        this.#stalledSinceMs ??= startMs;
         return;
       }
-      if (this.#heldSinceMs !== undefined) this.#goOn(startMs);
+      if (this.#stalledSinceMs !== undefined) this.#endStall(startMs);
       this.#applySome();
       if (!this.isEmpty && clock.monotonicMs() >= endMs) return this.#continueLater();
     }
@@ -138,9 +138,9 @@ export class ApplyQueue {
 
   #applySome(): void {
     const { entries } = this.#batches[0]!;
-    const countEnd = Math.min(entries.length, this.#next + ENTRIES_PER_LOOK);
+    const countEnd = Math.min(entries.length, this.#next + ENTRIES_PER_CLOCK_CHECK);
     let bytes = 0;
-    while (this.#next < countEnd && bytes < BYTES_PER_LOOK) {
+    while (this.#next < countEnd && bytes < BYTES_PER_CLOCK_CHECK) {
       const entry = entries[this.#next++]!;
       const long = this.#options.apply(entry);
       if (long !== undefined) {
@@ -163,12 +163,12 @@ export class ApplyQueue {
     batch.done();
   }
 
-  #goOn(nowMs: number): void {
-    const heldMs = nowMs - (this.#heldSinceMs ?? nowMs);
-    this.#heldSinceMs = undefined;
-    if (heldMs <= this.#options.slowMs) return;
+  #endStall(nowMs: number): void {
+    const stalledMs = nowMs - (this.#stalledSinceMs ?? nowMs);
+    this.#stalledSinceMs = undefined;
+    if (stalledMs <= this.#options.slowMs) return;
     this.#slowTotal += 1;
-    this.#options.onSlow(heldMs);
+    this.#options.onSlow(stalledMs);
   }
 
   /** Reports the preceding entries as applied, and blocks later entries until this one finishes. */
@@ -176,10 +176,10 @@ export class ApplyQueue {
     this.#options.onApplied(index - 1);
     const { clock } = this.#options;
     const batch = this.#batches[0];
-    this.#heldSinceMs = clock.monotonicMs();
+    this.#stalledSinceMs = clock.monotonicMs();
     const finish = (): void => {
       this.#long = undefined;
-      this.#goOn(clock.monotonicMs());
+      this.#endStall(clock.monotonicMs());
       if (this.#stopped) return;
       long.finish();
       this.#options.onApplied(index);

@@ -26,7 +26,7 @@ import {
 import { applyDeleteRange, applyPut } from "../../mvcc/apply-kv.ts";
 import { applyTxn } from "../../mvcc/apply-txn.ts";
 import { toKeyRange } from "../../mvcc/key-range.ts";
-import { LongDelete } from "../../mvcc/long-delete.ts";
+import { IncrementalDelete } from "../../mvcc/long-delete.ts";
 import type {
   ApplyResponse,
   CompactionOutcome,
@@ -42,14 +42,14 @@ const NO_RANGE_END = new Uint8Array(0);
 
 /**
  * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected.
- * `isLocal` means that a client of this member is waiting for the response. If a `LongDelete` is returned,
+ * `isLocal` means that a client of this member is waiting for the response. If a `IncrementalDelete` is returned,
  * the caller must run and finish it before applying anything else.
  */
 export function applyRequest(
   state: StateMachine,
   request: RaftRequest,
   isLocal: boolean,
-): ApplyResponse | LongDelete {
+): ApplyResponse | IncrementalDelete {
   if (state.auth.isEnabled) authorize(state, request);
   switch (request.kind) {
     case "put":
@@ -107,14 +107,14 @@ function checkpointLeases(state: StateMachine, { checkpoints }: LeaseCheckpointR
 }
 
 function put(state: StateMachine, request: PutRequest): ApplyResponse {
-  refuseWhenCorrupt(state);
-  refuseWhenFull(state);
+  checkCorruptAlarm(state);
+  checkNoSpaceAlarm(state);
   return applyPut(state.store, request, state.lessor);
 }
 
 function txn(state: StateMachine, request: TxnRequest, isLocal: boolean): ApplyResponse {
-  refuseWhenCorrupt(state);
-  if (hasPut(request)) refuseWhenFull(state);
+  checkCorruptAlarm(state);
+  if (hasPut(request)) checkNoSpaceAlarm(state);
   return applyTxn(state.store, request, {
     leases: state.lessor,
     skipRanges: !isLocal,
@@ -125,23 +125,23 @@ function deleteRange(
   state: StateMachine,
   request: DeleteRangeRequest,
   isLocal: boolean,
-): DeleteRangeResponse | LongDelete {
-  refuseWhenCorrupt(state);
+): DeleteRangeResponse | IncrementalDelete {
+  checkCorruptAlarm(state);
   const { store, clock, longDeleteKeysMin: keysMin } = state;
   // Only the member that responds to the client needs the deleted values.
-  const wanted = isLocal || !request.prevKv ? request : { ...request, prevKv: false };
-  return LongDelete.tryBegin(store, wanted, { clock, keysMin }) ?? applyDeleteRange(store, wanted);
+  const effective = isLocal || !request.prevKv ? request : { ...request, prevKv: false };
+  return IncrementalDelete.tryBegin(store, effective, { clock, keysMin }) ?? applyDeleteRange(store, effective);
 }
 
 function compaction(state: StateMachine, request: CompactionRequest): CompactionOutcome {
-  refuseWhenCorrupt(state);
+  checkCorruptAlarm(state);
   const removed = state.store.compact(request.revision);
   return { header: header(state), removed };
 }
 
 /** Removes every version overwritten or deleted so far from the history, or prevents it from being archived. */
 function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutcome {
-  refuseWhenCorrupt(state);
+  checkCorruptAlarm(state);
   const revision = state.store.currentRevision;
   const { start, end } = toKeyRange(key, rangeEnd);
   const record = { start, end, revision };
@@ -152,15 +152,15 @@ function purge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeOutco
 }
 
 function leaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrantResponse {
-  refuseWhenCorrupt(state);
-  refuseWhenFull(state);
+  checkCorruptAlarm(state);
+  checkNoSpaceAlarm(state);
   const lease = state.lessor.grant(request.ID, request.TTL);
   return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
 }
 
 /** Also deletes the lease's keys, in order and in a single revision. */
 function leaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
-  refuseWhenCorrupt(state);
+  checkCorruptAlarm(state);
   const keys = state.lessor.revoke(request.ID);
   if (keys.length > 0) {
     const write = state.store.beginWrite();
@@ -181,8 +181,8 @@ function alarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
       if (type !== AlarmType.NONE) response.alarms = [state.alarms.activate(memberID, type)];
       break;
     case AlarmRequest_AlarmAction.DEACTIVATE: {
-      const lifted = state.alarms.deactivate(memberID, type);
-      if (lifted !== undefined) response.alarms = [lifted];
+      const cleared = state.alarms.deactivate(memberID, type);
+      if (cleared !== undefined) response.alarms = [cleared];
       break;
     }
     default:
@@ -195,10 +195,10 @@ function header(state: StateMachine): ResponseHeader {
   return ResponseHeader.create({ revision: state.store.currentRevision });
 }
 
-function refuseWhenCorrupt(state: StateMachine): void {
+function checkCorruptAlarm(state: StateMachine): void {
   if (state.alarms.isRaised(AlarmType.CORRUPT)) throw EtcdError.from(EtcdErrors.corrupt);
 }
 
-function refuseWhenFull(state: StateMachine): void {
+function checkNoSpaceAlarm(state: StateMachine): void {
   if (state.alarms.isRaised(AlarmType.NOSPACE)) throw EtcdError.from(EtcdErrors.noSpace);
 }

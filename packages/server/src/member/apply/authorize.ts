@@ -7,19 +7,19 @@ import type { StateMachine } from "./state-machine.ts";
  * apply time, because permissions may have changed since the proposal. Requests not listed here require the
  * root role.
  */
-export function authorize({ auth, rights }: StateMachine, request: RaftRequest): void {
+export function authorize({ auth, permissions }: StateMachine, request: RaftRequest): void {
   const { caller } = request;
   switch (request.kind) {
     case "put":
-      return rights.put(caller, request.message);
+      return permissions.put(caller, request.message);
     case "deleteRange":
-      return rights.deleteRange(caller, request.message);
+      return permissions.deleteRange(caller, request.message);
     case "historyPurge":
-      return rights.deleteRange(caller, { ...request.message, prevKv: false });
+      return permissions.deleteRange(caller, { ...request.message, prevKv: false });
     case "txn":
-      return rights.txn(caller, request.message);
+      return permissions.txn(caller, request.message);
     case "leaseRevoke":
-      return rights.lease(caller, "write", request.message.ID);
+      return permissions.lease(caller, "write", request.message.ID);
     case "leaseGrant":
     case "authenticate":
       return auth.checkUser(caller);

@@ -5,9 +5,9 @@
 export class CannotApplyError extends Error {
   override readonly name = "CannotApplyError";
 
-  constructor(index: number, damaged: string) {
+  constructor(index: number, corrupt: string) {
     super(
-      `log entry ${index} needs data that is corrupt on this member only: ${damaged}. Remove the member ` +
+      `log entry ${index} needs data that is corrupt on this member only: ${corrupt}. Remove the member ` +
         "from the cluster and rejoin it with an empty data directory. The other members have all its data",
     );
   }

@@ -50,10 +50,10 @@ test("missing records in a store are detected", async () => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
     await writeFile(table, bytes);
     try {
-      const damaged = await load(copy);
-      assert.equal(damaged.lessor.size, LEASES);
+      const corrupted = await load(copy);
+      assert.equal(corrupted.lessor.size, LEASES);
       outcomes.add("whole");
-      await close(damaged);
+      await close(corrupted);
     } catch (error) {
       assert.match(
         (error as Error).name,

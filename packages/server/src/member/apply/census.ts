@@ -13,14 +13,14 @@ import type { AlarmStore } from "./alarm-store.ts";
 
 const KEY = Buffer.from("census");
 
-export interface CensusSource {
+export interface RecordCountSource {
   readonly lessor: Pick<Lessor, "size">;
   readonly cluster: Pick<Cluster, "size" | "removedSize">;
   readonly alarms: Pick<AlarmStore, "size">;
   readonly auth: Pick<AuthStore, "userCount" | "roleCount">;
 }
 
-function censusOf({ lessor, cluster, alarms, auth }: CensusSource): string {
+function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): string {
   return [
     `leases ${lessor.size}`,
     `members ${cluster.size}`,
@@ -32,19 +32,19 @@ function censusOf({ lessor, cluster, alarms, auth }: CensusSource): string {
 }
 
 /** Call synchronously when a checkpoint starts. `counted` is undefined if the counts are unknown. */
-export function noteCensus(
+export function saveRecordCounts(
   backend: Pick<Backend, "put" | "delete">,
-  counted: CensusSource | undefined,
+  counted: RecordCountSource | undefined,
 ): void {
   if (counted === undefined) backend.delete(buckets.meta, KEY);
-  else backend.put(buckets.meta, KEY, Buffer.from(censusOf(counted)));
+  else backend.put(buckets.meta, KEY, Buffer.from(formatCounts(counted)));
 }
 
 /** Checks the state loaded from the last checkpoint. Throws `CorruptionError` if a count differs. */
-export function checkCensus(backend: Pick<Backend, "get">, counted: CensusSource): void {
-  const noted = backend.get(buckets.meta, KEY);
-  const found = censusOf(counted);
-  if (noted === undefined || Buffer.from(noted).equals(Buffer.from(found))) return;
-  const reason = `found ${found}; expected ${Buffer.from(noted).toString()}`;
+export function checkRecordCounts(backend: Pick<Backend, "get">, counted: RecordCountSource): void {
+  const stored = backend.get(buckets.meta, KEY);
+  const found = formatCounts(counted);
+  if (stored === undefined || Buffer.from(stored).equals(Buffer.from(found))) return;
+  const reason = `found ${found}; expected ${Buffer.from(stored).toString()}`;
   throw new CorruptionError("the store", "the last checkpoint", reason);
 }

@@ -8,7 +8,7 @@ import { collect, readImage } from "../../backup/testing/images.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import type { VersionName } from "../../mvcc/damaged-records.ts";
+import type { VersionId } from "../../mvcc/damaged-records.ts";
 import { importEtcdRecord } from "../../mvcc/etcd-records.ts";
 import { historyTarget } from "../../mvcc/testing/history-target.ts";
 import { describe, putRequest, TestStore } from "../../mvcc/testing/test-store.ts";
@@ -23,19 +23,19 @@ import { CannotApplyError } from "./cannot-apply-error.ts";
 import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
 
 /** A store with keys a, b and c, in which the latest version of b is corrupt. */
-async function damagedStore(versionsOfB: number): Promise<TestStore> {
+async function corruptStore(versionsOfB: number): Promise<TestStore> {
   const t = await TestStore.open();
   t.put("a", "a1");
   for (let version = 1; version <= versionsOfB; version++) t.put("b", `b${version}`);
   t.put("c", "c1");
   await t.checkpoint();
-  await t.damage(2 + versionsOfB);
+  await t.corrupt(2 + versionsOfB);
   return t;
 }
 
 function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest): unknown[] } {
   const applied = { index: 7, term: 1, confState: { ...createConfState(), voters } };
-  const answers: unknown[] = [];
+  const responses: unknown[] = [];
   const state = {
     applied,
     auth: { isEnabled: false },
@@ -47,7 +47,7 @@ function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest)
   const proposals = {
     findByData: () => undefined,
     findById: () => ({}),
-    settle: (_own: unknown, response: unknown, error: unknown) => answers.push(error ?? response),
+    settle: (_pending: unknown, response: unknown, error: unknown) => responses.push(error ?? response),
   };
   const options = { state, proposals, log: silentLog } as unknown as EntryApplierOptions;
   const applier = new EntryApplier(options);
@@ -55,13 +55,13 @@ function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest)
     apply(message) {
       const data = encodeRaftRequest(1n, { kind: "put", message, caller: ANONYMOUS });
       applier.apply({ index: applied.index + 1, term: 1, type: "EntryNormal", data });
-      return answers;
+      return responses;
     },
   };
 }
 
 test("an entry that needs a corrupt value stops a member of a larger cluster, and is rejected in a single-member cluster", async () => {
-  const t = await damagedStore(1);
+  const t = await corruptStore(1);
   const keepsValue = putRequest("b", "", { ignoreValue: true });
   assert.throws(
     () => applierOn(t, [1n, 2n, 3n]).apply(keepsValue),
@@ -87,7 +87,7 @@ function frozen(t: TestStore): Promise<FrozenView> {
   return t.backend.frozenView(() => applied);
 }
 
-async function imageOf(view: FrozenView, leftOut?: VersionName[]): Promise<Buffer> {
+async function imageOf(view: FrozenView, leftOut?: VersionId[]): Promise<Buffer> {
   const stream = await openSnapshotStream(await etcdBuckets(view, leftOut));
   const image = await collect(stream.chunks);
   assert.equal(image.length, stream.totalBytes);
@@ -96,11 +96,11 @@ async function imageOf(view: FrozenView, leftOut?: VersionName[]): Promise<Buffe
 
 test("a backup that omits a corrupt version does not expose an older one", async () => {
   for (const isDeletedLater of [false, true]) {
-    const t = await damagedStore(2);
+    const t = await corruptStore(2);
     if (isDeletedLater) t.delete("b");
     const view = await frozen(t);
     await assert.rejects(imageOf(view), { name: "DamagedRecordError" });
-    const leftOut: VersionName[] = [];
+    const leftOut: VersionId[] = [];
     const image = await imageOf(view, leftOut);
     await view.close();
     assert.deepEqual(leftOut, [{ key: "b", main: 4, sub: 0 }]);
@@ -123,7 +123,7 @@ test("a backup that omits a corrupt version does not expose an older one", async
 });
 
 test("a corrupt member delegates snapshots to another member, or logs the omitted records if there is none", async () => {
-  const t = await damagedStore(1);
+  const t = await corruptStore(1);
   const warnings: string[] = [];
   const sent: string[] = [];
   const transferOf = (hasOthers: boolean): SnapshotTransfer => {

@@ -4,18 +4,18 @@ import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { decodeMemberChange, kindOf } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import { DamagedRecordError, nameVersions, UnansweredError } from "../../mvcc/damaged-records.ts";
-import { LongDelete } from "../../mvcc/long-delete.ts";
+import { CorruptRecordError, formatVersions, ResponseUnavailableError } from "../../mvcc/damaged-records.ts";
+import { IncrementalDelete } from "../../mvcc/long-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
 import type { Pending, Proposals } from "../log/proposals.ts";
 import type { Transport } from "../ports.ts";
-import { knownSince } from "../known-since.ts";
+import { supportedSince } from "../known-since.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
 import { type LongApply, thenFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
-import { noteAuthor } from "./note-author.ts";
+import { recordAuthor } from "./note-author.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface EntryApplierOptions {
@@ -59,34 +59,34 @@ export class EntryApplier {
   #applyNormal({ data }: Entry): LongApply | undefined {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
-    const own = proposals.findByData(data);
-    if (own?.request !== undefined) return this.#applyRequest(own.id, own.request, own);
+    const pending = proposals.findByData(data);
+    if (pending?.request !== undefined) return this.#applyRequest(pending.id, pending.request, pending);
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return undefined;
     return this.#applyRequest(id, request, proposals.findById(id, data));
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
-  #applyRequest(id: bigint, request: RaftRequest, own: Pending | undefined): LongApply | undefined {
+  #applyRequest(id: bigint, request: RaftRequest, pending: Pending | undefined): LongApply | undefined {
     const { state, proposals } = this.#options;
-    if (request.kind === "clusterVersionSet") state.cluster.noteOrigin(id);
-    const since = knownSince(request.kind);
-    if (since !== undefined) state.cluster.needRelease(since);
+    if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
+    const since = supportedSince(request.kind);
+    if (since !== undefined) state.cluster.requireRelease(since);
     const revisionBefore = state.store.currentRevision;
-    let response: ApplyResponse | LongDelete;
+    let response: ApplyResponse | IncrementalDelete;
     try {
-      response = applyRequest(state, request, own !== undefined);
+      response = applyRequest(state, request, pending !== undefined);
     } catch (error) {
-      if (error instanceof DamagedRecordError) this.#refuseDamaged(error);
+      if (error instanceof CorruptRecordError) this.#onCorruptRecord(error);
       // A rejection is part of the replicated result. Any other error is a bug and is fatal.
       if (!(error instanceof EtcdError)) throw error;
-      if (own !== undefined) proposals.settle(own, undefined, error);
+      if (pending !== undefined) proposals.settle(pending, undefined, error);
       return undefined;
     } finally {
-      noteAuthor(state, request, revisionBefore);
+      recordAuthor(state, request, revisionBefore);
     }
-    if (response instanceof LongDelete) return this.#applyLong(response, request, own);
-    if (own !== undefined) proposals.settle(own, response, undefined);
+    if (response instanceof IncrementalDelete) return this.#applyLong(response, request, pending);
+    if (pending !== undefined) proposals.settle(pending, response, undefined);
     return undefined;
   }
 
@@ -95,29 +95,29 @@ export class EntryApplier {
    * the request, so rejecting it here would cause divergence, and the member stops instead. A single-member
    * cluster cannot diverge, so it rejects the request.
    */
-  #refuseDamaged({ versions }: DamagedRecordError): void {
+  #onCorruptRecord({ versions }: CorruptRecordError): void {
     const { state, log } = this.#options;
     const { index, confState } = state.applied;
-    const damaged = nameVersions(versions);
+    const damaged = formatVersions(versions);
     if (confState.voters.length + confState.learners.length > 1) {
       throw new CannotApplyError(index + 1, damaged);
     }
     log.error("rejected a request that needs a corrupt record", { index: index + 1, damaged });
   }
 
-  #applyLong(work: LongDelete, request: RaftRequest, own: Pending | undefined): LongApply {
+  #applyLong(work: IncrementalDelete, request: RaftRequest, pending: Pending | undefined): LongApply {
     const { state, proposals } = this.#options;
     const finish = (): void => {
       const revisionBefore = state.store.currentRevision;
       try {
         const response = work.finish();
-        if (own !== undefined) proposals.settle(own, response, undefined);
+        if (pending !== undefined) proposals.settle(pending, response, undefined);
       } catch (error) {
         // The deletion has taken effect; only its response is missing.
-        if (!(error instanceof UnansweredError)) throw error;
-        if (own !== undefined) proposals.settle(own, undefined, error);
+        if (!(error instanceof ResponseUnavailableError)) throw error;
+        if (pending !== undefined) proposals.settle(pending, undefined, error);
       } finally {
-        noteAuthor(state, request, revisionBefore);
+        recordAuthor(state, request, revisionBefore);
       }
     };
     return { run: () => work.run(), finish };
@@ -137,12 +137,12 @@ export class EntryApplier {
     }
     state.cluster.apply(kind, change);
     const confState = applyConfChange(confChange);
-    this.#followUp(kind, change.member);
+    this.#afterMemberChange(kind, change.member);
     proposals.complete(change.requestId, undefined);
     return confState;
   }
 
-  #followUp(kind: "add" | "remove" | "update", member: Member): void {
+  #afterMemberChange(kind: "add" | "remove" | "update", member: Member): void {
     const { memberId, transport, log, onRemoved } = this.#options;
     const fields = { "member-id": formatId(member.id), "peer-urls": member.peerURLs };
     log.info(`applied a membership change: ${kind} member`, fields);

@@ -10,7 +10,7 @@ import { changesOf, unknownAt } from "../testing/questions.ts";
 import { DAY_MS, type Replica, type ReplicaOptions } from "../testing/replica.ts";
 
 /** Four segments on `old`, and none on `fresh`. */
-async function scene(
+async function setUp(
   options: Omit<ReplicaOptions, "wallMs"> = {},
 ): Promise<{ log: HistoryLog; old: Replica; fresh: Replica }> {
   const log = new HistoryLog();
@@ -42,20 +42,20 @@ async function backfill({ state }: Replica, source: SegmentSource): Promise<numb
 }
 
 test("backfilled history includes timestamps, authors and purge gaps, and survives a power failure", async () => {
-  const { log, old, fresh } = await scene();
+  const { log, old, fresh } = await setUp();
   await log.purge("pw");
-  await old.past.reach();
-  await fresh.past.reach();
+  await old.history.oldestRevision();
+  await fresh.history.oldestRevision();
   assert.equal(await backfill(fresh, sourceOf(old)), 4);
   await fresh.crash(new Prng(1), "lost");
   await fresh.catchUp(log.entries);
   assert.deepEqual(await changesOf(fresh), await changesOf(old));
   assert.deepEqual(await unknownAt(fresh, 2), [singleKey("pw")]);
-  assert.deepEqual(await fresh.past.reach(), await old.past.reach());
+  assert.deepEqual(await fresh.history.oldestRevision(), await old.history.oldestRevision());
 });
 
 test("a fetched segment that overlaps local segments is merged with them", async () => {
-  const { log, old, fresh } = await scene();
+  const { log, old, fresh } = await setUp();
   for (let round = 0; round < 2; round++) await writeRound(log);
   log.nowMs += DAY_MS / 12;
   await writeRound(log);
@@ -67,7 +67,7 @@ test("a fetched segment that overlaps local segments is merged with them", async
 });
 
 test("a purge discards a transfer in progress, even if the other member never responds", async () => {
-  const { log, old, fresh } = await scene();
+  const { log, old, fresh } = await setUp();
   log.followers.delete(old);
   const source = sourceOf(old);
   const racing: SegmentSource["read"][] = [
@@ -76,16 +76,16 @@ test("a purge discards a transfer in progress, even if the other member never re
   ];
   for (const read of racing) {
     assert.equal(await backfill(fresh, { ...source, read }), 0);
-    await fresh.past.reach();
+    await fresh.history.oldestRevision();
     assert.deepEqual(await fresh.fs.readdir("/history"), []);
   }
 });
 
 test("a corrupt or interrupted transfer leaves nothing behind", async () => {
-  const { log, old, fresh } = await scene();
+  const { log, old, fresh } = await setUp();
   const source = sourceOf(old);
   const flipped: SegmentSource["read"] = async (segment, at) =>
-    (await source.read(segment, at)).map((byte, place) => (place === 5 ? byte ^ 1 : byte));
+    (await source.read(segment, at)).map((byte, position) => (position === 5 ? byte ^ 1 : byte));
   await assert.rejects(backfill(fresh, { ...source, read: flipped }), /checksum/);
   assert.deepEqual(await fresh.fs.readdir("/history"), []);
 
@@ -100,17 +100,17 @@ test("a corrupt or interrupted transfer leaves nothing behind", async () => {
   await stayAlive(interrupted);
   await fresh.crash(new Prng(1));
   await fresh.catchUp(log.entries);
-  assert.equal((await fresh.past.reach()).revision, log.revision);
+  assert.equal((await fresh.history.oldestRevision()).revision, log.revision);
   assert.deepEqual(await fresh.fs.readdir("/history"), []);
   assert.equal(await backfill(fresh, source), 4);
 });
 
 test("backfill respects the member's own retention limits", async () => {
-  const small = await scene({ bytesMax: 800 });
+  const small = await setUp({ bytesMax: 800 });
   const count = await backfill(small.fresh, sourceOf(small.old));
   assert.ok(count > 0 && count < 4 && small.fresh.state.archive!.bytes <= 800, `${count} fetched`);
 
-  const brief = await scene({ retentionMs: 60_000 });
+  const brief = await setUp({ retentionMs: 60_000 });
   brief.log.nowMs += 120_000;
   assert.equal(await backfill(brief.fresh, sourceOf(brief.old)), 0);
 });

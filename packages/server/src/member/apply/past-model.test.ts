@@ -69,7 +69,7 @@ class Trace {
       puts.length === 1
         ? this.#add({ kind: "put", message: put! })
         : this.#add({ kind: "txn", message: TxnRequest.create({ success }) });
-    this.#note(
+    this.#record(
       user,
       puts.map(({ key, value }) => [bytesToKey(key), bytesToKey(value)]),
     );
@@ -88,7 +88,7 @@ class Trace {
       .filter((one) => one >= bytesToKey(key) && one < bytesToKey(rangeEnd))
       .sort();
     if (deleted.length > 0) {
-      this.#note(
+      this.#record(
         user,
         deleted.map((one) => [one, undefined]),
       );
@@ -104,7 +104,7 @@ class Trace {
     return user;
   }
 
-  #note(user: string, changes: readonly (readonly [string, string | undefined])[]): void {
+  #record(user: string, changes: readonly (readonly [string, string | undefined])[]): void {
     this.revision++;
     this.#timeMs = Math.max(this.#timeMs, this.log.at(-1)!.timeMs!);
     const previous = changes.map(([key]) => this.#state.get(key)?.text);
@@ -155,7 +155,7 @@ async function compare(trace: Trace, replica: Replica, random: Prng): Promise<vo
 
   const timeMs = trace.nowMs - random.nextInt(trace.nowMs - 1_799_999_999_000);
   const known = [...trace.steps].findLast(([, step]) => step.timeMs <= timeMs);
-  const found = await replica.past.revisionAt(timeMs);
+  const found = await replica.history.revisionAt(timeMs);
   assert.equal(found.revision, known?.[0] ?? 1, `revision at ${timeMs}`);
 }
 
@@ -170,15 +170,15 @@ for (const seed of seeds) {
     for (let round = 0; round < 40; round++) {
       for (let i = random.nextInt(30); i >= 0; i--) trace.grow();
       for (const replica of replicas) {
-        const fate = random.nextInt(12);
+        const roll = random.nextInt(12);
         await replica.catchUp(trace.log);
-        if (fate < 3) await replica.state.checkpoint();
-        if (fate === 4) await replica.restart();
-        if (fate === 5) await replica.crash(random);
-        if (fate === 6) await replica.crash(random, "random");
+        if (roll < 3) await replica.state.checkpoint();
+        if (roll === 4) await replica.restart();
+        if (roll === 5) await replica.crash(random);
+        if (roll === 6) await replica.crash(random, "random");
         await replica.catchUp(trace.log);
-        if (fate > 9) await replica.tick();
-        if (fate > 6) await compare(trace, replica, random);
+        if (roll > 9) await replica.tick();
+        if (roll > 6) await compare(trace, replica, random);
       }
     }
     for (const replica of replicas) {

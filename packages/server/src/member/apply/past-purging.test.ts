@@ -1,7 +1,7 @@
 /** History reads after a purge or corruption. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bounded } from "../../history/archive/gaps.ts";
+import { coalesceGaps } from "../../history/archive/gaps.ts";
 import { hasKey, singleKey } from "../../history/archive/key-ranges.ts";
 import { Prng } from "../../lib/prng.ts";
 import { HistoryLog } from "../testing/history-log.ts";
@@ -88,9 +88,9 @@ test("a concurrent purge fails a read only if it removes versions that have not 
   for (const key of "abcdefgh") await log.put(key, "new");
   const readAround = async (purged: string): Promise<void> => {
     const keys = { start: "", end: undefined };
-    const query = { keys, revision, limit: Infinity, countOnly: false, withOrigins: false };
+    const query = { keys, revision, limit: Infinity, countOnly: false, withMeta: false };
     let parts = 0;
-    for await (const _ of replica.past.rangeAt(query, () => undefined)) {
+    for await (const _ of replica.history.rangeAt(query, () => undefined)) {
       if (++parts === 2) await log.purge(purged);
     }
   };
@@ -103,16 +103,16 @@ test("a corrupt record is reported as unknown, not as a deletion", async () => {
   const log = new HistoryLog();
   const replica = await log.open();
   const first = await log.put("key", "1");
-  const damaged = await log.put("key", "2");
+  const corrupt = await log.put("key", "2");
   const last = await log.put("key", "3");
   const { state } = replica.state.store;
   const read = state.readRecords.bind(state);
   state.readRecords = async (mains, ...rest) => {
     const records = await read(mains, ...rest);
-    return records.map((record, at) => (mains[at] === damaged ? undefined : record));
+    return records.map((record, at) => (mains[at] === corrupt ? undefined : record));
   };
   await log.compact();
-  assert.deepEqual(await unknownAt(replica, damaged), [singleKey("key")]);
+  assert.deepEqual(await unknownAt(replica, corrupt), [singleKey("key")]);
   for (const revision of [first, last]) assert.deepEqual(await unknownAt(replica, revision), []);
   assert.deepEqual(await values(replica), ["key=1@1", "key=3@3"]);
 });
@@ -123,7 +123,7 @@ test("excess gaps are merged into fewer gaps that cover them all", () => {
     from: at,
     to: at + 1,
   }));
-  const merged = bounded(gaps);
+  const merged = coalesceGaps(gaps);
   assert.ok(merged.length <= 1024);
   for (const { start, from, to } of gaps) {
     assert.ok(merged.some((gap) => hasKey(gap, start) && gap.from <= from && to <= gap.to));

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import { Foreground, nextTurn } from "../../mvcc/turn.ts";
+import { Foreground, yieldToEventLoop } from "../../mvcc/turn.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
-import { PatientView } from "./patient-view.ts";
+import { YieldingView } from "./patient-view.ts";
 
 const ENTRY: EngineEntry = [Buffer.from("key"), Buffer.from("value")];
-const SOME_TURNS = 10;
+const SOME_ITERATIONS = 10;
 
 /** A view in which each read takes one millisecond. Only the first read returns data. */
 function slowView(clock: ManualClock): FrozenView {
@@ -23,7 +23,7 @@ function slowView(clock: ManualClock): FrozenView {
     applied: { index: 1, term: 1, confState: new Uint8Array(0) },
     get: (_bucket, key) => key,
     iterate: () => ({ next: async () => ((await read()) ? [ENTRY] : []), close }),
-    records: () => ({ read, take: () => EntrySlice.of(...ENTRY), hasDamaged: false, close }),
+    records: () => ({ read, take: () => EntrySlice.of(...ENTRY), hasCorrupt: false, close }),
     close,
   };
 }
@@ -50,19 +50,19 @@ for (const { what, begin } of walks) {
   test(`reading ${what} yields while client writes are pending`, async () => {
     const clock = new ManualClock();
     const foreground = new Foreground();
-    const walk = begin(new PatientView(slowView(clock), clock, foreground));
+    const walk = begin(new YieldingView(slowView(clock), clock, foreground));
     foreground.begin();
     let hasRead = false;
     const read = walk.read().then((hasMore) => {
       hasRead = true;
       return hasMore;
     });
-    for (let turn = 0; turn < SOME_TURNS; turn++) await nextTurn(clock);
+    for (let iteration = 0; iteration < SOME_ITERATIONS; iteration++) await yieldToEventLoop(clock);
     assert.equal(hasRead, false);
     foreground.end();
     assert.equal(await read, true);
     const rest = walk.read();
-    for (let turn = 0; turn < SOME_TURNS; turn++) await nextTurn(clock);
+    for (let iteration = 0; iteration < SOME_ITERATIONS; iteration++) await yieldToEventLoop(clock);
     clock.advance(1);
     assert.equal(await rest, false);
     await walk.close();

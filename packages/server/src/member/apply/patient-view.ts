@@ -4,18 +4,18 @@
  */
 import type { Clock } from "../../env/env.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import { type Foreground, TurnSlicer } from "../../mvcc/turn.ts";
+import { type Foreground, TimeSlicer } from "../../mvcc/turn.ts";
 import type {
   AppliedState,
   BucketIterator,
   BucketRange,
   FrozenView,
-  RecordWalk,
+  RecordScanner,
 } from "../../storage/backend.ts";
 import type { Bucket } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 
-export class PatientView implements FrozenView {
+export class YieldingView implements FrozenView {
   readonly #view: FrozenView;
   readonly #clock: Clock;
   readonly #foreground: Foreground;
@@ -35,19 +35,19 @@ export class PatientView implements FrozenView {
   }
 
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator {
-    return new PatientIterator(this.#view.iterate(bucket, range), this.#slicer());
+    return new YieldingIterator(this.#view.iterate(bucket, range), this.#slicer());
   }
 
-  records(below?: Uint8Array): RecordWalk {
-    return new PatientWalk(this.#view.records(below), this.#slicer());
+  records(below?: Uint8Array): RecordScanner {
+    return new YieldingWalk(this.#view.records(below), this.#slicer());
   }
 
   close(): Promise<void> {
     return this.#view.close();
   }
 
-  #slicer(): TurnSlicer {
-    return new TurnSlicer(this.#clock, this.#foreground);
+  #slicer(): TimeSlicer {
+    return new TimeSlicer(this.#clock, this.#foreground);
   }
 }
 
@@ -55,11 +55,11 @@ export class PatientView implements FrozenView {
  * Yields after each read instead of before it, because the expensive part is the caller's processing of the
  * entries.
  */
-class PatientIterator implements BucketIterator {
+class YieldingIterator implements BucketIterator {
   readonly #inner: BucketIterator;
-  readonly #slicer: TurnSlicer;
+  readonly #slicer: TimeSlicer;
 
-  constructor(inner: BucketIterator, slicer: TurnSlicer) {
+  constructor(inner: BucketIterator, slicer: TimeSlicer) {
     this.#inner = inner;
     this.#slicer = slicer;
   }
@@ -76,17 +76,17 @@ class PatientIterator implements BucketIterator {
 }
 
 /** Yields after each read, like `YieldingIterator`. */
-class PatientWalk implements RecordWalk {
-  readonly #inner: RecordWalk;
-  readonly #slicer: TurnSlicer;
+class YieldingWalk implements RecordScanner {
+  readonly #inner: RecordScanner;
+  readonly #slicer: TimeSlicer;
 
-  constructor(inner: RecordWalk, slicer: TurnSlicer) {
+  constructor(inner: RecordScanner, slicer: TimeSlicer) {
     this.#inner = inner;
     this.#slicer = slicer;
   }
 
-  get hasDamaged(): boolean {
-    return this.#inner.hasDamaged;
+  get hasCorrupt(): boolean {
+    return this.#inner.hasCorrupt;
   }
 
   async read(): Promise<boolean> {

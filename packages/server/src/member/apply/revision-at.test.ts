@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterMemberAttrSetRequest, CompactionRequest, PutRequest } from "@kvorum/proto";
-import { LargeQueries } from "../../history/reading/changes.ts";
+import { LargeQuerySlots } from "../../history/reading/changes.ts";
 import { Prng } from "../../lib/prng.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { RaftRequest } from "../raft-request.ts";
@@ -36,7 +36,7 @@ async function openMember() {
       await apply("compaction", CompactionRequest.create({ revision }), clock.nowMs);
       await replica.state.store.compacted;
     },
-    at: async (timeMs: number) => (await replica.past.revisionAt(timeMs)).revision,
+    at: async (timeMs: number) => (await replica.history.revisionAt(timeMs)).revision,
   };
 }
 
@@ -50,7 +50,7 @@ test("one write with a clock a day ahead does not affect later lookups", async (
   await put();
   for (const next of [() => replica.restart(), compact, () => replica.restart(), put]) {
     assert.equal(await at(goodMs + 1), good);
-    assert.equal(await replica.past.timeOf(good), goodMs);
+    assert.equal(await replica.history.timeOf(good), goodMs);
     assert.equal(await at(oldMs), old);
     await assert.rejects(at(oldMs + 1), /under a clock that was ahead.*give a revision/);
     await next();
@@ -67,16 +67,16 @@ test("a lookup returns the correct revision or fails, whichever clock was wrong"
     trueTimes.set(await put((nowMs) => nowMs + errorMs), clock.nowMs);
     if (random.nextInt(40) === 0) await compact();
   }
-  let refused = 0;
+  let rejected = 0;
   for (let timeMs = startMs + 5000; timeMs < clock.nowMs; timeMs += MINUTE_MS) {
     const found = await at(timeMs).catch((error) => {
       assert.match(error.message, /give a revision/);
-      refused++;
+      rejected++;
     });
     const [expected] = [...trueTimes].findLast(([, trueMs]) => trueMs <= timeMs)!;
     assert.equal(found ?? expected, expected);
   }
-  assert.ok(refused > 30 && refused < 45, `${refused} refusals`);
+  assert.ok(rejected > 30 && rejected < 45, `${rejected} refusals`);
 });
 
 test("a clock reset does not invalidate earlier timestamps", async () => {
@@ -93,7 +93,7 @@ test("a write with a lagging clock does not make its segment expire early", asyn
   await put();
   await put((nowMs) => nowMs - 40 * DAY_MS);
   await compact();
-  assert.equal((await replica.past.reach()).revision, 0);
+  assert.equal((await replica.history.oldestRevision()).revision, 0);
 });
 
 test("a request that waited for a leader is not treated as clock skew", async () => {
@@ -111,7 +111,7 @@ test("after a restore, lookups work for times after the first member start", asy
   assert.equal(await at(startMs + 1), restored);
   await put();
   assert.equal(await at(startMs + 1), restored);
-  assert.equal(await replica.past.timeOf(restored), 0, "the start is not the time of the write");
+  assert.equal(await replica.history.timeOf(restored), 0, "the start is not the time of the write");
   await assert.rejects(at(startMs - 1), /compacted/);
 });
 
@@ -129,13 +129,13 @@ test("changes are identical under either read budget, in both orders and across 
     await put(undefined, `k${random.nextInt(60)}`);
     if (i % 150 === 149) await compact();
   }
-  const [large, exhausted] = [new LargeQueries(), Object.assign(new LargeQueries(), { free: 0 })];
+  const [large, exhausted] = [new LargeQuerySlots(), Object.assign(new LargeQuerySlots(), { free: 0 })];
   const all = await changesOf(replica, {}, large);
   assert.deepEqual(
     all.map((change) => Number.parseInt(change, 10)),
     Array.from({ length: 400 }, (_, i) => i + 2),
   );
-  assert.equal(large.free, new LargeQueries().free);
+  assert.equal(large.free, new LargeQuerySlots().free);
   assert.deepEqual(await changesOf(replica, {}, exhausted), all);
   assert.deepEqual(
     await changesOf(replica, { newestFirst: true, limit: 70 }),

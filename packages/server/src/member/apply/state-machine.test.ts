@@ -27,8 +27,8 @@ async function run<T>(time: SimTime, promise: Promise<T>): Promise<T> {
     settled = true;
   };
   promise.then(note, note);
-  for (let turn = 0; !settled; turn++) {
-    assert.ok(turn < 100, "it never ended");
+  for (let iteration = 0; !settled; iteration++) {
+    assert.ok(iteration < 100, "it never ended");
     await new Promise((resolve) => setImmediate(resolve));
     await time.run(time.nowMs + 1_000, () => settled);
   }
@@ -98,8 +98,8 @@ test("a store stays intact if its replacement does not complete", async () => {
   await run(time, Promise.all([first, second]));
   await run(time, old.close());
 
-  const again = await run(time, StateMachine.load(optionsOf(await run(time, open()))));
-  assert.equal(again.lessor.size, 1);
+  const reloaded = await run(time, StateMachine.load(optionsOf(await run(time, open()))));
+  assert.equal(reloaded.lessor.size, 1);
 });
 
 test("a checkpoint of a replaced and closed backend is not treated as a failure", async () => {

@@ -3,7 +3,7 @@
  * changes only when log entries are applied, and is replaced entirely when a snapshot is installed.
  */
 import { AuthStore } from "../../auth/auth-store.ts";
-import { RequestRights } from "../../auth/request-rights.ts";
+import { RequestPermissions } from "../../auth/request-rights.ts";
 import { SimpleTokens } from "../../auth/simple-tokens.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import {
@@ -13,7 +13,7 @@ import {
 } from "../../history/archive/archive.ts";
 import type { ArchiveLimits } from "../../history/archive/segments.ts";
 import { Purges } from "../../history/archive/purges.ts";
-import { Origins } from "../../history/origins/origins.ts";
+import { RevisionMetaStore } from "../../history/origins/origins.ts";
 import { Invitations } from "../../invitation/invitations.ts";
 import { LeaseClock } from "../../lease/lease-clock.ts";
 import { Lessor } from "../../lease/lessor.ts";
@@ -23,18 +23,18 @@ import {
   readCompactRevision,
   scheduledCompactKey,
 } from "../../mvcc/compact-marks.ts";
-import type { IndexImages } from "../../mvcc/image.ts";
-import { LONG_DELETE_KEYS_MIN } from "../../mvcc/long-delete.ts";
+import type { IndexImageOptions } from "../../mvcc/image.ts";
+import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/long-delete.ts";
 import { Store } from "../../mvcc/store.ts";
 import { Foreground } from "../../mvcc/turn.ts";
 import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
-import { KNOWN_SINCE } from "../known-since.ts";
+import { SUPPORTED_SINCE } from "../known-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
-import { checkCensus, noteCensus } from "./census.ts";
-import { PatientView } from "./patient-view.ts";
+import { checkRecordCounts, saveRecordCounts } from "./census.ts";
+import { YieldingView } from "./patient-view.ts";
 
 export interface StateMachineOptions {
   readonly backend: Backend;
@@ -45,10 +45,10 @@ export interface StateMachineOptions {
   readonly leaseCheckpoints?: boolean | undefined;
   /** An unused token expires after this time. Default 5 minutes. */
   readonly tokenTtlMs?: number | undefined;
-  /** Deletions of at least this many keys span multiple event-loop iterations. Default `LONG_DELETE_KEYS_MIN`. */
+  /** Deletions of at least this many keys span multiple event-loop iterations. Default `INCREMENTAL_DELETE_KEYS_MIN`. */
   readonly longDeleteKeysMin?: number | undefined;
   /** Persisted images of the key index. Without one, startup reads the metadata of every key. */
-  readonly images?: IndexImages;
+  readonly images?: IndexImageOptions;
   /** Where and for how long compacted versions are retained. By default they are discarded. */
   readonly history?: HistorySettings;
   readonly log?: Log;
@@ -85,8 +85,8 @@ export class StateMachine {
   #cluster!: Cluster;
   #alarms!: AlarmStore;
   #auth!: AuthStore;
-  #rights!: RequestRights;
-  #origins!: Origins;
+  #permissions!: RequestPermissions;
+  #revisionMeta!: RevisionMetaStore;
   #purges!: Purges;
   #invitations!: Invitations;
   #settings!: ClusterSettings;
@@ -111,7 +111,7 @@ export class StateMachine {
         bytesMax: historyBytesMax ?? bytesMax,
       };
     };
-    const parts = { origins: () => this.#origins, purges: () => this.#purges };
+    const parts = { revisionMeta: () => this.#revisionMeta, purges: () => this.#purges };
     return new Archive({ fs, directory, limits, ...parts, clock, log });
   }
 
@@ -125,8 +125,8 @@ export class StateMachine {
     state.#cluster = await Cluster.load(backend);
     state.#alarms = await AlarmStore.load(backend);
     state.#adoptAuth(await AuthStore.load(backend));
-    checkCensus(backend, state);
-    state.#origins = await Origins.load(backend);
+    checkRecordCounts(backend, state);
+    state.#revisionMeta = await RevisionMetaStore.load(backend);
     state.#purges = new Purges(backend);
     state.#invitations = new Invitations(backend);
     state.#settings = new ClusterSettings(backend);
@@ -136,13 +136,13 @@ export class StateMachine {
       clock,
       foreground: state.foreground,
       leases: lessor,
-      keeper: state.archive,
+      archive: state.archive,
       ...(options.images !== undefined && { images: options.images }),
       freeze: () => state.freeze(),
       log: options.log,
       onFatal: options.onFatal,
     });
-    state.#noteTraces();
+    state.#inferMinRelease();
     return state;
   }
 
@@ -152,7 +152,7 @@ export class StateMachine {
   }
 
   get longDeleteKeysMin(): number {
-    return this.#options.longDeleteKeysMin ?? LONG_DELETE_KEYS_MIN;
+    return this.#options.longDeleteKeysMin ?? INCREMENTAL_DELETE_KEYS_MIN;
   }
 
   get backend(): Backend {
@@ -176,13 +176,13 @@ export class StateMachine {
   }
 
   /** Permission checks for KV requests. */
-  get rights(): RequestRights {
-    return this.#rights;
+  get permissions(): RequestPermissions {
+    return this.#permissions;
   }
 
   /** The time and author of each revision. */
-  get origins(): Origins {
-    return this.#origins;
+  get revisionMeta(): RevisionMetaStore {
+    return this.#revisionMeta;
   }
 
   /** The key ranges whose history has been purged. */
@@ -236,9 +236,9 @@ export class StateMachine {
   /** Called synchronously when a checkpoint starts. Records written here are included in it. */
   #atCheckpoint(live: Live): AppliedState {
     // During a replacement the in-memory state does not match the backend, so the counts are unknown.
-    const isOwn = live === this.#live && !this.#isReplacing;
-    noteCensus(live.backend, isOwn ? this : undefined);
-    if (isOwn) this.#origins.save();
+    const isCurrent = live === this.#live && !this.#isReplacing;
+    saveRecordCounts(live.backend, isCurrent ? this : undefined);
+    if (isCurrent) this.#revisionMeta.save();
     return encodeApplied(live.applied);
   }
 
@@ -249,7 +249,7 @@ export class StateMachine {
   async freeze(): Promise<FrozenView> {
     const live = this.#live;
     const view = await live.backend.frozenView(() => this.#atCheckpoint(live));
-    return new PatientView(view, this.clock, this.foreground);
+    return new YieldingView(view, this.clock, this.foreground);
   }
 
   /**
@@ -261,21 +261,21 @@ export class StateMachine {
     const cluster = await Cluster.load(backend);
     const alarms = await AlarmStore.load(backend);
     const auth = await AuthStore.load(backend);
-    const origins = await Origins.load(backend);
+    const revisionMeta = await RevisionMetaStore.load(backend);
     await this.lessor.recover(backend);
     await this.#store.restore(backend);
-    this.archive?.forget(backend, compactionMarks(backend));
+    this.archive?.reset(backend, compactionMarks(backend));
     this.#cluster = cluster;
     this.#alarms = alarms;
     this.#adoptAuth(auth);
-    this.#origins = origins;
+    this.#revisionMeta = revisionMeta;
     this.#purges = new Purges(backend);
     this.#invitations = new Invitations(backend);
     this.#settings = new ClusterSettings(backend);
-    this.#noteTraces();
-    checkCensus(backend, this);
+    this.#inferMinRelease();
+    checkRecordCounts(backend, this);
     // The entries covered by the snapshot may have deleted users or changed passwords.
-    this.tokens.forgetAll();
+    this.tokens.invalidateAll();
     this.#live = this.#adopt(backend);
     this.#isReplacing = false;
   }
@@ -284,15 +284,15 @@ export class StateMachine {
    * Earlier builds did not record the minimum release that their log required. Infer it from the settings and
    * invitations they wrote, since a member that does not support those would diverge.
    */
-  #noteTraces(): void {
-    if (this.#settings.texts.size > 0) this.#cluster.needRelease(KNOWN_SINCE.settingsChange);
-    if (this.#invitations.all.length > 0) this.#cluster.needRelease(KNOWN_SINCE.invitation);
+  #inferMinRelease(): void {
+    if (this.#settings.texts.size > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
+    if (this.#invitations.all.length > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.invitation);
   }
 
   #adoptAuth(auth: AuthStore): void {
     const keysOf = (id: bigint): Iterable<string> => this.lessor.get(id)?.keys ?? [];
     this.#auth = auth;
-    this.#rights = new RequestRights({ auth, keysOf });
+    this.#permissions = new RequestPermissions({ auth, keysOf });
   }
 
   #adopt(backend: Backend): Live {

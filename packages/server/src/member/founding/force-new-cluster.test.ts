@@ -29,14 +29,14 @@ function setUp(entries: readonly Entry[]) {
   const saved: (HardState | undefined)[] = [];
   const append: Wal["append"] = async ({ hardState }) => void saved.push(hardState);
   /** `respondingCluster` is the ID of the cluster that responds at the other member's URL. */
-  const force = (answering?: bigint): Promise<void> =>
+  const force = (respondingCluster?: bigint): Promise<void> =>
     forceNewCluster({
       identity: { memberId: 1n, clusterId: 7n },
       state: { applied, cluster: { members: () => members } } as unknown as StateMachine,
       log: { wal: { append } as Wal, stableLog },
       env: { log },
       fetchMembership: async () =>
-        answering === undefined ? undefined : { clusterId: answering, members: [] },
+        respondingCluster === undefined ? undefined : { clusterId: respondingCluster, members: [] },
     });
   return { force, saved, stableLog };
 }

@@ -17,7 +17,7 @@ import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
-import { type FoundingOptions, StartError } from "./founding.ts";
+import { type BootstrapOptions, StartError } from "./founding.ts";
 
 const PROBE_TIMEOUT_MS = 1_000;
 
@@ -26,7 +26,7 @@ export interface LoadedLog {
   readonly stableLog: StableLog;
 }
 
-export interface LoneMember {
+export interface SurvivingMember {
   readonly identity: Identity;
   readonly state: ReplicatedMembers;
   readonly log: LoadedLog;
@@ -36,9 +36,9 @@ export interface LoneMember {
 /** The membership in the store, and the applied position that it reflects. */
 export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
 
-export interface ForcedMember extends LoneMember {
+export interface ForcedMember extends SurvivingMember {
   /** Fetches the cluster membership from a peer URL. */
-  readonly fetchMembership: FoundingOptions["fetchMembership"];
+  readonly fetchMembership: BootstrapOptions["fetchMembership"];
 }
 
 /**
@@ -49,7 +49,7 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log } = member;
   const members = membersAfter(state, log.stableLog);
   const isMember = members.delete(identity.memberId);
-  if (isMember) await refuseWhileOthersAnswer(member, [...members.values()]);
+  if (isMember) await checkOthersAreDown(member, [...members.values()]);
   await removeOthers(member);
 }
 
@@ -57,29 +57,29 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
  * Durably removes all other members from the cluster. Idempotent. Rejects with StartError if this member was
  * itself removed.
  */
-export async function removeOthers({ identity, state, log, env }: LoneMember): Promise<void> {
+export async function removeOthers({ identity, state, log, env }: SurvivingMember): Promise<void> {
   const { memberId } = identity;
   const { wal, stableLog } = log;
   const members = membersAfter(state, stableLog);
-  const own = members.get(memberId);
-  if (own === undefined) {
+  const local = members.get(memberId);
+  if (local === undefined) {
     throw new StartError(`member ${formatId(memberId)} was removed from its cluster`);
   }
   members.delete(memberId);
   const changes: ConfChange[] = [...members.values()].map((other) =>
     changeOf("ConfChangeRemoveNode", other),
   );
-  if (own.isLearner) changes.unshift(changeOf("ConfChangeAddNode", own));
-  const known = stableLog.initialState().hardState;
+  if (local.isLearner) changes.unshift(changeOf("ConfChangeAddNode", local));
+  const stored = stableLog.initialState().hardState;
   const last = stableLog.lastIndex();
   // The log may already contain the removals, uncommitted for lack of quorum: an operator requested them
   // after the members were lost, or an earlier start with this flag was interrupted.
-  if (changes.length === 0 && known.commit === last) return;
-  const term = known.term + 1;
+  if (changes.length === 0 && stored.commit === last) return;
+  const term = stored.term + 1;
   const entries = changes.map(
-    (change, at): Entry => ({
+    (change, offset): Entry => ({
       term,
-      index: last + 1 + at,
+      index: last + 1 + offset,
       ...encodeConfChange(change),
     }),
   );
@@ -93,21 +93,21 @@ export async function removeOthers({ identity, state, log, env }: LoneMember): P
   });
 }
 
-async function refuseWhileOthersAnswer(
+async function checkOthersAreDown(
   { identity, fetchMembership }: ForcedMember,
   others: readonly Member[],
 ): Promise<void> {
   const urls = others.flatMap(({ peerURLs }) => peerURLs);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     urls.map(async (url) => {
-      const answer = await fetchMembership(url, PROBE_TIMEOUT_MS);
-      return answer?.clusterId === identity.clusterId ? url : undefined;
+      const response = await fetchMembership(url, PROBE_TIMEOUT_MS);
+      return response?.clusterId === identity.clusterId ? url : undefined;
     }),
   );
-  const answering = answers.filter((url) => url !== undefined);
-  if (answering.length === 0) return;
+  const responding = responses.filter((url) => url !== undefined);
+  if (responding.length === 0) return;
   throw new StartError(
-    `--force-new-cluster would remove members that are still responding (${answering.join(", ")}): ` +
+    `--force-new-cluster would remove members that are still responding (${responding.join(", ")}): ` +
       "start without it if the cluster is healthy, or stop them first if it has lost quorum",
   );
 }

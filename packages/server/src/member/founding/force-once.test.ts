@@ -10,15 +10,15 @@ test("a flag left in place takes effect once, and again only after a start witho
   await fs.mkdir("member", 0o700);
   let forced = 0;
   const start = async (
-    isAsked: boolean,
+    isRequested: boolean,
     force = async () => void (forced += 1),
   ): Promise<number> => {
-    await forceOnce({ env: { fs, log: silentLog }, isAsked, directory: "member", force });
+    await forceOnce({ env: { fs, log: silentLog }, isRequested, directory: "member", force });
     return forced;
   };
   assert.equal(await start(false), 0);
-  const refused = start(true, () => Promise.reject(new Error("others answer")));
-  await assert.rejects(refused, /others answer/);
+  const rejected = start(true, () => Promise.reject(new Error("others answer")));
+  await assert.rejects(rejected, /others answer/);
   assert.equal(await start(true), 1, "what was refused has not been done");
   assert.equal(await start(true), 1);
   assert.equal(await start(true), 1);

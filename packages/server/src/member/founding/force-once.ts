@@ -6,30 +6,30 @@
 import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
 
-const NAME = "FORCED";
+const MARKER_FILE = "FORCED";
 
 export interface ForceOptions {
   readonly env: Pick<Env, "fs" | "log">;
   /** True if this start has the flag. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
   /** The directory of the marker file. */
   readonly directory: string;
   /** Removes the other members. If a crash interrupts it, the next start repeats it. */
   readonly force: () => Promise<void>;
 }
 
-export async function forceOnce({ env, isAsked, directory, force }: ForceOptions): Promise<void> {
+export async function forceOnce({ env, isRequested, directory, force }: ForceOptions): Promise<void> {
   const { fs, log } = env;
-  const path = `${directory}/${NAME}`;
-  const wasAsked = (await tryStat(fs, path)) !== undefined;
-  if (isAsked && wasAsked) {
+  const path = `${directory}/${MARKER_FILE}`;
+  const wasRequested = (await tryStat(fs, path)) !== undefined;
+  if (isRequested && wasRequested) {
     log.warn("ignoring --force-new-cluster: the previous start also used it", {
       remedy: "remove the flag; to force a new cluster again, start once without it, then with it",
     });
-  } else if (isAsked) {
+  } else if (isRequested) {
     await force();
-    await replaceFile(fs, directory, NAME, new Uint8Array(0));
-  } else if (wasAsked) {
+    await replaceFile(fs, directory, MARKER_FILE, new Uint8Array(0));
+  } else if (wasRequested) {
     await fs.remove(path);
     await fs.syncDirectory(directory);
   }

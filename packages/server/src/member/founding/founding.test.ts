@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { computeMemberId, type Member } from "../../membership/member.ts";
-import { found, type FoundingOptions, type RemoteMembership, StartError } from "./founding.ts";
+import { bootstrap, type BootstrapOptions, type RemoteMembership, StartError } from "./founding.ts";
 
 const cluster = ["a", "b", "c"].map((name) => ({ name, peerURLs: [`http://${name}:2380`] }));
 
-function options(overrides: Partial<FoundingOptions>): FoundingOptions {
+function options(overrides: Partial<BootstrapOptions>): BootstrapOptions {
   return {
     name: "a",
     advertisePeerURLs: ["http://a:2380"],
@@ -23,13 +23,13 @@ function known(name: string, clientURLs: string[] = []): Member {
 }
 
 /** Responds only at the URLs in `at`. */
-function answering(members: Member[], at: readonly string[]): FoundingOptions["fetchMembership"] {
-  const answer: RemoteMembership = { clusterId: 7n, members };
-  return (url) => Promise.resolve(at.includes(url) ? answer : undefined);
+function responding(members: Member[], at: readonly string[]): BootstrapOptions["fetchMembership"] {
+  const response: RemoteMembership = { clusterId: 7n, members };
+  return (url) => Promise.resolve(at.includes(url) ? response : undefined);
 }
 
-const refuses = (overrides: Partial<FoundingOptions>, message: RegExp): Promise<void> =>
-  assert.rejects(found(options(overrides)), (error) => {
+const assertRejects = (overrides: Partial<BootstrapOptions>, message: RegExp): Promise<void> =>
+  assert.rejects(bootstrap(options(overrides)), (error) => {
     assert.ok(error instanceof StartError);
     assert.match(error.message, message);
     return true;
@@ -37,7 +37,7 @@ const refuses = (overrides: Partial<FoundingOptions>, message: RegExp): Promise<
 
 test("every member of a new cluster computes the same log and IDs", async () => {
   const all = await Promise.all(
-    cluster.map(({ name, peerURLs }) => found(options({ name, advertisePeerURLs: peerURLs }))),
+    cluster.map(({ name, peerURLs }) => bootstrap(options({ name, advertisePeerURLs: peerURLs }))),
   );
   const [first, ...others] = all;
   for (const other of others) {
@@ -54,47 +54,47 @@ test("every member of a new cluster computes the same log and IDs", async () => 
 
 test("a member that lost its disk does not bootstrap its cluster again", async () => {
   const started = known("a", ["http://a:2379"]);
-  await refuses(
-    { fetchMembership: answering([started], ["http://c:2380"]) },
+  await assertRejects(
+    { fetchMembership: responding([started], ["http://c:2380"]) },
     /has already been bootstrapped/,
   );
-  const neverStarted = answering([known("a")], ["http://c:2380"]);
-  await found(options({ fetchMembership: neverStarted }));
+  const neverStarted = responding([known("a")], ["http://c:2380"]);
+  await bootstrap(options({ fetchMembership: neverStarted }));
 });
 
 test("an empty member does not bootstrap a new cluster next to its restored peers", async () => {
-  const fetchMembership = answering(
+  const fetchMembership = responding(
     cluster.map(({ name }) => known(name)),
     ["http://c:2380"],
   );
-  await refuses({ fetchMembership }, /restored from a snapshot.*--initial-cluster-state=existing/);
+  await assertRejects({ fetchMembership }, /restored from a snapshot.*--initial-cluster-state=existing/);
 });
 
 test("a member that was added to a running cluster does not bootstrap a new one", async () => {
   const own = { ...known("a"), id: 99n, name: "" };
   const members = [own, known("b", ["http://b:2379"]), known("c", ["http://c:2379"])];
-  const fetchMembership = answering(members, ["http://c:2380"]);
-  await refuses({ fetchMembership }, /runs already \(b, c\).*--initial-cluster-state=existing/);
+  const fetchMembership = responding(members, ["http://c:2380"]);
+  await assertRejects({ fetchMembership }, /runs already \(b, c\).*--initial-cluster-state=existing/);
   // The other members may still belong to a cluster that this one replaces member by member.
-  const former = answering([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
-  await found(options({ fetchMembership: former }));
+  const former = responding([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
+  await bootstrap(options({ fetchMembership: former }));
 });
 
 test("a member that lost its data cannot join under its old ID", async () => {
   const started = ["a", "b", "c"].map((name) => known(name, [`http://${name}:2379`]));
-  const fetchMembership = answering(started, ["http://c:2380"]);
+  const fetchMembership = responding(started, ["http://c:2380"]);
   const joining = { initialClusterState: "existing", fetchMembership } as const;
-  await refuses(
+  await assertRejects(
     { ...joining, dataDirectory: "/data/a" },
     /data are gone.*\(\/data\/a\) is empty.*member remove \w+" and "kvorumctl member add a --peer-urls=http:\/\/a:2380"/,
   );
-  await found(options(joining), true);
+  await bootstrap(options(joining), true);
 });
 
 test("a joining member takes its IDs from the responding peer if their member lists agree", async () => {
   const members = ["a", "b", "c"].map((name) => known(name));
-  const fetchMembership = answering(members, ["http://c:2380"]);
-  const joined = await found(options({ initialClusterState: "existing", fetchMembership }));
+  const fetchMembership = responding(members, ["http://c:2380"]);
+  const joined = await bootstrap(options({ initialClusterState: "existing", fetchMembership }));
   assert.equal(joined.memberId, members[0]!.id);
   assert.equal(joined.clusterId, 7n);
   assert.deepEqual(joined.entries, []);
@@ -108,14 +108,14 @@ test("peer URLs match if they resolve to the same address", async () => {
   const resolveUrl = (url: string): Promise<string> =>
     Promise.resolve(url.replace("10.0.0.1", "a").replace("10.0.0.2", "b"));
   const byAddress = { advertisePeerURLs: ["http://10.0.0.1:2380"], resolveUrl };
-  const founding = await found(options(byAddress));
-  assert.deepEqual(founding, await found(options({})));
+  const state = await bootstrap(options(byAddress));
+  assert.deepEqual(state, await bootstrap(options({})));
 
   const members = [known("a"), { ...known("b"), peerURLs: ["http://10.0.0.2:2380"] }, known("c")];
-  const fetchMembership = answering(members, ["http://c:2380"]);
+  const fetchMembership = responding(members, ["http://c:2380"]);
   const joining = { ...byAddress, initialClusterState: "existing", fetchMembership } as const;
-  assert.equal((await found(options(joining))).memberId, members[0]!.id);
-  await refuses(
+  assert.equal((await bootstrap(options(joining))).memberId, members[0]!.id);
+  await assertRejects(
     { ...byAddress, advertisePeerURLs: ["http://10.0.0.2:2380"] },
     /--initial-cluster has a=http:\/\/a:2380 but missing from/,
   );
@@ -123,19 +123,19 @@ test("peer URLs match if they resolve to the same address", async () => {
 
 test("contradictory settings are rejected", async () => {
   const existing = { initialClusterState: "existing" } as const;
-  await refuses({ name: "x" }, /couldn't find local name "x"/);
-  await refuses({ initialCluster: [...cluster, { ...cluster[0]!, name: "d" }] }, /duplicate url/);
-  await refuses(
+  await assertRejects({ name: "x" }, /couldn't find local name "x"/);
+  await assertRejects({ initialCluster: [...cluster, { ...cluster[0]!, name: "d" }] }, /duplicate url/);
+  await assertRejects(
     { advertisePeerURLs: ["http://z:1"] },
     /missing from --initial-advertise-peer-urls/,
   );
-  await refuses(
+  await assertRejects(
     { advertisePeerURLs: ["http://a:2380", "http://z:1"] },
     /missing from --initial-cluster/,
   );
-  await refuses(existing, /cannot fetch cluster info/);
-  const two = answering([known("a"), known("b")], ["http://b:2380"]);
-  await refuses({ ...existing, fetchMembership: two }, /member count is unequal/);
-  const other = answering([known("a"), known("b"), known("z")], ["http://b:2380"]);
-  await refuses({ ...existing, fetchMembership: other }, /no match found for existing member/);
+  await assertRejects(existing, /cannot fetch cluster info/);
+  const two = responding([known("a"), known("b")], ["http://b:2380"]);
+  await assertRejects({ ...existing, fetchMembership: two }, /member count is unequal/);
+  const other = responding([known("a"), known("b"), known("z")], ["http://b:2380"]);
+  await assertRejects({ ...existing, fetchMembership: other }, /no match found for existing member/);
 });

@@ -27,12 +27,12 @@ export interface RemoteMembership {
 }
 
 /** The initial cluster members, and this member's entry among them. */
-export interface Founders {
+export interface InitialCluster {
   readonly members: readonly InitialMember[];
-  readonly own: InitialMember;
+  readonly local: InitialMember;
 }
 
-export interface FoundingOptions {
+export interface BootstrapOptions {
   readonly name: string;
   readonly advertisePeerURLs: readonly string[];
   readonly initialCluster: readonly InitialMember[];
@@ -43,7 +43,7 @@ export interface FoundingOptions {
   /** Used in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
   /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
-  readonly discover?: (() => Promise<Founders>) | undefined;
+  readonly discover?: (() => Promise<InitialCluster>) | undefined;
   /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
   readonly resolveUrl?: ((url: string) => Promise<string>) | undefined;
   /** Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. */
@@ -54,7 +54,7 @@ export interface FoundingOptions {
 }
 
 /** The IDs, initial log entries and peers that a member starts with. */
-export interface Founding {
+export interface BootstrapState {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   /** Committed membership entries of a new cluster; empty when joining. */
@@ -66,71 +66,71 @@ export interface Founding {
 
 export const PROBE_TIMEOUT_MS = 1_000;
 const JOIN_TIMEOUT_MS = 10_000;
-export const FOUNDING_TERM = 1;
+export const BOOTSTRAP_TERM = 1;
 
 /**
  * Writes nothing to disk. Rejects with StartError. `hasLog` means that the member has a log, possibly empty,
  * so it has not lost data even if its peers already know it.
  */
-export async function found(options: FoundingOptions, hasLog = false): Promise<Founding> {
-  const founders = await (options.discover?.() ?? listedFounders(options));
-  refuseDuplicateUrls(founders.members);
+export async function bootstrap(options: BootstrapOptions, hasLog = false): Promise<BootstrapState> {
+  const initial = await (options.discover?.() ?? configuredMembers(options));
+  checkNoDuplicateUrls(initial.members);
   return options.initialClusterState === "new"
-    ? foundNewCluster(options, founders)
-    : joinCluster(options, founders, hasLog);
+    ? bootstrapNewCluster(options, initial)
+    : joinCluster(options, initial, hasLog);
 }
 
-async function listedFounders(options: FoundingOptions): Promise<Founders> {
+async function configuredMembers(options: BootstrapOptions): Promise<InitialCluster> {
   const { advertisePeerURLs, initialCluster: members, name } = options;
-  const own = members.find((member) => member.name === name);
-  if (own === undefined) {
+  const local = members.find((member) => member.name === name);
+  if (local === undefined) {
     throw new StartError(`couldn't find local name "${name}" in the initial cluster configuration`);
   }
-  const isReachable = await findByUrls([own], advertisePeerURLs, options);
-  if (isReachable === undefined) refuseDifferentUrls(own, advertisePeerURLs);
-  return { members, own };
+  const isReachable = await findByUrls([local], advertisePeerURLs, options);
+  if (isReachable === undefined) checkUrlsMatch(local, advertisePeerURLs);
+  return { members, local };
 }
 
 /** Computes the initial state of a new cluster. Every initial member gets the same cluster ID and entries. */
-function newClusterFounding(founders: Founders, token: string): Founding {
-  const members = founders.members.map(({ name, peerURLs }): Member => {
+function newClusterState(initial: InitialCluster, token: string): BootstrapState {
+  const members = initial.members.map(({ name, peerURLs }): Member => {
     const id = computeMemberId(peerURLs, token);
     return { id, name, peerURLs, clientURLs: [], isLearner: false };
   });
   members.sort((a, b) => (a.id < b.id ? -1 : 1));
   return {
-    memberId: computeMemberId(founders.own.peerURLs, token),
+    memberId: computeMemberId(initial.local.peerURLs, token),
     clusterId: computeClusterId(members.map((member) => member.id)),
-    entries: members.map(foundingEntry),
-    hardState: { term: FOUNDING_TERM, vote: 0n, commit: members.length },
+    entries: members.map(bootstrapEntry),
+    hardState: { term: BOOTSTRAP_TERM, vote: 0n, commit: members.length },
     remotes: [],
   };
 }
 
-function foundingEntry(member: Member, position: number): Entry {
+function bootstrapEntry(member: Member, position: number): Entry {
   const context = encodeMemberChange({ requestId: 0n, isPromote: false, member });
   const change = { type: "ConfChangeAddNode", nodeId: member.id, context, id: 0n } as const;
-  return { term: FOUNDING_TERM, index: position + 1, ...encodeConfChange(change) };
+  return { term: BOOTSTRAP_TERM, index: position + 1, ...encodeConfChange(change) };
 }
 
-async function foundNewCluster(options: FoundingOptions, founders: Founders): Promise<Founding> {
-  const founding = newClusterFounding(founders, options.initialClusterToken);
-  const others = founders.members.filter((member) => member !== founders.own);
-  const answers = await Promise.all(
-    others.map((member) => firstAnswer(options, member.peerURLs, PROBE_TIMEOUT_MS)),
+async function bootstrapNewCluster(options: BootstrapOptions, initial: InitialCluster): Promise<BootstrapState> {
+  const state = newClusterState(initial, options.initialClusterToken);
+  const others = initial.members.filter((member) => member !== initial.local);
+  const responses = await Promise.all(
+    others.map((member) => fetchFromAny(options, member.peerURLs, PROBE_TIMEOUT_MS)),
   );
-  for (const answer of answers) {
-    const known = answer?.members.find((member) => member.id === founding.memberId);
+  for (const response of responses) {
+    const known = response?.members.find((member) => member.id === state.memberId);
     if (known !== undefined && hasStarted(known)) {
       throw new StartError(
-        `member ${formatId(known.id)} has already been bootstrapped${lostData(known, options)}`,
+        `member ${formatId(known.id)} has already been bootstrapped${lostDataHint(known, options)}`,
       );
     }
-    if (answer === undefined) continue;
-    refuseRestored(founding, answer);
-    refuseExpected(founders.own, founding, answer);
+    if (response === undefined) continue;
+    checkNotRestored(state, response);
+    checkNotAddedElsewhere(initial.local, state, response);
   }
-  return founding;
+  return state;
 }
 
 export function hasStarted(member: Member): boolean {
@@ -141,7 +141,7 @@ export function hasStarted(member: Member): boolean {
  * Rejects if the peer's cluster was restored, which is the only way the same members get a different cluster
  * ID.
  */
-function refuseRestored({ clusterId, memberId }: Founding, remote: RemoteMembership): void {
+function checkNotRestored({ clusterId, memberId }: BootstrapState, remote: RemoteMembership): void {
   const hasSameMembers = computeClusterId(remote.members.map(({ id }) => id)) === clusterId;
   if (!hasSameMembers || remote.clusterId === clusterId) return;
   throw new StartError(
@@ -151,9 +151,9 @@ function refuseRestored({ clusterId, memberId }: Founding, remote: RemoteMembers
 }
 
 /** Refuses to bootstrap a new cluster if a running cluster has added this member and is waiting for it. */
-function refuseExpected(own: InitialMember, founding: Founding, remote: RemoteMembership): void {
-  const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, own.peerURLs));
-  if (self === undefined || hasStarted(self) || remote.clusterId === founding.clusterId) return;
+function checkNotAddedElsewhere(local: InitialMember, state: BootstrapState, remote: RemoteMembership): void {
+  const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, local.peerURLs));
+  if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
   throw new StartError(
@@ -166,32 +166,32 @@ function refuseExpected(own: InitialMember, founding: Founding, remote: RemoteMe
  * A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new
  * member.
  */
-function lostData(member: Member, { dataDirectory = "" }: FoundingOptions): string {
-  const place = dataDirectory === "" ? "" : ` (${dataDirectory})`;
+function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapOptions): string {
+  const location = dataDirectory === "" ? "" : ` (${dataDirectory})`;
   return (
-    `, and has lost its data: its data directory${place} is empty. If that is the correct directory, ` +
+    `, and has lost its data: its data directory${location} is empty. If that is the correct directory, ` +
     howToReplace(member)
   );
 }
 
 async function joinCluster(
-  options: FoundingOptions,
-  { members, own }: Founders,
+  options: BootstrapOptions,
+  { members, local }: InitialCluster,
   hasLog: boolean,
-): Promise<Founding> {
-  const others = members.filter((member) => member !== own);
+): Promise<BootstrapState> {
+  const others = members.filter((member) => member !== local);
   const urls = others.flatMap((member) => member.peerURLs);
-  const remote = await firstAnswer(options, urls, JOIN_TIMEOUT_MS);
+  const remote = await fetchFromAny(options, urls, JOIN_TIMEOUT_MS);
   if (remote === undefined) {
     throw new StartError(
       "cannot fetch cluster info from peer urls: " +
         "could not retrieve cluster information from the given URLs",
     );
   }
-  const self = await ownRecord(options, { members, own }, remote);
+  const self = await findLocalMember(options, { members, local }, remote);
   if (!hasLog && hasStarted(self)) {
     throw new StartError(
-      `member ${formatId(self.id)} was previously part of the cluster${lostData(self, options)}`,
+      `member ${formatId(self.id)} was previously part of the cluster${lostDataHint(self, options)}`,
     );
   }
   return {
@@ -204,9 +204,9 @@ async function joinCluster(
 }
 
 /** Finds this member in the remote membership. Rejects with StartError if it is not there. */
-async function ownRecord(
-  options: FoundingOptions,
-  { members, own }: Founders,
+async function findLocalMember(
+  options: BootstrapOptions,
+  { members, local }: InitialCluster,
   remote: RemoteMembership,
 ): Promise<Member> {
   const { memberId } = options;
@@ -218,53 +218,53 @@ async function ownRecord(
         `delete the data directory (${options.dataDirectory}) and join with a new invitation`,
     );
   }
-  await refuseDifferentMembers(members, remote.members, options);
-  const self = await findByUrls(remote.members, own.peerURLs, options);
+  await checkMembersMatch(members, remote.members, options);
+  const self = await findByUrls(remote.members, local.peerURLs, options);
   assert(self !== undefined, "local peer URLs passed validation but were not found");
   return self;
 }
 
 /** Tries each URL in order and returns the first response. */
-async function firstAnswer(
-  options: FoundingOptions,
+async function fetchFromAny(
+  options: BootstrapOptions,
   urls: readonly string[],
   timeoutMs: number,
 ): Promise<RemoteMembership | undefined> {
   for (const url of urls) {
-    const answer = await options.fetchMembership(url, timeoutMs);
-    if (answer !== undefined) return answer;
+    const response = await options.fetchMembership(url, timeoutMs);
+    if (response !== undefined) return response;
   }
   return undefined;
 }
 
-function refuseDuplicateUrls(initialCluster: readonly InitialMember[]): void {
+function checkNoDuplicateUrls(initialCluster: readonly InitialMember[]): void {
   const urls = initialCluster.flatMap((member) => member.peerURLs);
   if (new Set(urls).size < urls.length) {
     throw new StartError(`initial cluster ${formatCluster(initialCluster)} has duplicate url`);
   }
 }
 
-function refuseDifferentUrls(own: InitialMember, advertised: readonly string[]): void {
-  for (const url of own.peerURLs) {
+function checkUrlsMatch(local: InitialMember, advertised: readonly string[]): void {
+  for (const url of local.peerURLs) {
     if (advertised.includes(url)) continue;
     throw new StartError(
-      `--initial-cluster has ${own.name}=${url} but missing from ` +
+      `--initial-cluster has ${local.name}=${url} but missing from ` +
         `--initial-advertise-peer-urls=${advertised.join(",")}`,
     );
   }
   for (const url of advertised) {
-    if (own.peerURLs.includes(url)) continue;
+    if (local.peerURLs.includes(url)) continue;
     throw new StartError(
       `--initial-advertise-peer-urls has ${url} but missing from ` +
-        `--initial-cluster=${own.peerURLs.map((known) => `${own.name}=${known}`).join(",")}`,
+        `--initial-cluster=${local.peerURLs.map((known) => `${local.name}=${known}`).join(",")}`,
     );
   }
 }
 
-async function refuseDifferentMembers(
+async function checkMembersMatch(
   local: readonly InitialMember[],
   remote: readonly Member[],
-  options: FoundingOptions,
+  options: BootstrapOptions,
 ): Promise<void> {
   const prefix = "error validating peerURLs";
   if (local.length !== remote.length) {
@@ -283,13 +283,13 @@ async function refuseDifferentMembers(
 async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
   members: readonly M[],
   urls: readonly string[],
-  { resolveUrl }: FoundingOptions,
+  { resolveUrl }: BootstrapOptions,
 ): Promise<M | undefined> {
   const same = members.find((member) => sameUrls(member.peerURLs, urls));
   if (same !== undefined || resolveUrl === undefined) return same;
-  const wanted = await Promise.all(urls.map(resolveUrl));
+  const resolved = await Promise.all(urls.map(resolveUrl));
   for (const member of members) {
-    if (sameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), wanted)) return member;
+    if (sameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
   }
   return undefined;
 }

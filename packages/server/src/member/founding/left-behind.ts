@@ -8,16 +8,16 @@ import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { StartError } from "./founding.ts";
 
-const NAME = "LEFT-BEHIND";
+const MARKER_FILE = "LEFT-BEHIND";
 
 /** Writes the marker. `rescued` describes which member the cluster was rescued from, and when. */
-export function leaveBehind(fs: FileSystem, dataDir: string, rescued: string): Promise<void> {
-  return replaceFile(fs, `${dataDir}/member`, NAME, Buffer.from(`${rescued}\n`));
+export function fenceMember(fs: FileSystem, dataDir: string, rescued: string): Promise<void> {
+  return replaceFile(fs, `${dataDir}/member`, MARKER_FILE, Buffer.from(`${rescued}\n`));
 }
 
 /** Returns the text written by `fenceMember`, or undefined if the member is not fenced. */
-export async function leftBehindBy(fs: FileSystem, dataDir: string): Promise<string | undefined> {
-  const path = `${dataDir}/member/${NAME}`;
+export async function readFence(fs: FileSystem, dataDir: string): Promise<string | undefined> {
+  const path = `${dataDir}/member/${MARKER_FILE}`;
   if ((await tryStat(fs, path)) === undefined) return undefined;
   return Buffer.from(await readFile(fs, path))
     .toString()
@@ -25,13 +25,13 @@ export async function leftBehindBy(fs: FileSystem, dataDir: string): Promise<str
 }
 
 /** Removes the marker, for a member whose own data was selected for the rescue. */
-export async function takeAlong(fs: FileSystem, dataDir: string): Promise<void> {
-  await fs.remove(`${dataDir}/member/${NAME}`);
+export async function unfenceMember(fs: FileSystem, dataDir: string): Promise<void> {
+  await fs.remove(`${dataDir}/member/${MARKER_FILE}`);
   await fs.syncDirectory(`${dataDir}/member`);
 }
 
-export async function refuseLeftBehind(fs: FileSystem, dataDir: string): Promise<void> {
-  const rescued = await leftBehindBy(fs, dataDir);
+export async function checkNotFenced(fs: FileSystem, dataDir: string): Promise<void> {
+  const rescued = await readFence(fs, dataDir);
   if (rescued === undefined) return;
   throw new StartError(
     `the cluster was rescued without this member (${dataDir}): ${rescued}; to rejoin, ` +

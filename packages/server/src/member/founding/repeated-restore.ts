@@ -8,8 +8,8 @@ import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { decodeRaftRequest } from "../raft-request.ts";
 import {
-  FOUNDING_TERM,
-  type FoundingOptions,
+  BOOTSTRAP_TERM,
+  type BootstrapOptions,
   hasStarted,
   PROBE_TIMEOUT_MS,
   type RemoteMembership,
@@ -32,12 +32,12 @@ export function campaignTermMin(log: StableLog, wallMs: number): number {
 }
 
 function isNewlyRestored(log: StableLog): boolean {
-  return log.firstIndex() > 1 && log.term(log.lastIndex()) === FOUNDING_TERM;
+  return log.firstIndex() > 1 && log.term(log.lastIndex()) === BOOTSTRAP_TERM;
 }
 
 /** True for a restored member that has neither voted nor followed a leader. */
 export function isUnusedRestore(log: StableLog): boolean {
-  return isNewlyRestored(log) && log.initialState().hardState.term === FOUNDING_TERM;
+  return isNewlyRestored(log) && log.initialState().hardState.term === BOOTSTRAP_TERM;
 }
 
 /**
@@ -61,10 +61,10 @@ function earlierRestoreText(self: Member, url: string): string {
 }
 
 /** Call only for an unused restore. Rejects with StartError if a peer belongs to an earlier restore. */
-export async function refuseEarlierRestore(
+export async function checkNoEarlierRestore(
   identity: Identity,
   members: readonly Member[],
-  fetchMembership: FoundingOptions["fetchMembership"],
+  fetchMembership: BootstrapOptions["fetchMembership"],
 ): Promise<void> {
   const probe = async (url: string): Promise<void> => {
     const self = earlierSelf(identity, await fetchMembership(url, PROBE_TIMEOUT_MS));
@@ -81,7 +81,7 @@ export interface EarlierRestoreFilterOptions {
    * durable.
    */
   readonly isUnused: () => boolean;
-  readonly fetchMembership: FoundingOptions["fetchMembership"];
+  readonly fetchMembership: BootstrapOptions["fetchMembership"];
   readonly log: Pick<Log, "error">;
 }
 

@@ -5,7 +5,7 @@
 import type { Log } from "../../env/env.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import type { Member } from "../../membership/member.ts";
-import { type FoundingOptions, PROBE_TIMEOUT_MS, StartError } from "./founding.ts";
+import { type BootstrapOptions, PROBE_TIMEOUT_MS, StartError } from "./founding.ts";
 import { HOW_TO_RESTORE } from "./rejoin.ts";
 
 /**
@@ -15,7 +15,7 @@ import { HOW_TO_RESTORE } from "./rejoin.ts";
  */
 export async function checkRestoredMembership(
   restored: { readonly clusterId: bigint; readonly members: readonly Member[] },
-  { name, initialCluster, fetchMembership }: FoundingOptions,
+  { name, initialCluster, fetchMembership }: BootstrapOptions,
   log: Pick<Log, "warn">,
 ): Promise<void> {
   const isRestored = (listed: InitialMember): boolean =>

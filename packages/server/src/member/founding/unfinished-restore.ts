@@ -14,7 +14,7 @@ export async function hasUnfinishedRestore(fs: FileSystem, dataDir: string): Pro
   return ((await has(RESTORE_STAGING)) || (await has(RESTORE_LOCK))) && !(await has("member"));
 }
 
-export async function refuseUnfinishedRestore(fs: FileSystem, dataDir: string): Promise<void> {
+export async function checkNoUnfinishedRestore(fs: FileSystem, dataDir: string): Promise<void> {
   if (!(await hasUnfinishedRestore(fs, dataDir))) return;
   throw new StartError(
     `a snapshot restore into ${dataDir} has not finished: wait for it, or run it again if it was interrupted; ` +

@@ -13,7 +13,7 @@ export class HeldProposals {
   #held: Message[] = [];
   #bytes = 0;
   /** When each message expires. The deadline is not reset if the message is rejected and buffered again. */
-  readonly #untilMs = new WeakMap<Message, number>();
+  readonly #deadlineMs = new WeakMap<Message, number>();
 
   /** Drops the message if the buffer is full. */
   add(message: Message, nowMs: number): void {
@@ -21,13 +21,13 @@ export class HeldProposals {
     if (this.#bytes + bytes > BYTES_MAX) return;
     this.#bytes += bytes;
     this.#held.push(message);
-    if (!this.#untilMs.has(message)) this.#untilMs.set(message, nowMs + HOLD_MS);
+    if (!this.#deadlineMs.has(message)) this.#deadlineMs.set(message, nowMs + HOLD_MS);
   }
 
   /** Empties the buffer and returns the messages that have not expired. */
   take(nowMs: number): Message[] {
     if (this.#held.length === 0) return [];
-    const fresh = this.#held.filter((message) => this.#untilMs.get(message)! > nowMs);
+    const fresh = this.#held.filter((message) => this.#deadlineMs.get(message)! > nowMs);
     this.#held = [];
     this.#bytes = 0;
     return fresh;

@@ -7,16 +7,16 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
-import { isLater, type Later, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
+import { isAsyncResult, type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 /** A read waiting for a ReadIndex round. */
 class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   /** True if only the leader can serve it. */
   readonly asLeader: boolean;
-  readonly #read: () => T | Later<T>;
+  readonly #read: () => T | AsyncResult<T>;
 
-  constructor(read: () => T | Later<T>, asLeader: boolean) {
+  constructor(read: () => T | AsyncResult<T>, asLeader: boolean) {
     super();
     this.#read = read;
     this.asLeader = asLeader;
@@ -24,7 +24,7 @@ class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
 
   run(): void {
     if (this.isSettled) return;
-    let value: T | Later<T>;
+    let value: T | AsyncResult<T>;
     try {
       value = this.#read();
     } catch (error) {
@@ -32,7 +32,7 @@ class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
       return;
     }
     // Outside the `try`, so that an error thrown by a listener does not count as a failed read.
-    if (isLater(value)) listenTo(value, this);
+    if (isAsyncResult(value)) listenTo(value, this);
     else this.resolve(value);
   }
 
@@ -62,7 +62,7 @@ class ReadBatch {
     for (const read of this.reads) read.reject(error);
   }
 
-  dropAsLeader(): void {
+  rejectLeaderOnly(): void {
     for (const read of this.reads) {
       if (read.asLeader) read.reject(EtcdError.from(EtcdErrors.notLeader));
     }
@@ -128,7 +128,7 @@ export class LinearizableReads {
    * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result.
    * Rejects on timeout. `read` must not call into Raft.
    */
-  after<T>(read: () => T | Later<T>): Reply<T> {
+  after<T>(read: () => T | AsyncResult<T>): Reply<T> {
     return this.#enqueue(read, false);
   }
 
@@ -136,18 +136,18 @@ export class LinearizableReads {
    * Like `after`, for state that only the leader has. Rejects with `not leader` as soon as this member loses
    * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
-  afterAsLeader<T>(read: () => T | Later<T>): Reply<T> {
+  afterAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
     return this.#enqueue(read, true);
   }
 
   /** Rejects leader-only reads. Call when this member loses or regains leadership. */
-  dropAsLeader(): void {
-    for (const { batch } of this.#confirmed) batch.dropAsLeader();
-    this.#round?.batch.dropAsLeader();
-    this.#queued?.dropAsLeader();
+  rejectLeaderOnly(): void {
+    for (const { batch } of this.#confirmed) batch.rejectLeaderOnly();
+    this.#round?.batch.rejectLeaderOnly();
+    this.#queued?.rejectLeaderOnly();
   }
 
-  #enqueue<T>(read: () => T | Later<T>, asLeader: boolean): Reply<T> {
+  #enqueue<T>(read: () => T | AsyncResult<T>, asLeader: boolean): Reply<T> {
     if (this.#stopped) return Reply.rejected(EtcdError.from(EtcdErrors.stopped));
     const pending = new PendingRead(read, asLeader);
     this.#openBatch().reads.push(pending as PendingRead<unknown>);
@@ -219,26 +219,26 @@ export class LinearizableReads {
   }
 
   #expire(nowMs: number): void {
-    const late = (batch: ReadBatch): boolean => batch.deadlineMs <= nowMs;
+    const isExpired = (batch: ReadBatch): boolean => batch.deadlineMs <= nowMs;
     this.#confirmed = this.#confirmed.filter(({ batch }) => {
-      if (!late(batch)) return true;
+      if (!isExpired(batch)) return true;
       batch.reject(EtcdError.from(EtcdErrors.timeoutWaitAppliedIndex));
       return false;
     });
-    this.#rejectAll(late, EtcdError.from(EtcdErrors.timeout));
+    this.#rejectAll(isExpired, EtcdError.from(EtcdErrors.timeout));
   }
 
-  #rejectAll(which: (batch: ReadBatch) => boolean, error: EtcdError): void {
-    if (this.#round !== undefined && which(this.#round.batch)) {
+  #rejectAll(predicate: (batch: ReadBatch) => boolean, error: EtcdError): void {
+    if (this.#round !== undefined && predicate(this.#round.batch)) {
       this.#round.batch.reject(error);
       this.#round = undefined;
     }
-    if (this.#queued !== undefined && which(this.#queued)) {
+    if (this.#queued !== undefined && predicate(this.#queued)) {
       this.#queued.reject(error);
       this.#queued = undefined;
     }
     this.#confirmed = this.#confirmed.filter(({ batch }) => {
-      if (!which(batch)) return true;
+      if (!predicate(batch)) return true;
       batch.reject(error);
       return false;
     });

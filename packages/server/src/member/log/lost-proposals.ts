@@ -39,10 +39,10 @@ export class LostProposals {
   /** Call with the term of each applied entry. */
   applied(term: number): void {
     if (this.#overwritten.length === 0) return;
-    const isLost = (one: Overwritten): boolean => one.term < term;
+    const isLost = (item: Overwritten): boolean => item.term < term;
     const lost = this.#overwritten.filter(isLost);
     if (lost.length === 0) return;
-    this.#overwritten = this.#overwritten.filter((one) => !isLost(one));
+    this.#overwritten = this.#overwritten.filter((item) => !isLost(item));
     this.#reject(lost, EtcdError.from(EtcdErrors.leaderChanged));
   }
 

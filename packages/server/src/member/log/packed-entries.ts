@@ -10,7 +10,7 @@ import type { Entry, EntryType } from "../../raft/messages.ts";
 
 const SLAB_BYTES = 64 * 1024;
 /** Payloads of at least this size are not copied, unless they would pin a much larger buffer. */
-const LONG_BYTES = 4 * 1024;
+const LARGE_BYTES = 4 * 1024;
 /** Number of free slabs kept for reuse: 8 MiB. */
 const POOLED_SLABS_MAX = 128;
 /**
@@ -31,7 +31,7 @@ interface Slab {
    * whole buffer.
    */
   readonly bytes: Buffer;
-  readonly isLong: boolean;
+  readonly isLarge: boolean;
   count: number;
 }
 
@@ -47,9 +47,9 @@ export class PackedEntries {
 
   /** Appends an entry, which must follow the last one. Its payload must not be modified afterward. */
   push(entry: Entry): void {
-    if (this.size === 0) this.#restart(entry.index);
+    if (this.size === 0) this.#reset(entry.index);
     assert(entry.index === this.#next, `packed entry ${entry.index}, expected ${this.#next}`);
-    if (isLong(entry.data)) this.#slabs.push(newSlab(entry, asBuffer(entry.data), true));
+    if (isLarge(entry.data)) this.#slabs.push(newSlab(entry, asBuffer(entry.data), true));
     else this.#copyIn(entry);
     this.#next += 1;
   }
@@ -60,10 +60,10 @@ export class PackedEntries {
    */
   at(index: number): Entry {
     const slab = this.#slabOf(index);
-    const place = index - slab.first;
-    const data = slab.isLong
+    const slot = index - slab.first;
+    const data = slab.isLarge
       ? slab.bytes
-      : copyBytes(slab.bytes.subarray(endOf(slab, place - 1), endOf(slab, place)));
+      : copyBytes(slab.bytes.subarray(endOf(slab, slot - 1), endOf(slab, slot)));
     return { index, term: slab.term, type: slab.type, data };
   }
 
@@ -85,7 +85,7 @@ export class PackedEntries {
 
   /** Discards the entries before `index`. */
   dropBefore(index: number): void {
-    if (index >= this.#next) return this.#restart(index);
+    if (index >= this.#next) return this.#reset(index);
     if (index <= this.#first) return;
     this.#free(this.#slabs.splice(0, this.#slabs.indexOf(this.#slabOf(index))));
     this.#first = index;
@@ -94,7 +94,7 @@ export class PackedEntries {
   /** Discards the entry at `index` and all later ones. */
   truncate(index: number): void {
     if (index >= this.#next) return;
-    if (index <= this.#first) return this.#restart(index);
+    if (index <= this.#first) return this.#reset(index);
     const slab = this.#slabOf(index - 1);
     slab.count = index - slab.first;
     this.#free(this.#slabs.splice(this.#slabs.indexOf(slab) + 1));
@@ -102,10 +102,10 @@ export class PackedEntries {
   }
 
   clear(): void {
-    this.#restart(this.#next);
+    this.#reset(this.#next);
   }
 
-  #restart(index: number): void {
+  #reset(index: number): void {
     this.#free(this.#slabs);
     this.#slabs = [];
     this.#first = index;
@@ -113,8 +113,8 @@ export class PackedEntries {
   }
 
   #free(slabs: readonly Slab[]): void {
-    for (const { bytes, isLong } of slabs) {
-      if (!isLong) this.#pool.give(bytes);
+    for (const { bytes, isLarge } of slabs) {
+      if (!isLarge) this.#pool.release(bytes);
     }
   }
 
@@ -123,20 +123,20 @@ export class PackedEntries {
     const start = endOf(slab, slab.count - 1);
     const end = start + entry.data.length;
     slab.bytes.set(entry.data, start);
-    putUint32(slab.bytes, endPlace(slab, slab.count), end);
+    putUint32(slab.bytes, tableOffset(slab, slab.count), end);
     slab.count += 1;
   }
 
   #slabFor(entry: Entry): Slab {
     const { term, type, data } = entry;
     const last = this.#slabs.at(-1);
-    if (last?.isLong === false && last.term === term && last.type === type) {
-      const hasRoom = endOf(last, last.count - 1) + data.length <= endPlace(last, last.count);
-      if (hasRoom) return last;
+    if (last?.isLarge === false && last.term === term && last.type === type) {
+      const fits = endOf(last, last.count - 1) + data.length <= tableOffset(last, last.count);
+      if (fits) return last;
     }
     const bytes = data.length + END_BYTES;
-    const isSmall = last?.isLong === true && bytes <= SMALL_SLAB_BYTES;
-    const memory = isSmall ? Buffer.allocUnsafeSlow(SMALL_SLAB_BYTES) : this.#pool.take(bytes);
+    const isSmall = last?.isLarge === true && bytes <= SMALL_SLAB_BYTES;
+    const memory = isSmall ? Buffer.allocUnsafeSlow(SMALL_SLAB_BYTES) : this.#pool.acquire(bytes);
     const slab = newSlab(entry, memory, false);
     this.#slabs.push(slab);
     return slab;
@@ -155,22 +155,22 @@ export class PackedEntries {
   }
 }
 
-function isLong({ length, buffer }: Uint8Array): boolean {
-  return length >= LONG_BYTES && buffer.byteLength <= 2 * length;
+function isLarge({ length, buffer }: Uint8Array): boolean {
+  return length >= LARGE_BYTES && buffer.byteLength <= 2 * length;
 }
 
 /** Creates a slab for entries starting at `first`, or for `first` alone if its payload is large. */
-function newSlab(first: Entry, bytes: Buffer, long: boolean): Slab {
+function newSlab(first: Entry, bytes: Buffer, large: boolean): Slab {
   const { index, term, type } = first;
-  return { first: index, term, type, bytes, isLong: long, count: long ? 1 : 0 };
+  return { first: index, term, type, bytes, isLarge: large, count: large ? 1 : 0 };
 }
 
 /** Returns the end offset of the payload at `slot`, which is also where the next one starts. */
-function endOf(slab: Slab, place: number): number {
-  if (place < 0) return 0;
-  return slab.isLong ? slab.bytes.length : getUint32(slab.bytes, endPlace(slab, place));
+function endOf(slab: Slab, slot: number): number {
+  if (slot < 0) return 0;
+  return slab.isLarge ? slab.bytes.length : getUint32(slab.bytes, tableOffset(slab, slot));
 }
 
-function endPlace({ bytes }: Slab, place: number): number {
-  return bytes.length - (place + 1) * END_BYTES;
+function tableOffset({ bytes }: Slab, slot: number): number {
+  return bytes.length - (slot + 1) * END_BYTES;
 }

@@ -121,15 +121,15 @@ test("a proposal that times out is rejected and is not proposed afterward", asyn
 
 test("leader-only proposals are dropped on loss of leadership, and client proposals are kept", async () => {
   const { proposals } = setUp();
-  const decided = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
+  const leaderOnly = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
   proposals.submit("put", put("a"), ANONYMOUS).catch(() => undefined);
-  proposals.dropAsLeader();
-  await assert.rejects(asPromise(decided), is(EtcdErrors.notLeader));
+  proposals.rejectLeaderOnly();
+  await assert.rejects(asPromise(leaderOnly), is(EtcdErrors.notLeader));
   assert.deepEqual(keysOf(proposals.takeQueued()), ["a"]);
   const proposed = proposals.submit("leaseRevoke", { ID: 1n }, MEMBER, { asLeader: true });
   const [taken] = proposals.takeQueued();
   // A request that was already proposed is not dropped.
-  proposals.dropAsLeader();
+  proposals.rejectLeaderOnly();
   proposals.settle(taken!, undefined, undefined);
   assert.equal(await proposed, undefined);
 });
@@ -163,12 +163,12 @@ test("proposals that are too large, over the limit or after stop are rejected an
 
 test("background tasks see proposals as foreground work for as long as they are pending", async () => {
   const { time, proposals, foreground } = setUp();
-  const answered = proposals.submit("put", put("a"), ANONYMOUS);
+  const settled = proposals.submit("put", put("a"), ANONYMOUS);
   const late = proposals.submit("put", put("b"), ANONYMOUS);
   const [first] = proposals.takeQueued();
   assert.equal(foreground.isBusy, true);
   proposals.settle(first!, undefined, undefined);
-  await answered;
+  await settled;
   assert.equal(foreground.isBusy, true);
   proposals.expire(time.createClock().monotonicMs() + TIMEOUT_MS);
   await assert.rejects(asPromise(late), is(EtcdErrors.timeout));

@@ -50,7 +50,7 @@ export interface ProposalsOptions {
 }
 
 const NO_DATA = new Uint8Array(0);
-const OF_ANY_MEMBER = { asLeader: false };
+const DEFAULT_SUBMIT_OPTIONS = { asLeader: false };
 const PENDING_BYTES_MAX = 256 * 1024 * 1024;
 const PENDING_MAX = 65_536;
 /** Reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
@@ -69,12 +69,12 @@ export class Proposals {
    * Sorted by ID, and therefore by deadline, since all proposals have the same timeout. Entries are usually
    * applied in this order too. Settled proposals are removed when they reach the head.
    */
-  readonly #line = new RingBuffer<Pending>(PENDING_MAX);
+  readonly #inOrder = new RingBuffer<Pending>(PENDING_MAX);
   /**
    * Pending proposals that are not in `#inOrder`: either the caller proposes the entry itself, or the entry
    * was lost or delayed and a later one was applied first.
    */
-  readonly #aside = new Map<bigint, Pending>();
+  readonly #outOfOrder = new Map<bigint, Pending>();
   #stopped = false;
 
   constructor(options: ProposalsOptions) {
@@ -86,17 +86,17 @@ export class Proposals {
     kind: K,
     message: RaftRequestKinds[K]["message"],
     caller: Caller,
-    options: { readonly asLeader: boolean } = OF_ANY_MEMBER,
+    options: { readonly asLeader: boolean } = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
     const id = this.#options.ids.next();
     const timeMs = Math.floor(this.#options.clock.wallMs());
     const request = { kind, message, caller, timeMs } as RaftRequest;
     const data = encodeRaftRequest(id, request);
-    const isLong = data.length > this.#options.requestBytesMax;
-    const refusal = isLong
+    const isTooLarge = data.length > this.#options.requestBytesMax;
+    const rejection = isTooLarge
       ? EtcdErrors.requestTooLarge
-      : this.#refusal(data.length, kind === "leaseRevoke");
-    if (refusal !== undefined) return Reply.rejected(EtcdError.from(refusal));
+      : this.#admissionError(data.length, kind === "leaseRevoke");
+    if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
     const deadlineMs = this.#deadlineMs();
     this.#enqueue({ id, data, request, deadlineMs, asLeader: options.asLeader, reply });
@@ -105,13 +105,13 @@ export class Proposals {
 
   /** Waits for the entry with this ID, which the caller proposes itself. */
   expect(id: bigint): Reply<ApplyResponse | undefined> {
-    const refusal = this.#refusal(0);
-    if (refusal !== undefined) return Reply.rejected(EtcdError.from(refusal));
+    const rejection = this.#admissionError(0);
+    if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
     const parts = { data: NO_DATA, request: undefined, asLeader: false, reply };
     this.#count += 1;
     this.#options.foreground.begin();
-    this.#aside.set(id, { id, ...parts, deadlineMs: this.#deadlineMs() });
+    this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs() });
     return reply;
   }
 
@@ -123,8 +123,8 @@ export class Proposals {
     this.#count += 1;
     this.#options.foreground.begin();
     this.#bytes += pending.data.length;
-    if (this.#line.isFull) this.#pass(1);
-    this.#line.push(pending);
+    if (this.#inOrder.isFull) this.#advance(1);
+    this.#inOrder.push(pending);
     this.#queue.push(pending);
     this.#options.onQueued();
   }
@@ -140,11 +140,11 @@ export class Proposals {
    * Call when this member loses or regains leadership. Rejects queued proposals that it made during its
    * previous leadership, which must not reach the log even through another member.
    */
-  dropAsLeader(): void {
-    const decided = this.#queue.filter(({ asLeader }) => asLeader);
-    if (decided.length === 0) return;
+  rejectLeaderOnly(): void {
+    const leaderOnly = this.#queue.filter(({ asLeader }) => asLeader);
+    if (leaderOnly.length === 0) return;
     this.#queue = this.#queue.filter(({ asLeader }) => !asLeader);
-    for (const pending of decided) {
+    for (const pending of leaderOnly) {
       this.settle(pending, undefined, EtcdError.from(EtcdErrors.notLeader));
     }
   }
@@ -153,8 +153,8 @@ export class Proposals {
    * Returns proposals to the head of the queue after Raft dropped them, because there is no leader or it is
    * not accepting proposals.
    */
-  requeue(refused: Pending[]): void {
-    const waiting = refused.filter((pending) => !pending.reply.isSettled);
+  requeue(dropped: Pending[]): void {
+    const waiting = dropped.filter((pending) => !pending.reply.isSettled);
     this.#queue = [...waiting, ...this.#queue];
   }
 
@@ -162,7 +162,7 @@ export class Proposals {
    * Returns the proposals for these entries to the head of the queue. The entries must not have been sent to
    * the leader.
    */
-  takeBack(entries: readonly Entry[]): void {
+  requeueUnsent(entries: readonly Entry[]): void {
     const byData = new Map(this.#waiting().map((pending) => [pending.data, pending]));
     const unsent = entries.flatMap(({ data }) => byData.get(data) ?? []);
     this.requeue(unsent);
@@ -186,11 +186,11 @@ export class Proposals {
    * head; `findById` finds the rest.
    */
   findByData(data: Uint8Array): Pending | undefined {
-    const line = this.#line;
-    while (line.at(0)?.reply.isSettled === true) line.shift();
-    const end = Math.min(line.size, LOOK_AHEAD);
+    const ring = this.#inOrder;
+    while (ring.at(0)?.reply.isSettled === true) ring.shift();
+    const end = Math.min(ring.size, LOOK_AHEAD);
     for (let at = 0; at < end; at++) {
-      if (line.at(at)!.data === data) return this.#waitingAt(at);
+      if (ring.at(at)!.data === data) return this.#waitingAt(at);
     }
     return undefined;
   }
@@ -200,13 +200,13 @@ export class Proposals {
    * they contain only 16 bits of the member ID, plus the member's start time.
    */
   findById(id: bigint, data: Uint8Array): Pending | undefined {
-    const pending = this.#aside.get(id) ?? this.#waitingAt(this.#placeOf(id));
+    const pending = this.#outOfOrder.get(id) ?? this.#waitingAt(this.#positionOf(id));
     return pending !== undefined && Buffer.compare(pending.data, data) === 0 ? pending : undefined;
   }
 
   /** Finds the request that `expect` registered under this id. */
   findExpected(id: bigint): Pending | undefined {
-    return this.#aside.get(id);
+    return this.#outOfOrder.get(id);
   }
 
   /** Settles the request that `expect` registered under this ID. */
@@ -221,20 +221,20 @@ export class Proposals {
     this.#count -= 1;
     this.#options.foreground.end();
     this.#bytes -= pending.data.length;
-    if (this.#aside.size > 0) this.#aside.delete(pending.id);
+    if (this.#outOfOrder.size > 0) this.#outOfOrder.delete(pending.id);
     if (error === undefined) pending.reply.resolve(response);
     else pending.reply.reject(error);
   }
 
   /** Rejects all proposals that have timed out. */
   expire(nowMs: number): void {
-    const line = this.#line;
-    for (let head = line.at(0); head !== undefined; head = line.at(0)) {
+    const ring = this.#inOrder;
+    for (let head = ring.at(0); head !== undefined; head = ring.at(0)) {
       if (!head.reply.isSettled && head.deadlineMs > nowMs) break;
-      line.shift();
+      ring.shift();
       this.#timeOut(head);
     }
-    for (const pending of this.#aside.values()) {
+    for (const pending of this.#outOfOrder.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);
     }
     // Filter the queue in one pass, because without a leader it may hold tens of thousands of proposals.
@@ -247,12 +247,12 @@ export class Proposals {
   stop(): void {
     this.#stopped = true;
     const all = this.#waiting();
-    this.#line.clear();
+    this.#inOrder.clear();
     this.takeQueued();
     for (const pending of all) this.settle(pending, undefined, EtcdError.from(EtcdErrors.stopped));
   }
 
-  #refusal(bytes: number, mayUseReserve = false): EtcdStatus | undefined {
+  #admissionError(bytes: number, mayUseReserve = false): EtcdStatus | undefined {
     if (this.#stopped) return EtcdErrors.stopped;
     const countMax = mayUseReserve ? PENDING_MAX : PENDING_MAX - PENDING_RESERVE;
     const full = this.#count >= countMax || this.#bytes + bytes > PENDING_BYTES_MAX;
@@ -260,36 +260,36 @@ export class Proposals {
   }
 
   #waiting(): Pending[] {
-    const line = Array.from({ length: this.#line.size }, (_none, at) => this.#line.at(at)!);
-    return [...this.#aside.values(), ...line.filter(({ reply }) => !reply.isSettled)];
+    const ring = Array.from({ length: this.#inOrder.size }, (_none, at) => this.#inOrder.at(at)!);
+    return [...this.#outOfOrder.values(), ...ring.filter(({ reply }) => !reply.isSettled)];
   }
 
   /** Returns the position in `#inOrder` of the proposal with this ID, or -1. */
-  #placeOf(id: bigint): number {
-    const line = this.#line;
+  #positionOf(id: bigint): number {
+    const ring = this.#inOrder;
     let low = 0;
-    let high = line.size;
+    let high = ring.size;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (line.at(middle)!.id < id) low = middle + 1;
+      if (ring.at(middle)!.id < id) low = middle + 1;
       else high = middle;
     }
-    return line.at(low)?.id === id ? low : -1;
+    return ring.at(low)?.id === id ? low : -1;
   }
 
   /** Returns the proposal at this position if it is still pending, and advances the head to it. */
-  #waitingAt(place: number): Pending | undefined {
-    const pending = this.#line.at(place);
+  #waitingAt(position: number): Pending | undefined {
+    const pending = this.#inOrder.at(position);
     if (pending === undefined || pending.reply.isSettled) return undefined;
-    this.#pass(place);
+    this.#advance(position);
     return pending;
   }
 
   /** Removes the first `count` proposals from `#inOrder`, moving any still pending to `#outOfOrder`. */
-  #pass(count: number): void {
+  #advance(count: number): void {
     for (let passed = 0; passed < count; passed++) {
-      const pending = this.#line.shift()!;
-      if (!pending.reply.isSettled) this.#aside.set(pending.id, pending);
+      const pending = this.#inOrder.shift()!;
+      if (!pending.reply.isSettled) this.#outOfOrder.set(pending.id, pending);
     }
   }
 

@@ -23,7 +23,7 @@ const PEER = 2n;
 const TIMEOUT_MS = 1000;
 const settings = { electionTicks: 10, preVote: false } as MemberSettings;
 
-const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Member 1 of two, with its WAL on an in-memory disk. The test plays the other member. */
 class TestLeader {
@@ -62,9 +62,9 @@ class TestLeader {
     const leader = new TestLeader(wal);
     leader.driver.start();
     leader.driver.run((node) => node.campaign());
-    leader.driver.receive([answerTo(await leader.take("MsgVote"))]);
-    leader.driver.receive([answerTo(await leader.take("MsgApp"))]);
-    while (leader.#applied === 0) await nextTurn();
+    leader.driver.receive([responseTo(await leader.take("MsgVote"))]);
+    leader.driver.receive([responseTo(await leader.take("MsgApp"))]);
+    while (leader.#applied === 0) await nextIteration();
     return leader;
   }
 
@@ -73,7 +73,7 @@ class TestLeader {
     for (;;) {
       const at = this.sent.findIndex((message) => message.type === type);
       if (at >= 0) return this.sent.splice(at, 1)[0]!;
-      await nextTurn();
+      await nextIteration();
     }
   }
 
@@ -124,16 +124,16 @@ class TestLeader {
 }
 
 /** The other member's response to this message. */
-function answerTo(message: Message): Message {
+function responseTo(message: Message): Message {
   const types = {
     MsgVote: "MsgVoteResp",
     MsgApp: "MsgAppResp",
     MsgHeartbeat: "MsgHeartbeatResp",
   } as const;
-  const answer = createMessage(types[message.type as keyof typeof types], OWN);
+  const response = createMessage(types[message.type as keyof typeof types], OWN);
   const { term, context } = message;
   const index = message.entries.at(-1)?.index ?? message.index;
-  return Object.assign(answer, { from: PEER, term, context, index });
+  return Object.assign(response, { from: PEER, term, context, index });
 }
 
 test("entries are dispatched to disk and peers before reads from the same Ready run", async () => {
@@ -148,7 +148,7 @@ test("entries are dispatched to disk and peers before reads from the same Ready 
   leader.sent.length = 0;
   // The core returns the confirmed read and the entry in one Ready.
   const put = proposals.submit("put", PutRequest.create({ key: Buffer.from("k") }), ANONYMOUS);
-  driver.receive([answerTo(round)]);
+  driver.receive([responseTo(round)]);
   assert.deepEqual(await read, { isAtDisk: true, isAtPeer: true });
   assert.ok(!put.isSettled);
   await leader.stop();

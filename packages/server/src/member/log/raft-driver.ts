@@ -87,7 +87,7 @@ export class RaftDriver {
    * Proposals do not time out before this time, because responses may be about to arrive after a process
    * pause.
    */
-  #patientUntilMs = 0;
+  #graceUntilMs = 0;
 
   constructor(options: RaftDriverOptions) {
     this.#options = options;
@@ -180,11 +180,11 @@ export class RaftDriver {
     } catch (error) {
       // These errors leave the core unchanged.
       const isProposal = isRaftError(error, "ErrProposalDropped");
-      const refused =
+      const rejected =
         isProposal ||
         isRaftError(error, "ErrStepPeerNotFound") ||
         isRaftError(error, "ErrStepLocalMsg");
-      if (!refused) throw error;
+      if (!rejected) throw error;
       if (isProposal) this.#keepForNextLeader(message);
     }
   }
@@ -247,9 +247,9 @@ export class RaftDriver {
   }
 
   /** Reports whether a follower has at least `fraction` of the leader's log. False if unknown. */
-  isCaughtUp(id: NodeId, share: number): boolean {
+  isCaughtUp(id: NodeId, fraction: number): boolean {
     const leaderMatch = this.matchOf(this.#options.id);
-    return leaderMatch > 0 && this.matchOf(id) >= leaderMatch * share;
+    return leaderMatch > 0 && this.matchOf(id) >= leaderMatch * fraction;
   }
 
   /** Returns how many entries the member is behind the leader. Only meaningful on the leader. */
@@ -266,7 +266,7 @@ export class RaftDriver {
     this.#campaignIfAlone();
     while (node.hasReady()) {
       const ready = node.ready();
-      if (ready.softState !== undefined) this.#noteLeader(ready.softState);
+      if (ready.softState !== undefined) this.#updateLeader(ready.softState);
       this.#dispatch(ready.messages);
       // Run reads after dispatching messages, so that they overlap with disk and network I/O.
       for (const read of ready.readStates) {
@@ -290,7 +290,7 @@ export class RaftDriver {
     const { node, proposals } = this.#options;
     if (!proposals.hasQueued || this.#leader === NONE || this.#isLeaderUnreachable) return;
     // The core may have stepped down since its last Ready, earlier in this event-loop iteration.
-    if (node.basicStatus().raftState !== "StateLeader") proposals.dropAsLeader();
+    if (node.basicStatus().raftState !== "StateLeader") proposals.rejectLeaderOnly();
     const taken = proposals.takeQueued();
     if (taken.length === 0) return;
     try {
@@ -307,7 +307,7 @@ export class RaftDriver {
     if (context !== undefined) this.#options.node.readIndex(context);
   }
 
-  #noteLeader({ lead, raftState }: SoftState): void {
+  #updateLeader({ lead, raftState }: SoftState): void {
     const isLeader = raftState === "StateLeader";
     if (lead === this.#leader && isLeader === this.#isLeader) return;
     if (lead !== NONE && lead !== this.#leader) {
@@ -316,8 +316,8 @@ export class RaftDriver {
     }
     this.#leader = lead;
     this.#isLeader = isLeader;
-    this.#options.proposals.dropAsLeader();
-    this.#options.reads.dropAsLeader();
+    this.#options.proposals.rejectLeaderOnly();
+    this.#options.reads.rejectLeaderOnly();
     this.#options.onLeaderChange(lead, isLeader);
     for (const listener of [...this.#leaderListeners]) listener();
     if (lead === NONE) return;
@@ -349,7 +349,7 @@ export class RaftDriver {
     const { transport, proposals } = this.#options;
     for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
       if (unsent.type !== "MsgProp") continue;
-      proposals.takeBack(unsent.entries);
+      proposals.requeueUnsent(unsent.entries);
       this.#isLeaderUnreachable = true;
     }
   }
@@ -367,34 +367,34 @@ export class RaftDriver {
         this.#deliver(message.responses);
       });
       this.#installing = install;
-      this.#watch(install);
+      this.#failOnError(install);
     } else if (this.#installing !== undefined) {
-      this.#watch(this.#installing.then(() => this.#write(message)));
+      this.#failOnError(this.#installing.then(() => this.#write(message)));
     } else {
-      this.#watch(this.#write(message));
+      this.#failOnError(this.#write(message));
     }
   }
 
   async #write(message: Message): Promise<void> {
     const { wal, stableLog } = this.#options;
-    const known = this.#hardState;
-    const hardState = hardStateOf(message) ?? known;
+    const previous = this.#hardState;
+    const hardState = hardStateOf(message) ?? previous;
     this.#hardState = hardState;
     // A commit index change alone needs no sync, because the leader resends it if it is lost.
-    const voted = hardState.term !== known.term || hardState.vote !== known.vote;
+    const voted = hardState.term !== previous.term || hardState.vote !== previous.vote;
     const sync = message.entries.length > 0 || voted;
     const write = wal.append({ hardState, entries: message.entries }, { sync });
     // The responses may acknowledge entries from earlier messages, so wait for those writes too.
     this.#lastWrite = sync ? write : Promise.all([this.#lastWrite, write]).then(() => undefined);
     await this.#lastWrite;
-    this.#noteOverwritten(message.entries[0]);
+    this.#reportOverwritten(message.entries[0]);
     stableLog.append(message.entries);
     stableLog.setHardState(hardState);
     this.#guard(() => this.#deliver(message.responses));
   }
 
   /** Reports the entries that `next` replaces: the one at its index and all after it. */
-  #noteOverwritten(next: Entry | undefined): void {
+  #reportOverwritten(next: Entry | undefined): void {
     const { stableLog, onOverwritten } = this.#options;
     const end = stableLog.lastIndex() + 1;
     if (next !== undefined && next.index < end) {
@@ -440,15 +440,15 @@ export class RaftDriver {
     }
     this.#isLeaderUnreachable = false;
     node.tick();
-    if (now > this.#nextTickMs + PAUSE_MS) this.#patientUntilMs = now + PAUSE_MS;
-    if (now >= this.#patientUntilMs) proposals.expire(now);
+    if (now > this.#nextTickMs + PAUSE_MS) this.#graceUntilMs = now + PAUSE_MS;
+    if (now >= this.#graceUntilMs) proposals.expire(now);
     this.#proposeHeld();
     this.#retryReads(false);
     onTick(now);
     this.wake();
   }
 
-  #watch(work: Promise<void>): void {
+  #failOnError(work: Promise<void>): void {
     work.catch((error: unknown) => this.#fail(error));
   }
 

@@ -12,10 +12,10 @@ test("IDs increase, and differ across members and restarts", () => {
     [...first].sort((a, b) => (a < b ? -1 : 1)),
   );
   const others = new RequestIds(0xabcd1235n, START_MS);
-  const nextLife = new RequestIds(0xabcd1234n, START_MS + 10);
+  const afterRestart = new RequestIds(0xabcd1234n, START_MS + 10);
   for (let i = 0; i < 1_000; i++) {
     assert.ok(!first.includes(others.next()));
-    assert.ok(!first.includes(nextLife.next()));
+    assert.ok(!first.includes(afterRestart.next()));
   }
   assert.ok(first.every((id) => id >> 48n === 0x1234n));
 });

@@ -173,8 +173,8 @@ export class StableLog implements LogStorage {
   }
 
   #at(index: number): Entry {
-    const place = index - this.#firstRecent;
-    return place < 0 ? this.#packed.at(index) : this.#recent[place]!;
+    const offset = index - this.#firstRecent;
+    return offset < 0 ? this.#packed.at(index) : this.#recent[offset]!;
   }
 
   /** Bytes of the payloads in [start, end). */

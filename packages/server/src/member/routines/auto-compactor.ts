@@ -42,7 +42,7 @@ export class AutoCompactor {
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    this.#follow(this.#options.compaction());
+    this.#updatePolicy(this.#options.compaction());
     const compaction = this.#compaction;
     if (compaction.mode === "off") return;
     if (this.#nextSampleMs === undefined) this.#start(nowMs);
@@ -60,7 +60,7 @@ export class AutoCompactor {
   }
 
   /** Restarts the schedule if the policy has changed, as on process startup. */
-  #follow(compaction: AutoCompaction): void {
+  #updatePolicy(compaction: AutoCompaction): void {
     if (compaction === this.#compaction) return;
     const isSame = JSON.stringify(compaction) === JSON.stringify(this.#compaction);
     this.#compaction = compaction;

@@ -3,28 +3,28 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, HashKVResponse } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { CorruptionCheck, type CorruptionCheckOptions, findDeviant } from "./corruption-check.ts";
+import { CorruptionCheck, type CorruptionCheckOptions, findMismatched } from "./corruption-check.ts";
 
-const answersOf = (...hashes: number[]) =>
+const responsesOf = (...hashes: number[]) =>
   hashes.map((hash, i) => ({ id: BigInt(i + 1), hash, compactRevision: 1 }));
 const ids = (found: readonly { readonly id: bigint }[]): bigint[] => found.map(({ id }) => id);
 
 test("corruption: members that differ from the majority are flagged, or all of them if there is no majority", () => {
-  assert.deepEqual(ids(findDeviant(answersOf(7, 7, 7), 3)), []);
-  assert.deepEqual(ids(findDeviant(answersOf(7, 8, 7), 3)), [2n]);
-  assert.deepEqual(ids(findDeviant(answersOf(7, 8), 2)), [1n, 2n]);
-  assert.deepEqual(ids(findDeviant(answersOf(7, 8), 5)), [1n, 2n]);
-  assert.deepEqual(ids(findDeviant([], 3)), []);
+  assert.deepEqual(ids(findMismatched(responsesOf(7, 7, 7), 3)), []);
+  assert.deepEqual(ids(findMismatched(responsesOf(7, 8, 7), 3)), [2n]);
+  assert.deepEqual(ids(findMismatched(responsesOf(7, 8), 2)), [1n, 2n]);
+  assert.deepEqual(ids(findMismatched(responsesOf(7, 8), 5)), [1n, 2n]);
+  assert.deepEqual(ids(findMismatched([], 3)), []);
 });
 
 test("corruption: members with different compacted revisions are not compared", () => {
-  const [first, second, third] = answersOf(7, 8, 7);
-  const behind = { ...second!, compactRevision: 2 };
-  assert.deepEqual(ids(findDeviant([first!, behind, third!], 3)), []);
+  const [first, second, third] = responsesOf(7, 8, 7);
+  const lagging = { ...second!, compactRevision: 2 };
+  assert.deepEqual(ids(findMismatched([first!, lagging, third!], 3)), []);
 });
 
 const log = { debug() {}, info() {}, warn() {}, error() {} } as unknown as Log;
-const answer = (hash: number, compactRevision = 1): Promise<HashKVResponse> =>
+const response = (hash: number, compactRevision = 1): Promise<HashKVResponse> =>
   Promise.resolve(HashKVResponse.create({ hash, compactRevision }));
 
 /** Returns member 1's check at revision 9, and the members for which it raises the alarm. */
@@ -49,16 +49,16 @@ function checkOf(
 }
 
 test("corruption: the leader waits for lagging members and raises an alarm for mismatched ones", async () => {
-  const asked = new Map<bigint, number>();
+  const queried = new Map<bigint, number>();
   const { check, clock, raised } = checkOf({
     members: () => [1n, 2n, 3n, 4n],
     hashOf(id, revision) {
       assert.equal(revision, 9);
-      const times = (asked.get(id) ?? 0) + 1;
-      asked.set(id, times);
+      const times = (queried.get(id) ?? 0) + 1;
+      queried.set(id, times);
       if (id === 4n) return undefined;
       if (id === 2n && times < 3) return Promise.reject(EtcdError.from(EtcdErrors.futureRevision));
-      return answer(id === 3n ? 8 : 7);
+      return response(id === 3n ? 8 : 7);
     },
   });
   const done = check.check();
@@ -67,25 +67,25 @@ test("corruption: the leader waits for lagging members and raises an alarm for m
     clock.advance(100);
   }
   await done;
-  assert.equal(asked.get(2n), 3);
+  assert.equal(queried.get(2n), 3);
   // Two of four members are not a majority, so all that responded are flagged.
   assert.deepEqual(raised, [1n, 2n, 3n]);
 });
 
 test("corruption: the latest compaction completed by all members is compared once", async () => {
-  const asked: number[] = [];
+  const queried: number[] = [];
   const { check, raised } = checkOf({
     compactedRevisions: () => [3, 5, 7],
     hashOf(id, revision) {
-      if (id === 1n) asked.push(revision);
+      if (id === 1n) queried.push(revision);
       const isUnfinished = id === 2n && revision === 7;
-      return answer(id === 3n && revision === 5 ? 8 : 7, isUnfinished ? 7 : revision - 2);
+      return response(id === 3n && revision === 5 ? 8 : 7, isUnfinished ? 7 : revision - 2);
     },
   });
   await check.checkCompactions();
-  assert.deepEqual([asked, raised], [[7, 5], [3n]]);
+  assert.deepEqual([queried, raised], [[7, 5], [3n]]);
   await check.checkCompactions();
-  assert.deepEqual(asked, [7, 5, 7]);
+  assert.deepEqual(queried, [7, 5, 7]);
 });
 
 test("corruption: a member that differs from a peer refuses to start", async () => {
@@ -93,7 +93,7 @@ test("corruption: a member that differs from a peer refuses to start", async () 
     checkOf({
       hashOf: (id) => {
         const hash = hashes[Number(id) - 1];
-        return hash === undefined ? undefined : answer(hash);
+        return hash === undefined ? undefined : response(hash);
       },
     }).check.checkAtStart();
   await assert.rejects(of(7, undefined, 8), {
@@ -105,23 +105,23 @@ test("corruption: a member that differs from a peer refuses to start", async () 
 });
 
 test("corruption: members with other compacted revisions do not prevent a start", async () => {
-  const { check } = checkOf({ hashOf: (id) => answer(Number(id), Number(id)) });
+  const { check } = checkOf({ hashOf: (id) => response(Number(id), Number(id)) });
   await check.checkAtStart();
 });
 
 test("corruption: a member with corrupt records is not compared, raises no alarm, and is not reported as passing", async () => {
-  const damaged = (): Promise<never> =>
+  const corrupt = (): Promise<never> =>
     Promise.reject(new EtcdError(15, 'kvorum: damaged on this member: key "k" at revision 2'));
-  for (const damagedId of [1n, 2n]) {
+  for (const corruptId of [1n, 2n]) {
     const logged: string[] = [];
     const { check, raised } = checkOf({
-      hashOf: (id) => (id === damagedId ? damaged() : answer(7)),
+      hashOf: (id) => (id === corruptId ? corrupt() : response(7)),
       log: { ...log, info: (msg) => void logged.push(msg), warn: (msg) => void logged.push(msg) },
     });
     await check.check();
     assert.deepEqual([raised, logged], [[], ["cannot compare with a member"]]);
     await check.checkAtStart();
-    const isSound = logged.includes("initial corruption checking passed; no corruption");
-    assert.equal(isSound, damagedId !== 1n);
+    const hasPassed = logged.includes("initial corruption checking passed; no corruption");
+    assert.equal(hasPassed, corruptId !== 1n);
   }
 });

@@ -19,7 +19,7 @@ import type { Proposals } from "../log/proposals.ts";
 
 const RETRY_MS = 100;
 /** Maximum attempts for a member that has not reached the revision yet. */
-const TRIES = 50;
+const ATTEMPTS_MAX = 50;
 
 export interface CorruptionCheckOptions {
   readonly memberId: bigint;
@@ -34,7 +34,7 @@ export interface CorruptionCheckOptions {
   readonly log: Log;
 }
 
-interface Answer {
+interface MemberHash {
   readonly id: bigint;
   readonly hash: number;
   readonly compactRevision: number;
@@ -82,21 +82,21 @@ export class CorruptionCheck {
     const { memberId, members, currentRevision, log } = this.#options;
     const revision = currentRevision();
     const others = members().filter((id) => id !== memberId);
-    const asked = await Promise.all(others.map((id) => this.#ask(id, revision, 1)));
-    const answers = asked.filter((answer) => answer !== undefined);
+    const results = await Promise.all(others.map((id) => this.#fetchHash(id, revision, 1)));
+    const responses = results.filter((response) => response !== undefined);
     // The local hash scans the whole store, so compute it only if a peer responded. None does while the whole
     // cluster is starting.
-    const own = answers.length === 0 ? undefined : await this.#ask(memberId, revision, 1);
-    const isUnlike = ({ hash, compactRevision }: Answer): boolean =>
-      compactRevision === own?.compactRevision && hash !== own.hash;
-    if (answers.some(isUnlike)) {
+    const local = responses.length === 0 ? undefined : await this.#fetchHash(memberId, revision, 1);
+    const isMismatch = ({ hash, compactRevision }: MemberHash): boolean =>
+      compactRevision === local?.compactRevision && hash !== local.hash;
+    if (responses.some(isMismatch)) {
       throw new StartError(`${formatId(memberId)} found data inconsistency with peers`);
     }
     // The local hash fails if records are corrupt. That is a read error, not an inconsistency.
-    if (answers.length > 0 && own === undefined) return;
+    if (responses.length > 0 && local === undefined) return;
     log.info("initial corruption checking passed; no corruption", {
       revision,
-      compared: answers.length,
+      compared: responses.length,
     });
   }
 
@@ -104,31 +104,31 @@ export class CorruptionCheck {
   async #compare(revision: number): Promise<boolean> {
     const { members, log } = this.#options;
     const ids = members();
-    const asked = await Promise.all(ids.map((id) => this.#ask(id, revision, TRIES)));
-    const answers = asked.filter((answer) => answer !== undefined);
-    const deviant = findDeviant(answers, ids.length);
-    const fields = { revision, members: ids.length, compared: answers.length };
-    if (deviant.length === 0) log.debug("found no data inconsistency", fields);
-    for (const { id } of deviant) {
+    const results = await Promise.all(ids.map((id) => this.#fetchHash(id, revision, ATTEMPTS_MAX)));
+    const responses = results.filter((response) => response !== undefined);
+    const mismatched = findMismatched(responses, ids.length);
+    const fields = { revision, members: ids.length, compared: responses.length };
+    if (mismatched.length === 0) log.debug("found no data inconsistency", fields);
+    for (const { id } of mismatched) {
       log.error("found data inconsistency with peers", { ...fields, "member-id": formatId(id) });
       await this.#raise(id);
     }
-    const [first] = answers;
-    const isComparable = answers.every((one) => one.compactRevision === first?.compactRevision);
-    return answers.length === ids.length && isComparable;
+    const [first] = responses;
+    const isComparable = responses.every((one) => one.compactRevision === first?.compactRevision);
+    return responses.length === ids.length && isComparable;
   }
 
   /** Resolves to undefined if the member does not respond. The next check retries. */
-  async #ask(id: bigint, revision: number, triesMax: number): Promise<Answer | undefined> {
+  async #fetchHash(id: bigint, revision: number, attemptsMax: number): Promise<MemberHash | undefined> {
     const { hashOf, clock, log } = this.#options;
-    for (let tries = 1; ; tries++) {
+    for (let attempt = 1; ; attempt++) {
       try {
-        const answer = await hashOf(id, revision);
-        if (answer === undefined) throw new Error("no connection");
-        return { id, hash: answer.hash, compactRevision: answer.compactRevision };
+        const response = await hashOf(id, revision);
+        if (response === undefined) throw new Error("no connection");
+        return { id, hash: response.hash, compactRevision: response.compactRevision };
       } catch (error) {
-        const isBehind = error instanceof EtcdError && error.is(EtcdErrors.futureRevision);
-        if (!isBehind || tries === triesMax) {
+        const isLagging = error instanceof EtcdError && error.is(EtcdErrors.futureRevision);
+        if (!isLagging || attempt === attemptsMax) {
           log.warn("failed to fetch a member's hash for comparison", {
             "member-id": formatId(id),
             revision,
@@ -153,13 +153,13 @@ export class CorruptionCheck {
  * majority. Hashes cover only uncompacted revisions, so only members with the same compact revision are
  * compared.
  */
-export function findDeviant(answers: readonly Answer[], members: number): readonly Answer[] {
-  for (const { compactRevision } of answers) {
-    const alike = answers.filter((other) => other.compactRevision === compactRevision);
-    const hashes = alike.map(({ hash }) => hash);
+export function findMismatched(responses: readonly MemberHash[], members: number): readonly MemberHash[] {
+  for (const { compactRevision } of responses) {
+    const comparable = responses.filter((other) => other.compactRevision === compactRevision);
+    const hashes = comparable.map(({ hash }) => hash);
     if (new Set(hashes).size <= 1) continue;
-    const right = hashes.find((hash) => hashes.filter((one) => one === hash).length * 2 > members);
-    return alike.filter(({ hash }) => hash !== right);
+    const majorityHash = hashes.find((hash) => hashes.filter((one) => one === hash).length * 2 > members);
+    return comparable.filter(({ hash }) => hash !== majorityHash);
   }
   return [];
 }

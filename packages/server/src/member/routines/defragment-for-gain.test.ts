@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import { defragmentForGain } from "./defragment-for-gain.ts";
+import { maybeDefragment } from "./defragment-for-gain.ts";
 
 test("the store is defragmented if that frees enough space, and a failure is only logged", async () => {
   const space = { sizeBytes: 100, sizeInUseBytes: 60 };
@@ -15,7 +15,7 @@ test("the store is defragmented if that frees enough space, and a failure is onl
     events.push("defragments");
     throw new Error("no room");
   };
-  await defragmentForGain(41, { space, defragment, log });
-  await defragmentForGain(40, { space, defragment, log });
+  await maybeDefragment(41, { space, defragment, log });
+  await maybeDefragment(40, { space, defragment, log });
   assert.deepEqual(events, ["Skipping defragmentation", "defragments", "failed to defragment"]);
 });

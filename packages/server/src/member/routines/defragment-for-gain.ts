@@ -1,7 +1,7 @@
 import type { Log } from "../../env/env.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
-export interface Defragmentation {
+export interface DefragmentOptions {
   readonly space: Pick<SpaceGuard, "sizeBytes" | "sizeInUseBytes">;
   readonly defragment: () => Promise<void>;
   readonly log: Log;
@@ -11,9 +11,9 @@ export interface Defragmentation {
  * Defragments the store if that would free at least `bytesMin`, based on the sizes reported by Status. Never
  * rejects.
  */
-export async function defragmentForGain(
+export async function maybeDefragment(
   bytesMin: number,
-  { defragment, log, space }: Defragmentation,
+  { defragment, log, space }: DefragmentOptions,
 ): Promise<void> {
   const { sizeBytes, sizeInUseBytes } = space;
   if (sizeBytes - sizeInUseBytes >= bytesMin) {

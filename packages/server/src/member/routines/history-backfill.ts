@@ -19,8 +19,8 @@ export interface HistoryBackfillOptions {
 }
 
 /** The backoff between rounds doubles while peers have nothing to offer, which is the usual case. */
-const PAUSE_MS_MIN = 500;
-const PAUSE_MS_MAX = 60_000;
+const BACKOFF_MS_MIN = 500;
+const BACKOFF_MS_MAX = 60_000;
 /** Under load, a follower typically lags the requesting member by a few entries for about this long. */
 const LAG_MS = 200;
 
@@ -28,7 +28,7 @@ export class HistoryBackfill {
   readonly #options: HistoryBackfillOptions;
   #isRunning = false;
   #isStopped = false;
-  #pauseMs = PAUSE_MS_MIN;
+  #backoffMs = BACKOFF_MS_MIN;
   #nextMs = 0;
   /** The backend at the last round. A snapshot replaces it, which resets the backoff. */
   #backend: Backend | undefined;
@@ -41,7 +41,7 @@ export class HistoryBackfill {
   tick(nowMs: number): void {
     const { state, transport } = this.#options;
     if (this.#isRunning) return;
-    if (state.backend !== this.#backend) [this.#nextMs, this.#pauseMs] = [0, PAUSE_MS_MIN];
+    if (state.backend !== this.#backend) [this.#nextMs, this.#backoffMs] = [0, BACKOFF_MS_MIN];
     this.#backend = state.backend;
     if (nowMs < this.#nextMs || this.#idleArchive === undefined) return;
     const ids = state.cluster.members().map(({ id }) => id);
@@ -94,11 +94,11 @@ export class HistoryBackfill {
         log.warn("failed to fetch older history from another member, will retry", { from, error });
       }
       if (segments === 0) continue;
-      this.#pauseMs = PAUSE_MS_MIN;
-      log.info("fetched older history", { from, segments, reach: state.archive?.reach });
+      this.#backoffMs = BACKOFF_MS_MIN;
+      log.info("fetched older history", { from, segments, reach: state.archive?.oldestRevision });
     }
-    this.#nextMs = state.clock.monotonicMs() + this.#pauseMs;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#nextMs = state.clock.monotonicMs() + this.#backoffMs;
+    this.#backoffMs = Math.min(2 * this.#backoffMs, BACKOFF_MS_MAX);
     this.#isRunning = false;
   }
 

@@ -45,12 +45,12 @@ export class InvitedLearners {
       this.#seenMs.set(member.id, seenMs);
       // A member publishes its name once it has started.
       if (member.name !== "" && driver.lagOf(member.id) <= LAG_MAX) await this.#promote(member);
-      else if (this.#isLate(seenMs, nowMs)) await this.#remove({ ...member, name });
+      else if (this.#hasTimedOut(seenMs, nowMs)) await this.#remove({ ...member, name });
     }
   }
 
   /** A new leader does not know the learners' progress yet, so the timeout restarts on a leader change. */
-  #isLate(seenMs: number, nowMs: number): boolean {
+  #hasTimedOut(seenMs: number, nowMs: number): boolean {
     const { driver, timeoutMs } = this.#options;
     const sinceMs = Math.max(seenMs, driver.leaderKnownMs ?? nowMs);
     return timeoutMs > 0 && nowMs - sinceMs > timeoutMs;

@@ -11,7 +11,7 @@ export class LeaderLoss {
   readonly #listeners = new Set<() => void>();
   /** Undefined before the first tick. */
   #leaderSeenMs: number | undefined;
-  #told = false;
+  #notified = false;
 
   constructor(options: LeaderLossOptions) {
     this.#options = options;
@@ -19,7 +19,7 @@ export class LeaderLoss {
 
   /** True if there has been no leader for three election timeouts. */
   get isLost(): boolean {
-    return this.#told;
+    return this.#notified;
   }
 
   /** Calls `listener` on each leader loss. The returned function removes it. */
@@ -34,9 +34,9 @@ export class LeaderLoss {
     this.#leaderSeenMs ??= nowMs;
     if (hasLeader()) {
       this.#leaderSeenMs = nowMs;
-      this.#told = false;
-    } else if (!this.#told && nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
-      this.#told = true;
+      this.#notified = false;
+    } else if (!this.#notified && nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
+      this.#notified = true;
       for (const listener of [...this.#listeners]) listener();
     }
   }

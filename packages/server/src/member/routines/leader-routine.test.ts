@@ -4,7 +4,7 @@ import type { Log } from "../../env/env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("a routine runs only on the leader, one run at a time, and continues after a failure", async () => {
   const clock = new ManualClock();
@@ -31,7 +31,7 @@ test("a routine runs only on the leader, one run at a time, and continues after 
   isLeader = true;
   assert.deepEqual([tickAfter(0), tickAfter(5000)], [1, 1]);
   runs[0]!.end(new Error("nothing to see"));
-  await turn();
+  await nextIteration();
   assert.deepEqual(warnings, ["failed to look around"]);
   assert.deepEqual([tickAfter(999), tickAfter(1)], [1, 2]);
 });

@@ -2,7 +2,7 @@
 import type { MemberParts } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
-import { endOrphanedAlarms } from "../space/orphaned-alarms.ts";
+import { clearOrphanedAlarms } from "../space/orphaned-alarms.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { InvitedLearners } from "./invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
@@ -13,11 +13,11 @@ const INVITED_LEARNERS_MS = 500;
 const ALARMS_MS = 5_000;
 
 export function createCorruptionCheck(
-  { world, opened, core }: MemberParts,
-  own: MaintenanceService,
+  { deps, opened, core }: MemberParts,
+  maintenance: MaintenanceService,
 ): CorruptionCheck {
   const { state, identity } = opened;
-  const { clock, log } = world.env;
+  const { clock, log } = deps.env;
   return new CorruptionCheck({
     memberId: identity.memberId,
     members: () => state.cluster.members().map(({ id }) => id),
@@ -25,7 +25,7 @@ export function createCorruptionCheck(
     compactedRevisions: () => state.store.compactionHashes.map(({ revision }) => revision),
     hashOf: (id, revision) =>
       id === identity.memberId
-        ? own.hashKV({ revision }, true)
+        ? maintenance.hashKV({ revision }, true)
         : core.transport.peer(id)?.hashKV({ revision }),
     proposals: core.proposals,
     clock,
@@ -34,13 +34,13 @@ export function createCorruptionCheck(
 }
 
 export function createLeaderRoutines(
-  { settings, world, opened, core }: MemberParts,
+  { settings, deps, opened, core }: MemberParts,
   corruptionCheck: CorruptionCheck,
   membership: MembershipService,
 ): LeaderRoutine[] {
   const { state } = opened;
   const { lessor } = state;
-  const { clock, log } = world.env;
+  const { clock, log } = deps.env;
   const invited = new InvitedLearners({
     state: opened.state,
     driver: core.driver,
@@ -78,7 +78,7 @@ export function createLeaderRoutines(
     new LeaderRoutine({
       name: "clear the alarms of removed members",
       intervalMs: ALARMS_MS,
-      run: () => endOrphanedAlarms(state, core.proposals),
+      run: () => clearOrphanedAlarms(state, core.proposals),
       ...common,
     }),
   ];

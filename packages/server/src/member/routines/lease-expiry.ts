@@ -55,9 +55,9 @@ export class LeaseExpiry {
 
   #revokeExpired(): void {
     if (!this.#options.isLeader()) return;
-    const room = REVOKES_PER_CHECK - this.#revoking.size;
-    if (room <= 0) return;
-    for (const id of this.#options.expired(room + this.#revoking.size)) {
+    const capacity = REVOKES_PER_CHECK - this.#revoking.size;
+    if (capacity <= 0) return;
+    for (const id of this.#options.expired(capacity + this.#revoking.size)) {
       if (!this.#revoking.has(id)) this.#revoke(id);
     }
   }
@@ -72,8 +72,8 @@ export class LeaseExpiry {
       })
       .catch((error: unknown) => {
         // A missing lease has already been revoked, which is fine. The next check retries after other errors.
-        const gone = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
-        if (!gone) {
+        const isRevoked = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
+        if (!isRevoked) {
           this.#options.log.warn("failed to revoke an expired lease", { lease: id, error });
         }
       })

@@ -45,8 +45,8 @@ export class Publisher {
     if (this.#stopped) return;
     const attempt = ++this.#attempt;
     const memberAttributes = { name, clientUrls: [...clientURLs] };
-    const own = { memberID, memberAttributes, release: KVORUM_VERSION };
-    proposals.submit("clusterMemberAttrSet", own, MEMBER).then(
+    const request = { memberID, memberAttributes, release: KVORUM_VERSION };
+    proposals.submit("clusterMemberAttrSet", request, MEMBER).then(
       () => {
         this.#isPublished = true;
         // The version request assigns the cluster's origin ID, which should precede any client write.

@@ -5,7 +5,7 @@ import { silentLog } from "../../env/testing/silent-log.ts";
 import { Reply } from "../../lib/reply.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
 import type { Member } from "../../membership/member.ts";
-import { Releases, type ReleasesOptions } from "./releases.ts";
+import { ReleaseTracker, type ReleaseTrackerOptions } from "./releases.ts";
 
 function memberOf(id: bigint, clientURLs: string[], release?: string): Member {
   const fields = { id, name: `m${id}`, peerURLs: [], clientURLs, isLearner: false };
@@ -15,14 +15,14 @@ function memberOf(id: bigint, clientURLs: string[], release?: string): Member {
 /** The releases as seen by member 1. `reported` holds the releases that connected peers report. */
 function releasesOf(
   members: readonly Member[],
-  told: ReadonlyMap<bigint, string>,
+  reported: ReadonlyMap<bigint, string>,
   reply: () => Reply<undefined> = () => new Reply(),
 ) {
   const published: ClusterMemberAttrSetRequest[] = [];
-  const releases = new Releases({
+  const releases = new ReleaseTracker({
     memberId: 1n,
-    state: { cluster: { members: () => members } } as unknown as ReleasesOptions["state"],
-    transport: { release: (id) => told.get(id) },
+    state: { cluster: { members: () => members } } as unknown as ReleaseTrackerOptions["state"],
+    transport: { release: (id) => reported.get(id) },
     proposals: {
       submit: (_kind, message) => {
         published.push(message as ClusterMemberAttrSetRequest);
@@ -63,8 +63,8 @@ test("a peer's reported release is published if it differs from the log, one pro
     memberOf(4n, ["http://m4"]),
     memberOf(5n, []),
   ];
-  const told = [2n, 3n, 5n].map((id) => [id, KVORUM_VERSION] as const);
-  const { releases, published } = releasesOf(members, new Map([...told, [4n, "0.1.0"]]));
+  const reported = [2n, 3n, 5n].map((id) => [id, KVORUM_VERSION] as const);
+  const { releases, published } = releasesOf(members, new Map([...reported, [4n, "0.1.0"]]));
   releases.tick(0);
   releases.tick(1);
   assert.deepEqual(published, [
@@ -74,9 +74,9 @@ test("a peer's reported release is published if it differs from the log, one pro
 
 test("a failed publication is retried after one second", async () => {
   const members = [memberOf(1n, ["http://m1"]), memberOf(2n, ["http://m2"])];
-  const told = new Map([[2n, KVORUM_VERSION]]);
-  const refuse = () => Reply.rejected<undefined>(new Error("too many requests"));
-  const { releases, published } = releasesOf(members, told, refuse);
+  const reported = new Map([[2n, KVORUM_VERSION]]);
+  const reject = () => Reply.rejected<undefined>(new Error("too many requests"));
+  const { releases, published } = releasesOf(members, reported, reject);
   const counts: number[] = [];
   for (const nowMs of [0, 100, 999, 1000]) {
     releases.tick(nowMs);

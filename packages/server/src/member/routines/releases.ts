@@ -14,7 +14,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { MemberRelease, Transport } from "../ports.ts";
 
-export interface ReleasesOptions {
+export interface ReleaseTrackerOptions {
   readonly memberId: bigint;
   readonly state: Pick<StateMachine, "cluster">;
   readonly transport: Pick<Transport, "release">;
@@ -26,14 +26,14 @@ export interface ReleasesOptions {
 /** An overloaded member rejects proposals immediately, so without a backoff every tick would retry. */
 const RETRY_MS = 1000;
 
-export class Releases {
-  readonly #options: ReleasesOptions;
+export class ReleaseTracker {
+  readonly #options: ReleaseTrackerOptions;
   /** Members whose release this member is currently publishing. */
   readonly #publishing = new Set<bigint>();
   /** Nothing is published before this time. */
-  #restUntilMs = 0;
+  #backoffUntilMs = 0;
 
-  constructor(options: ReleasesOptions) {
+  constructor(options: ReleaseTrackerOptions) {
     this.#options = options;
   }
 
@@ -44,10 +44,10 @@ export class Releases {
   list(): MemberRelease[] {
     const { memberId, state, transport } = this.#options;
     return state.cluster.members().flatMap(({ id, name, clientURLs, release = FIRST_VERSION }) => {
-      const told = transport.release(id);
-      const isConnected = told !== undefined;
+      const reported = transport.release(id);
+      const isConnected = reported !== undefined;
       if (id === memberId || (clientURLs.length === 0 && !isConnected)) return [];
-      return [{ id, name, release: told ?? release, isConnected }];
+      return [{ id, name, release: reported ?? release, isConnected }];
     });
   }
 
@@ -59,12 +59,12 @@ export class Releases {
   /** Call on every tick. */
   tick(nowMs: number): void {
     const { state, transport, hasLeader } = this.#options;
-    if (nowMs < this.#restUntilMs || !hasLeader()) return;
+    if (nowMs < this.#backoffUntilMs || !hasLeader()) return;
     for (const { id, clientURLs, release = FIRST_VERSION } of state.cluster.members()) {
-      const told = transport.release(id);
+      const reported = transport.release(id);
       // A member that has just started for the first time is about to publish its own release.
-      const isNews = told !== undefined && told !== release && clientURLs.length > 0;
-      if (isNews && !this.#publishing.has(id)) this.#publish(id, told, nowMs);
+      const hasChanged = reported !== undefined && reported !== release && clientURLs.length > 0;
+      if (hasChanged && !this.#publishing.has(id)) this.#publish(id, reported, nowMs);
     }
   }
 
@@ -75,7 +75,7 @@ export class Releases {
     proposals
       .submit("clusterMemberAttrSet", request, MEMBER)
       .catch((error: unknown) => {
-        this.#restUntilMs = nowMs + RETRY_MS;
+        this.#backoffUntilMs = nowMs + RETRY_MS;
         const fields = { "member-id": formatId(memberID), release, error };
         log.warn("failed to publish the release of another member, will retry", fields);
       })

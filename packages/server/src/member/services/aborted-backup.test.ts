@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
-import { nextTurn } from "../../mvcc/turn.ts";
+import { yieldToEventLoop } from "../../mvcc/turn.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
 test("an aborted backup closes without waiting for its reader, which gets the error instead of a truncated file", async (t) => {
@@ -18,7 +18,7 @@ test("an aborted backup closes without waiting for its reader, which gets the er
   await chunks.next();
   assert.equal(service.isBackingUp, true);
   service.abortBackups(new Error("low disk"));
-  while (service.isBackingUp) await nextTurn(nodeClock);
+  while (service.isBackingUp) await yieldToEventLoop(nodeClock);
   assert.equal(file.close.mock.callCount(), 1);
   await assert.rejects(chunks.next(), /low disk/);
 });

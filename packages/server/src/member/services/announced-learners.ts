@@ -5,7 +5,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 
 type Members = Pick<StateMachine, "cluster" | "invitations">;
 
-function announcedLearners({ cluster, invitations }: Members): Member[] {
+function unstartedLearners({ cluster, invitations }: Members): Member[] {
   const isInvited = (id: bigint): boolean =>
     invitations.all.some(({ memberId }) => memberId === id);
   return cluster
@@ -14,20 +14,20 @@ function announcedLearners({ cluster, invitations }: Members): Member[] {
 }
 
 /** Returns the unstarted learner with these peer URLs, if any. */
-export function announcedAt(state: Members, peerURLs: readonly string[]): Member | undefined {
-  return announcedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
+export function unstartedLearnerAt(state: Members, peerURLs: readonly string[]): Member | undefined {
+  return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
 }
 
 /**
  * Runs `check` for a joining member. If it hits the learner limit, the error names the unstarted learner,
  * which may be the same host started without the peer URL it was added with.
  */
-export function explainingRoom(state: Members, check: () => void): void {
+export function withLearnerLimitHint(state: Members, check: () => void): void {
   try {
     check();
   } catch (error) {
     const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
-    const [waiting] = isFull ? announcedLearners(state) : [];
+    const [waiting] = isFull ? unstartedLearners(state) : [];
     if (!isFull || waiting === undefined) throw error;
     const urls = waiting.peerURLs.join(",");
     const reason =

@@ -29,16 +29,16 @@ async function setUp() {
   state.auth.grantRole(ROOT, ROOT);
   state.auth.enable();
   const counts = { proposed: 0, asked: 0 };
-  let refusal: (() => void) | undefined;
+  let rejection: (() => void) | undefined;
   const submit = async (): Promise<void> => {
     counts.proposed += 1;
-    const refuseOnce = refusal;
-    refusal = undefined;
-    refuseOnce?.();
+    const rejectOnce = rejection;
+    rejection = undefined;
+    rejectOnce?.();
   };
   /** Makes the next proposal fail, after running `meanwhile` to simulate entries applied before it. */
-  const refuse = (status: EtcdStatus, meanwhile: () => void): void => {
-    refusal = () => {
+  const rejectNext = (status: EtcdStatus, meanwhile: () => void): void => {
+    rejection = () => {
       meanwhile();
       throw EtcdError.from(status);
     };
@@ -55,7 +55,7 @@ async function setUp() {
   const kv = new KvService(parts as unknown as KvServiceOptions);
   const put = (credentials: Credentials): unknown =>
     kv.put(PutRequest.create({ key: Buffer.from("k") }), () => auth.callerOf(credentials));
-  return { state, auth, put, refuse, counts };
+  return { state, auth, put, refuse: rejectNext, counts };
 }
 
 const is = (status: EtcdStatus) => (error: unknown) =>
@@ -63,35 +63,35 @@ const is = (status: EtcdStatus) => (error: unknown) =>
 
 test("requests from unknown clients do not reach the log", async () => {
   const { state, auth, put, counts } = await setUp();
-  const nobody = { token: undefined, certificateName: undefined };
+  const anonymous = { token: undefined, certificateName: undefined };
   const guess = { token: "guess", certificateName: undefined };
   for (const [credentials, status] of [
-    [nobody, EtcdErrors.userEmpty],
+    [anonymous, EtcdErrors.userEmpty],
     [guess, EtcdErrors.invalidAuthToken],
   ] as const) {
     counts.asked = 0;
-    await auth.recognize(credentials);
+    await auth.verifyCredentials(credentials);
     assert.equal(counts.asked, 1, "the others may know more");
     assert.throws(() => put(credentials), is(status));
   }
   assert.equal(counts.proposed, 0);
   state.tokens.assign(hashToken("guess"), "ann");
-  for (const known of [guess, { ...nobody, certificateName: "ann" }]) {
-    assert.equal(auth.recognize(known), undefined);
+  for (const known of [guess, { ...anonymous, certificateName: "ann" }]) {
+    assert.equal(auth.verifyCredentials(known), undefined);
     put(known);
   }
   assert.equal(counts.proposed, 2);
 });
 
 test("a change that races with another member's change is retried with the latest auth revision", async () => {
-  const { state, auth, refuse, counts } = await setUp();
+  const { state, auth, refuse: rejectNext, counts } = await setUp();
   state.tokens.assign(hashToken("token"), ROOT);
   const who = () => auth.callerOf({ token: "token", certificateName: undefined });
-  refuse(EtcdErrors.authOldRevision, () => state.auth.addRole("others"));
+  rejectNext(EtcdErrors.authOldRevision, () => state.auth.addRole("others"));
   await auth.change("authRoleAdd", { name: "r" }, who);
   assert.equal(counts.proposed, 2);
   // The request is not retried at the same revision, because that would flood the log.
-  refuse(EtcdErrors.authOldRevision, () => undefined);
+  rejectNext(EtcdErrors.authOldRevision, () => undefined);
   const change = auth.change("authRoleAdd", { name: "r" }, who);
   await assert.rejects(change, is(EtcdErrors.authOldRevision));
   assert.equal(counts.proposed, 3);

@@ -12,11 +12,11 @@ import {
   ResponseHeader,
 } from "@kvorum/proto";
 import { type AuthStore, hasNoPassword, ROOT } from "../../auth/auth-store.ts";
-import { ANONYMOUS, type Caller, type Who } from "../../auth/caller.ts";
+import { ANONYMOUS, type Caller, type GetCaller } from "../../auth/caller.ts";
 import type { Passwords } from "../../auth/passwords.ts";
 import type { KeyRangeRequest } from "../../auth/request-rights.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -52,31 +52,31 @@ export class AuthService {
     if (!this.isEnabled) return ANONYMOUS;
     const caller = this.#knownCaller(credentials);
     if (caller !== undefined) return caller;
-    const hasSaid = credentials.token !== undefined;
-    throw EtcdError.from(hasSaid ? EtcdErrors.invalidAuthToken : EtcdErrors.userEmpty);
+    const hasToken = credentials.token !== undefined;
+    throw EtcdError.from(hasToken ? EtcdErrors.invalidAuthToken : EtcdErrors.userEmpty);
   }
 
   /**
    * Resolves once this member has applied everything committed so far, such as an authentication on another
    * member. Returns undefined if the client is already known.
    */
-  recognize(credentials: Credentials): Later<void> | undefined {
+  verifyCredentials(credentials: Credentials): AsyncResult<void> | undefined {
     if (!this.isEnabled || this.#knownCaller(credentials) !== undefined) return undefined;
     const { reads, tokens } = this.#options;
-    return credentials.token === undefined ? reads.wait() : tokens.recognize(credentials.token);
+    return credentials.token === undefined ? reads.wait() : tokens.verify(credentials.token);
   }
 
-  checkUser(who: Who): void {
-    if (this.isEnabled) this.#options.state.auth.checkUser(who());
+  checkUser(getCaller: GetCaller): void {
+    if (this.isEnabled) this.#options.state.auth.checkUser(getCaller());
   }
 
-  checkRoot(who: Who): void {
-    if (this.isEnabled) this.#options.state.auth.checkRoot(who());
+  checkRoot(getCaller: GetCaller): void {
+    if (this.isEnabled) this.#options.state.auth.checkRoot(getCaller());
   }
 
   /** Throws unless the caller can read every key in the range. */
-  checkRange(range: KeyRangeRequest, who: Who): void {
-    if (this.isEnabled) this.#options.state.rights.range(who(), range);
+  checkRange(range: KeyRangeRequest, getCaller: GetCaller): void {
+    if (this.isEnabled) this.#options.state.permissions.range(getCaller(), range);
   }
 
   /** Retries if users or roles change while the password is being checked. */
@@ -104,18 +104,18 @@ export class AuthService {
   async change<K extends AuthChangeKind>(
     kind: K,
     message: AuthChanges[K]["message"],
-    who: Who,
+    getCaller: GetCaller,
   ): Promise<Done> {
     const { proposals } = this.#options;
-    this.checkRoot(who);
+    this.checkRoot(getCaller);
     const hashed = "password" in message ? await this.#withHash(message) : message;
-    for (let caller = who(); ; ) {
+    for (let caller = getCaller(); ; ) {
       try {
-        return await (proposals.submit(kind, hashed, caller) as Later<Done>);
+        return await (proposals.submit(kind, hashed, caller) as AsyncResult<Done>);
       } catch (error) {
         if (!isOutdated(error)) throw error;
         const { authRevision } = caller;
-        caller = who();
+        caller = getCaller();
         if (caller.authRevision === authRevision) throw error;
       }
     }
@@ -127,32 +127,32 @@ export class AuthService {
   }
 
   /** Users can read their own record. Other records require the root role. */
-  async userGet(name: string, who: Who): Promise<AuthUserGetResponse> {
+  async userGet(name: string, getCaller: GetCaller): Promise<AuthUserGetResponse> {
     const auth = await this.#current();
-    const caller = who();
+    const caller = getCaller();
     if (caller.user === name) auth.checkUser(caller);
     else auth.checkRoot(caller);
     return AuthUserGetResponse.create({ header: this.#header(), roles: auth.user(name).roles });
   }
 
-  async userList(who: Who): Promise<AuthUserListResponse> {
+  async userList(getCaller: GetCaller): Promise<AuthUserListResponse> {
     const auth = await this.#current();
-    auth.checkRoot(who());
+    auth.checkRoot(getCaller());
     return AuthUserListResponse.create({ header: this.#header(), users: auth.userNames });
   }
 
   /** Users can read their own roles. Other roles require the root role. */
-  async roleGet(role: string, who: Who): Promise<AuthRoleGetResponse> {
+  async roleGet(role: string, getCaller: GetCaller): Promise<AuthRoleGetResponse> {
     const auth = await this.#current();
-    const caller = who();
+    const caller = getCaller();
     if (auth.hasRole(caller, role)) auth.checkUser(caller);
     else auth.checkRoot(caller);
     return AuthRoleGetResponse.create({ header: this.#header(), perm: auth.permissionsOf(role) });
   }
 
-  async roleList(who: Who): Promise<AuthRoleListResponse> {
+  async roleList(getCaller: GetCaller): Promise<AuthRoleListResponse> {
     const auth = await this.#current();
-    auth.checkRoot(who());
+    auth.checkRoot(getCaller());
     return AuthRoleListResponse.create({ header: this.#header(), roles: auth.roleNames });
   }
 
@@ -185,8 +185,8 @@ export class AuthService {
   async #withHash<T extends { readonly password: string; readonly hashedPassword: string }>(
     message: T,
   ): Promise<T> {
-    const isWithout = "options" in message && isNoPassword(message.options);
-    const hash = isWithout ? "" : await this.#options.passwords.hash(message.password);
+    const isPasswordless = "options" in message && isNoPassword(message.options);
+    const hash = isPasswordless ? "" : await this.#options.passwords.hash(message.password);
     return { ...message, password: "", hashedPassword: Buffer.from(hash).toString("base64") };
   }
 

@@ -16,7 +16,7 @@ import {
   GrpcCode,
   ResponseHeader,
 } from "@kvorum/proto";
-import type { Who } from "../../auth/caller.ts";
+import type { GetCaller } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
 import type { Member } from "../../membership/member.ts";
@@ -52,16 +52,16 @@ export class ErasureService {
   }
 
   /** Yields each member's result. The caller must have checked the client's permission. */
-  async *eraseAll(request: EraseRequest, who: Who): AsyncGenerator<EraseResponse> {
+  async *eraseAll(request: EraseRequest, getCaller: GetCaller): AsyncGenerator<EraseResponse> {
     const { state, reads } = this.#options;
     await reads.wait();
-    await this.#compact(request.compactRevision, who);
-    const asked = new Set<bigint>();
+    await this.#compact(request.compactRevision, getCaller);
+    const visited = new Set<bigint>();
     // A member added in the meantime may receive the old entries before the leader releases them.
     for (;;) {
-      const members = state.cluster.members().filter(({ id }) => !asked.has(id));
+      const members = state.cluster.members().filter(({ id }) => !visited.has(id));
       if (members.length === 0) return;
-      for (const { id } of members) asked.add(id);
+      for (const { id } of members) visited.add(id);
       yield* this.#eraseOn(members, request.force);
       await reads.wait();
     }
@@ -71,17 +71,17 @@ export class ErasureService {
   async poll(step: EraseStep): Promise<boolean> {
     const key = `${step.phase} ${step.index} ${step.force}`;
     const running = this.#steps.get(key) ?? this.#start(key, step);
-    const ended = running.then(() => true);
+    const finished = running.then(() => true);
     return new Promise((resolve, reject) => {
-      let isAnswered = false;
+      let hasResponded = false;
       const timer = this.#options.state.clock.setTimer(POLL_MS, () => {
-        isAnswered = true;
+        hasResponded = true;
         resolve(false);
       });
-      void ended.then(resolve, reject).finally(() => {
+      void finished.then(resolve, reject).finally(() => {
         timer.cancel();
         // Once a failure has been reported, repeating the request restarts the step.
-        if (!isAnswered) this.#forget(key, running);
+        if (!hasResponded) this.#discard(key, running);
       });
     });
   }
@@ -96,19 +96,19 @@ export class ErasureService {
         () => step.phase === "erase" && log.info("erased purged values", { index: step.index }),
         (error: unknown) => log.warn("failed to erase purged values", { error }),
       )
-      .finally(() => state.clock.setTimer(RESULT_MS, () => this.#forget(key, running)));
+      .finally(() => state.clock.setTimer(RESULT_MS, () => this.#discard(key, running)));
     return running;
   }
 
-  #forget(key: string, running: Promise<void>): void {
+  #discard(key: string, running: Promise<void>): void {
     if (this.#steps.get(key) === running) this.#steps.delete(key);
   }
 
-  async #compact(revision: number, who: Who): Promise<void> {
+  async #compact(revision: number, getCaller: GetCaller): Promise<void> {
     const { state, proposals } = this.#options;
     if (revision <= Math.max(0, state.store.compactRevision)) return;
     try {
-      await proposals.submit("compaction", CompactionRequest.create({ revision }), who());
+      await proposals.submit("compaction", CompactionRequest.create({ revision }), getCaller());
     } catch (error) {
       // Another request has already compacted this revision.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.compacted))) throw error;
@@ -117,26 +117,26 @@ export class ErasureService {
 
   async *#eraseOn(members: readonly Member[], force: boolean): AsyncGenerator<EraseResponse> {
     const { applied, store } = this.#options.state;
-    const goal = {
+    const target = {
       index: applied.index,
       compactRevision: Math.max(0, store.compactRevision),
       force,
     };
     const unsettled = await Promise.all(
-      members.map((member) => this.#failureOf(member, { ...goal, phase: "settle" })),
+      members.map((member) => this.#runStep(member, { ...target, phase: "settle" })),
     );
     const failures = members.map(
-      async (member, at) => unsettled[at] ?? this.#failureOf(member, { ...goal, phase: "erase" }),
+      async (member, position) => unsettled[position] ?? this.#runStep(member, { ...target, phase: "erase" }),
     );
-    for (const [at, { id: memberId, name }] of members.entries()) {
-      const error = (await failures[at]) ?? "";
+    for (const [position, { id: memberId, name }] of members.entries()) {
+      const error = (await failures[position]) ?? "";
       const header = ResponseHeader.create({ revision: store.currentRevision });
       yield EraseResponse.create({ header, memberId, name, error });
     }
   }
 
   /** Runs a step on a member. Resolves to undefined if it succeeds, and never rejects. */
-  async #failureOf(member: Member, step: EraseStep): Promise<string | undefined> {
+  async #runStep(member: Member, step: EraseStep): Promise<string | undefined> {
     const { memberId, transport } = this.#options;
     const isLocal = member.id === memberId;
     const poll = (): Promise<boolean> =>

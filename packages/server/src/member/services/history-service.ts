@@ -19,12 +19,12 @@ import {
   RevisionAtResponse,
   type RevisionAtRequest,
 } from "@kvorum/proto";
-import type { Who } from "../../auth/caller.ts";
+import type { GetCaller } from "../../auth/caller.ts";
 import { isSingleKey } from "../../history/archive/key-ranges.ts";
-import type { Keys } from "../../history/archive/segment-reader.ts";
-import type { Origin as KnownOrigin } from "../../history/origins/origin-page.ts";
-import { type KeyChange, LargeQueries } from "../../history/reading/changes.ts";
-import { Past } from "../../history/reading/past.ts";
+import type { KeyInterval } from "../../history/archive/segment-reader.ts";
+import type { RevisionMeta as KnownOrigin } from "../../history/origins/origin-page.ts";
+import { type KeyChange, LargeQuerySlots } from "../../history/reading/changes.ts";
+import { HistoryReader } from "../../history/reading/past.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { toKeyRange } from "../../mvcc/key-range.ts";
@@ -40,119 +40,119 @@ export interface HistoryServiceOptions {
 
 export class HistoryService {
   readonly #options: HistoryServiceOptions;
-  readonly #largeQueries = new LargeQueries();
+  readonly #largeQueries = new LargeQuerySlots();
 
   constructor(options: HistoryServiceOptions) {
     this.#options = options;
   }
 
-  async *changes(request: ChangesRequest, who: Who): AsyncGenerator<ChangesResponse> {
-    const check = this.#checkerOf(request, who);
+  async *changes(request: ChangesRequest, getCaller: GetCaller): AsyncGenerator<ChangesResponse> {
+    const check = this.#permissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const past = this.#past();
-    const beginning = await this.#beginning(past);
+    const history = this.#history();
+    const preamble = await this.#preamble(history);
     const keys = toKeyRange(request.key, request.rangeEnd);
     const purged = keys.isPoint && this.#options.state.purges.wasPurged(keys.start);
-    yield ChangesResponse.create({ ...beginning, purged });
+    yield ChangesResponse.create({ ...preamble, purged });
     const { newestFirst, limit, keysOnly, prevKv: withPrevious, after } = request;
     const query = {
       keys,
-      ...(await revisionsOf(past, request)),
-      reach: beginning.reach.revision,
+      ...(await revisionsOf(history, request)),
+      oldestRevision: preamble.reach.revision,
       newestFirst,
       limit: limit > 0 ? limit : Infinity,
       withPrevious,
       after: after && { main: after.revision, sub: after.sub },
     };
-    for await (const { items, end } of past.changes(query, check, this.#largeQueries)) {
+    for await (const { items, end } of history.changes(query, check, this.#largeQueries)) {
       const changes = items.map((change) => ({
         event: eventOf(change, keysOnly),
         sub: change.version.sub,
-        origin: originOf(change.origin),
+        origin: originOf(change.meta),
       }));
       yield ChangesResponse.create({ changes, more: end?.hasMore ?? false });
     }
   }
 
-  async *rangeAt(request: RangeAtRequest, who: Who): AsyncGenerator<RangeAtResponse> {
-    const check = this.#checkerOf(request, who);
+  async *rangeAt(request: RangeAtRequest, getCaller: GetCaller): AsyncGenerator<RangeAtResponse> {
+    const check = this.#permissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const past = this.#past();
-    const revision = await this.#revisionOf(past, request);
-    const time = await past.timeOf(revision);
-    const first = { ...(await this.#beginning(past)), revision, time };
+    const history = this.#history();
+    const revision = await this.#revisionOf(history, request);
+    const time = await history.timeOf(revision);
+    const first = { ...(await this.#preamble(history)), revision, time };
     const { limit, keysOnly, countOnly, origins: withOrigins } = request;
     const keys = toKeyRange(request.key, request.rangeEnd);
-    const query = { keys, revision, limit: limit > 0 ? limit : Infinity, countOnly, withOrigins };
-    for await (const { items, unknown, end } of past.rangeAt(query, check)) {
+    const query = { keys, revision, limit: limit > 0 ? limit : Infinity, countOnly, withMeta: withOrigins };
+    for await (const { items, unknown, end } of history.rangeAt(query, check)) {
       yield RangeAtResponse.create({
         ...(unknown !== undefined && { ...first, unknown: unknown.map(keyRangeOf) }),
         kvs: items.map(({ record }) => keyValueOf(record, keysOnly)),
-        origins: withOrigins ? items.map(({ origin }) => originOf(origin)) : [],
+        origins: withOrigins ? items.map(({ meta }) => originOf(meta)) : [],
         more: end?.hasMore ?? false,
         count: end?.count ?? 0,
       });
     }
   }
 
-  async revisionAt(request: RevisionAtRequest, who: Who): Promise<RevisionAtResponse> {
+  async revisionAt(request: RevisionAtRequest, getCaller: GetCaller): Promise<RevisionAtResponse> {
     const { state, reads } = this.#options;
     await reads.wait();
-    if (state.auth.isEnabled) state.auth.checkUser(who());
-    const past = this.#past();
-    const revision = await this.#revisionOf(past, request);
-    const time = await past.timeOf(revision);
-    return RevisionAtResponse.create({ ...(await this.#beginning(past)), revision, time });
+    if (state.auth.isEnabled) state.auth.checkUser(getCaller());
+    const history = this.#history();
+    const revision = await this.#revisionOf(history, request);
+    const time = await history.timeOf(revision);
+    return RevisionAtResponse.create({ ...(await this.#preamble(history)), revision, time });
   }
 
-  async purge(request: PurgeRequest, who: Who): Promise<PurgeResponse> {
+  async purge(request: PurgeRequest, getCaller: GetCaller): Promise<PurgeResponse> {
     if (request.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     const { state, proposals } = this.#options;
-    const outcome = await proposals.submit("historyPurge", request, who());
+    const outcome = await proposals.submit("historyPurge", request, getCaller());
     const removed = await outcome.removed;
-    const counts = await this.#past().countHidden(outcome.purge, outcome.earlier);
+    const counts = await this.#history().countHidden(outcome.purge, outcome.earlier);
     const compactRevision = Math.max(0, state.store.compactRevision);
     return PurgeResponse.create({ header: outcome.header, removed, compactRevision, ...counts });
   }
 
   isExpiry(revision: number): boolean {
-    return this.#options.state.origins.find(revision)?.leaseExpired ?? false;
+    return this.#options.state.revisionMeta.find(revision)?.leaseExpired ?? false;
   }
 
   /**
    * Throws an `EtcdError` if the request has no key. Returns a function that throws one unless the caller can
    * read the range.
    */
-  #checkerOf(range: KeyRange, who: Who): () => void {
+  #permissionCheck(range: KeyRange, getCaller: GetCaller): () => void {
     if (range.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     return () => {
-      const { auth, rights } = this.#options.state;
-      if (auth.isEnabled) rights.range(who(), range);
+      const { auth, permissions } = this.#options.state;
+      if (auth.isEnabled) permissions.range(getCaller(), range);
     };
   }
 
-  #past(): Past {
+  #history(): HistoryReader {
     const { state } = this.#options;
-    return new Past(() => {
-      const { store, origins, archive, clock, foreground } = state;
+    return new HistoryReader(() => {
+      const { store, revisionMeta, archive, clock, foreground } = state;
       assert(archive !== undefined, "the member has no archive");
-      return { store, origins, archive, clock, foreground };
+      return { store, revisionMeta, archive, clock, foreground };
     });
   }
 
   async #revisionOf(
-    past: Past,
+    history: HistoryReader,
     { revision, time }: Pick<RangeAtRequest, "revision" | "time">,
   ): Promise<number> {
     if (revision > 0) return revision;
-    if (time > 0) return (await past.revisionAt(time)).revision;
+    if (time > 0) return (await history.revisionAt(time)).revision;
     return this.#options.state.store.currentRevision;
   }
 
-  async #beginning(past: Past): Promise<{ header: ResponseHeader; reach: Reach }> {
-    const { revision, timeMs: time } = await past.reach();
+  async #preamble(history: HistoryReader): Promise<{ header: ResponseHeader; reach: Reach }> {
+    const { revision, timeMs: time } = await history.oldestRevision();
     const header = ResponseHeader.create({ revision: this.#options.state.store.currentRevision });
     return { header, reach: Reach.create({ revision, time }) };
   }
@@ -160,18 +160,18 @@ export class HistoryService {
 
 /** Returns the first and last revision that a request covers. */
 async function revisionsOf(
-  past: Past,
+  history: HistoryReader,
   { fromRevision, toRevision, fromTime, toTime }: ChangesRequest,
 ): Promise<{ from: number; to: number }> {
-  const from = fromTime > 0 ? (await past.lastKnownAt(fromTime - 1)) + 1 : 0;
-  const to = toTime > 0 ? await past.lastKnownAt(toTime) : Infinity;
+  const from = fromTime > 0 ? (await history.lastKnownAt(fromTime - 1)) + 1 : 0;
+  const to = toTime > 0 ? await history.lastKnownAt(toTime) : Infinity;
   return {
     from: Math.max(fromRevision, from),
     to: Math.min(toRevision > 0 ? toRevision : Infinity, to),
   };
 }
 
-function keyRangeOf(keys: Keys): KeyRange {
+function keyRangeOf(keys: KeyInterval): KeyRange {
   const rangeEnd = isSingleKey(keys) ? EMPTY_BYTES : keyToBytes(keys.end ?? "\0");
   return { key: keyToBytes(keys.start), rangeEnd };
 }

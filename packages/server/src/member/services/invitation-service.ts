@@ -10,7 +10,7 @@ import {
   JoinResponse,
   withScheme,
 } from "@kvorum/proto";
-import { MEMBER, type Who } from "../../auth/caller.ts";
+import { MEMBER, type GetCaller } from "../../auth/caller.ts";
 import type { Env } from "../../env/env.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
 import {
@@ -27,19 +27,19 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Identity } from "../member-options.ts";
-import type { IssuePass } from "../ports.ts";
-import { announcedAt, explainingRoom } from "./announced-learners.ts";
+import type { IssueCredentials } from "../ports.ts";
+import { unstartedLearnerAt, withLearnerLimitHint } from "./announced-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 const TTL_SECONDS = 60 * 60;
 const TTL_SECONDS_MAX = 30 * 24 * 60 * 60;
 const ID_BYTES = 6;
 /** The name is used in `--initial-cluster` and in a path. */
-const NAME = /^[\w][\w.-]*$/;
+const NAME_PATTERN = /^[\w][\w.-]*$/;
 /** The ID prefix for the record of a member that joined without an invitation. */
-const OPEN = "open-";
+const UNINVITED_ID_PREFIX = "open-";
 /** The maximum clock skew. Certificates and leases are unreliable beyond it. */
-const CLOCK_MS_MAX = 10 * 60 * 1000;
+const CLOCK_SKEW_MS_MAX = 10 * 60 * 1000;
 
 export interface InvitationServiceOptions {
   readonly identity: Identity;
@@ -59,36 +59,36 @@ export class InvitationService {
 
   /** Requires the root role, which is checked when the entry is applied. */
   async create(
-    { name: wanted, ttl }: InvitationCreateRequest,
-    issue: IssuePass,
-    who: Who,
+    { name: requestedName, ttl }: InvitationCreateRequest,
+    issue: IssueCredentials,
+    getCaller: GetCaller,
   ): Promise<InvitationCreateResponse> {
     const { env, identity, proposals, reads } = this.#options;
     if (ttl < 0 || ttl > TTL_SECONDS_MAX) {
-      throw invalid(`invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`);
+      throw invalidArgument(`invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`);
     }
     await reads.wait();
-    const name = wanted === "" ? this.#freeName() : wanted;
+    const name = requestedName === "" ? this.#freeName() : requestedName;
     this.#checkName(name);
     const time = env.clock.wallMs();
     const expires = Math.floor(time) + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
     const id = Buffer.from(env.random.bytes(ID_BYTES)).toString("hex");
-    const pass = await issue(expires);
+    const credentials = await issue(expires);
     const change = {
       id,
       name,
       expires,
       time: Math.floor(time),
-      secretHash: hashSecret(pass.secret),
+      secretHash: hashSecret(credentials.secret),
     };
-    const { header } = await proposals.submit("invitation", InvitationChange.create(change), who());
+    const { header } = await proposals.submit("invitation", InvitationChange.create(change), getCaller());
     const token = encodeJoinToken({
       endpoints: this.#endpoints(),
       clusterId: identity.clusterId,
       invitation: id,
       expiresMs: expires,
       name,
-      ...pass,
+      ...credentials,
     });
     return InvitationCreateResponse.create({ header, token, name, expires });
   }
@@ -103,12 +103,12 @@ export class InvitationService {
     const nowMs = env.clock.wallMs();
     checkClock(request.time, nowMs);
     const peerURLs = this.#peerUrls(request.peerUrls);
-    const invitation = this.#invitationOf(request, isOpen) ?? this.#earlier(peerURLs);
+    const invitation = this.#invitationOf(request, isOpen) ?? this.#findEarlierJoin(peerURLs);
     const known = this.#memberOf(invitation);
     if (known === undefined) {
       if (invitation !== undefined && invitation.expiresMs < nowMs) throw expired(invitation);
       this.#checkName(request.name);
-      if (announcedAt(this.#options.state, peerURLs) === undefined) this.#checkUrls(peerURLs);
+      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined) this.#checkUrls(peerURLs);
     } else if (known.name !== "" || known.peerURLs.join() !== peerURLs.join()) {
       throw alreadyUsed();
     }
@@ -122,17 +122,17 @@ export class InvitationService {
     peerURLs: string[],
   ): Promise<bigint> {
     const { env, membership, proposals, state } = this.#options;
-    const announced = announcedAt(state, peerURLs);
+    const unstarted = unstartedLearnerAt(state, peerURLs);
     // An earlier attempt may have used the invitation but failed to add the member.
-    const memberId = announced?.id ?? invitation?.memberId ?? membership.newId(peerURLs);
-    if (announced === undefined) {
-      explainingRoom(state, () => membership.checkLearner(memberId, peerURLs));
+    const memberId = unstarted?.id ?? invitation?.memberId ?? membership.newId(peerURLs);
+    if (unstarted === undefined) {
+      withLearnerLimitHint(state, () => membership.checkLearner(memberId, peerURLs));
     }
     const time = Math.floor(env.clock.wallMs());
-    const id = invitation?.id ?? OPEN + formatId(memberId);
+    const id = invitation?.id ?? UNINVITED_ID_PREFIX + formatId(memberId);
     const change = { id, name, time, memberId, expires: invitation?.expiresMs ?? time };
     await proposals.submit("invitation", InvitationChange.create(change), MEMBER);
-    if (announced === undefined) await membership.memberAdd(peerURLs, true, memberId);
+    if (unstarted === undefined) await membership.memberAdd(peerURLs, true, memberId);
     return memberId;
   }
 
@@ -141,26 +141,26 @@ export class InvitationService {
     const { identity, state } = this.#options;
     if (request.invitation === "") {
       if (isOpen && !state.auth.isEnabled) return undefined;
-      throw refused(
+      throw failedPrecondition(
         "this cluster requires client authentication, so new members need an invitation: " +
           "create one with kvorumctl member invite",
       );
     }
     if (request.clusterId !== identity.clusterId) {
-      throw refused("the invitation is for a different cluster");
+      throw failedPrecondition("the invitation is for a different cluster");
     }
     const invitation = state.invitations.get(request.invitation);
     if (invitation !== undefined && isSecretOf(invitation, request.secret)) return invitation;
-    throw refused("the invitation is unknown or has been discarded: create a new one");
+    throw failedPrecondition("the invitation is unknown or has been discarded: create a new one");
   }
 
   /** Finds the record of a member that joined without an invitation and is retrying before its first start. */
-  #earlier(peerURLs: readonly string[]): Invitation | undefined {
+  #findEarlierJoin(peerURLs: readonly string[]): Invitation | undefined {
     const { cluster, invitations } = this.#options.state;
     return invitations.all.find(({ id, memberId = 0n }) => {
       const member = cluster.member(memberId);
       return (
-        id.startsWith(OPEN) && member?.name === "" && member.peerURLs.join() === peerURLs.join()
+        id.startsWith(UNINVITED_ID_PREFIX) && member?.name === "" && member.peerURLs.join() === peerURLs.join()
       );
     });
   }
@@ -177,7 +177,7 @@ export class InvitationService {
     for (const { id, name, peerURLs: theirs } of this.#options.state.cluster.members()) {
       const shared = theirs.find((url) => peerURLs.includes(url));
       if (shared === undefined) continue;
-      throw refused(
+      throw failedPrecondition(
         `member ${quote(name)} already has the peer URL ${shared}: if that member is lost, ` +
           `run kvorumctl member remove ${formatId(id)} first`,
       );
@@ -185,13 +185,13 @@ export class InvitationService {
   }
 
   #checkName(name: string): void {
-    if (!NAME.test(name)) {
-      throw invalid(
+    if (!NAME_PATTERN.test(name)) {
+      throw invalidArgument(
         `invalid member name ${quote(name)}: use only letters, digits, ".", "_" and "-"`,
       );
     }
     if (!this.#names().has(name)) return;
-    throw refused(
+    throw failedPrecondition(
       `the cluster already has a member named ${quote(name)}: choose another with --name`,
     );
   }
@@ -217,15 +217,15 @@ export class InvitationService {
   #endpoints(): string[] {
     const { identity, state } = this.#options;
     const voters = state.cluster.voters().filter(({ clientURLs }) => clientURLs.length > 0);
-    const isOwn = (member: Member): number => (member.id === identity.memberId ? 0 : 1);
-    return voters.sort((a, b) => isOwn(a) - isOwn(b)).flatMap(({ clientURLs }) => clientURLs);
+    const rank = (member: Member): number => (member.id === identity.memberId ? 0 : 1);
+    return voters.sort((a, b) => rank(a) - rank(b)).flatMap(({ clientURLs }) => clientURLs);
   }
 
   /** Parses peer URLs, defaulting to the scheme of this member's peer URL. */
   #peerUrls(given: readonly string[]): string[] {
     const { identity, state } = this.#options;
-    const own = state.cluster.member(identity.memberId)?.peerURLs[0] ?? "";
-    const scheme = own.startsWith("https:") ? "https" : "http";
+    const localUrl = state.cluster.member(identity.memberId)?.peerURLs[0] ?? "";
+    const scheme = localUrl.startsWith("https:") ? "https" : "http";
     const urls = given.map((url) => withScheme(url, scheme));
     try {
       return parseUrlList(urls.join(",")).map(({ text }) => text);
@@ -236,25 +236,25 @@ export class InvitationService {
   }
 }
 
-function checkClock(theirsMs: number, oursMs: number): void {
-  const aheadMs = theirsMs - oursMs;
-  if (Math.abs(aheadMs) <= CLOCK_MS_MAX) return;
+function checkClock(remoteMs: number, localMs: number): void {
+  const aheadMs = remoteMs - localMs;
+  if (Math.abs(aheadMs) <= CLOCK_SKEW_MS_MAX) return;
   const hours = Math.abs(aheadMs) / 3_600_000;
   const by = hours < 48 ? `${hours.toFixed(1)} hours` : `${Math.round(hours / 24)} days`;
   const direction = aheadMs > 0 ? "ahead of" : "behind";
-  throw refused(
+  throw failedPrecondition(
     `the new host's clock is ${by} ${direction} the cluster's: correct it, then rerun the command`,
   );
 }
 
 function expired({ expiresMs }: Invitation): EtcdError {
-  return refused(`the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`);
+  return failedPrecondition(`the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`);
 }
 
-function refused(reason: string): EtcdError {
+function failedPrecondition(reason: string): EtcdError {
   return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
-function invalid(reason: string): EtcdError {
+function invalidArgument(reason: string): EtcdError {
   return new EtcdError(GrpcCode.InvalidArgument, reason);
 }

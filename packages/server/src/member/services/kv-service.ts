@@ -13,11 +13,11 @@ import {
   TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { Who } from "../../auth/caller.ts";
+import type { GetCaller } from "../../auth/caller.ts";
 import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
-import type { Later, Reply } from "../../lib/reply.ts";
+import type { AsyncResult, Reply } from "../../lib/reply.ts";
 import { applyTxn, checkTxnReadable } from "../../mvcc/apply-txn.ts";
-import { DamagedRecordError } from "../../mvcc/damaged-records.ts";
+import { CorruptRecordError } from "../../mvcc/damaged-records.ts";
 import { rangeStream } from "../../mvcc/range-stream.ts";
 import {
   checkDeleteRangeRequest,
@@ -29,7 +29,7 @@ import {
   isReadOnlyTxn,
   isSerializableTxn,
 } from "../../mvcc/txn-check.ts";
-import { estimateTxn, mayReadMuch, measureTxn } from "../../mvcc/txn-size.ts";
+import { estimateTxn, mayReadManyKeys, measureTxn } from "../../mvcc/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
@@ -60,79 +60,79 @@ export class KvService {
 
   range(
     request: RangeRequest,
-    who: Who,
+    getCaller: GetCaller,
     memory?: ReadMemory,
-  ): Later<RangeResponse> | RangeResponse {
+  ): AsyncResult<RangeResponse> | RangeResponse {
     checkRangeRequest(request);
-    if (request.serializable) return this.#range(request, who, memory);
-    return this.#options.reads.after(() => this.#range(request, who, memory));
+    if (request.serializable) return this.#range(request, getCaller, memory);
+    return this.#options.reads.after(() => this.#range(request, getCaller, memory));
   }
 
   async *rangeStream(
     request: RangeRequest,
-    who: Who,
+    getCaller: GetCaller,
     memory?: ReadMemory,
   ): AsyncGenerator<RangeResponse> {
     checkRangeStreamRequest(request);
     const { reads, state, requestBytesMax } = this.#options;
     if (!request.serializable) await reads.wait();
-    if (state.auth.isEnabled) state.rights.range(who(), request);
+    if (state.auth.isEnabled) state.permissions.range(getCaller(), request);
     const chunkBytes = Math.min(requestBytesMax, STREAM_CHUNK_BYTES);
     yield* rangeStream(state.store, request, chunkBytes, memory);
   }
 
-  put(request: PutRequest, who: Who): Reply<PutResponse> {
+  put(request: PutRequest, getCaller: GetCaller): Reply<PutResponse> {
     checkPutRequest(request);
     this.#options.space.check(putCost(request));
     if (request.ignoreValue) {
       this.#checkReadable(
         TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] }),
-        who,
+        getCaller,
       );
     }
-    return this.#options.proposals.submit("put", request, who());
+    return this.#options.proposals.submit("put", request, getCaller());
   }
 
   deleteRange(
     request: DeleteRangeRequest,
-    who: Who,
+    getCaller: GetCaller,
     memory?: ReadMemory,
-  ): Later<DeleteRangeResponse> {
+  ): AsyncResult<DeleteRangeResponse> {
     checkDeleteRangeRequest(request);
     const { proposals } = this.#options;
     if (!request.prevKv || request.rangeEnd.length === 0) {
-      return proposals.submit("deleteRange", request, who());
+      return proposals.submit("deleteRange", request, getCaller());
     }
     const asTxn = TxnRequest.create({
       success: [RequestOp.create({ requestDeleteRange: request })],
     });
     return whenAdmitted(() => {
-      this.#reserve(asTxn, who, memory);
-      return proposals.submit("deleteRange", request, who());
+      this.#reserve(asTxn, getCaller, memory);
+      return proposals.submit("deleteRange", request, getCaller());
     });
   }
 
-  txn(request: TxnRequest, who: Who, memory?: ReadMemory): Later<TxnResponse> {
+  txn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): AsyncResult<TxnResponse> {
     const { state, txnOpsMax } = this.#options;
     checkTxnRequest(request, state.settings.values.txnOpsMax ?? txnOpsMax);
-    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, who, memory);
-    if (!mayReadMuch(request)) return this.#proposeTxn(request, who);
+    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
+    if (!mayReadManyKeys(request)) return this.#proposeTxn(request, getCaller);
     return whenAdmitted(() => {
-      this.#reserve(request, who, memory);
-      return this.#proposeTxn(request, who);
+      this.#reserve(request, getCaller, memory);
+      return this.#proposeTxn(request, getCaller);
     });
   }
 
-  #proposeTxn(request: TxnRequest, who: Who): Reply<TxnResponse> {
+  #proposeTxn(request: TxnRequest, getCaller: GetCaller): Reply<TxnResponse> {
     const { proposals, space } = this.#options;
     if (hasPut(request)) space.check(txnCost(request));
-    if (dependsOnValues(request)) this.#checkReadable(request, who);
-    return proposals.submit("txn", request, who());
+    if (dependsOnValues(request)) this.#checkReadable(request, getCaller);
+    return proposals.submit("txn", request, getCaller());
   }
 
-  async compact(request: CompactionRequest, who: Who): Promise<CompactionResponse> {
+  async compact(request: CompactionRequest, getCaller: GetCaller): Promise<CompactionResponse> {
     const { proposals } = this.#options;
-    const { header, removed } = await proposals.submit("compaction", request, who());
+    const { header, removed } = await proposals.submit("compaction", request, getCaller());
     if (request.physical) {
       await removed;
       await this.#options.space.live.refresh();
@@ -142,21 +142,21 @@ export class KvService {
 
   #range(
     request: RangeRequest,
-    who: Who,
+    getCaller: GetCaller,
     memory?: ReadMemory,
-  ): Later<RangeResponse> | RangeResponse {
+  ): AsyncResult<RangeResponse> | RangeResponse {
     const { state } = this.#options;
     return whenAdmitted(() => {
-      if (state.auth.isEnabled) state.rights.range(who(), request);
+      if (state.auth.isEnabled) state.permissions.range(getCaller(), request);
       return state.store.range(request, { memory });
     });
   }
 
   /** Reserves no memory for an unauthorized caller, whose request is rejected when it takes effect. */
-  #reserve(request: TxnRequest, who: Who, memory: ReadMemory | undefined): void {
+  #reserve(request: TxnRequest, getCaller: GetCaller, memory: ReadMemory | undefined): void {
     const { state } = this.#options;
     try {
-      if (state.auth.isEnabled) state.rights.txn(who(), request);
+      if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
     } catch (error) {
       if (error instanceof EtcdError) return;
       throw error;
@@ -173,24 +173,24 @@ export class KvService {
    * Rejects a request that this member could not apply because of a corrupt record. This must happen before
    * the request is proposed, because a member that cannot apply an entry has to stop.
    */
-  #checkReadable(request: TxnRequest, who: Who): void {
+  #checkReadable(request: TxnRequest, getCaller: GetCaller): void {
     const { state } = this.#options;
     try {
       checkTxnReadable(state.store, request);
     } catch (error) {
       // The error names keys, so only authorized callers get it. Other errors surface at apply time.
-      if (!(error instanceof DamagedRecordError)) return;
-      if (state.auth.isEnabled) state.rights.txn(who(), request);
+      if (!(error instanceof CorruptRecordError)) return;
+      if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
       throw error;
     }
   }
 
-  async #readOnlyTxn(request: TxnRequest, who: Who, memory?: ReadMemory): Promise<TxnResponse> {
+  async #readOnlyTxn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): Promise<TxnResponse> {
     const { reads, state } = this.#options;
     if (!isSerializableTxn(request)) await reads.wait();
-    if (mayReadMuch(request)) await whenAdmitted(() => this.#reserve(request, who, memory));
-    while (state.store.longWrite !== undefined) await state.store.longWrite;
-    if (state.auth.isEnabled) state.rights.txn(who(), request);
+    if (mayReadManyKeys(request)) await whenAdmitted(() => this.#reserve(request, getCaller, memory));
+    while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
+    if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
     return applyTxn(state.store, request, { leases: state.lessor });
   }
 }

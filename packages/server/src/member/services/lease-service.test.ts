@@ -9,7 +9,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { LongDelete } from "../../mvcc/long-delete.ts";
+import { IncrementalDelete } from "../../mvcc/long-delete.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { StateMachine, type StateMachineOptions } from "../apply/state-machine.ts";
@@ -48,7 +48,7 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
-  const long = LongDelete.tryBegin(state.store, DeleteRangeRequest.create(range), bounds);
+  const long = IncrementalDelete.tryBegin(state.store, DeleteRangeRequest.create(range), bounds);
   assert.ok(long !== undefined);
   const request = LeaseTimeToLiveRequest.create({ ID: LEASE, keys: true });
   assert.equal((await leases.timeToLiveAsLeader(request)).keys.length, KEYS);
@@ -83,7 +83,7 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
   const clock = new ManualClock();
   const { state } = await setUp({ clock, leaseCheckpoints: true });
   const { lessor } = state;
-  const pass = (seconds: number): void => {
+  const advance = (seconds: number): void => {
     for (let ticks = seconds * 10; ticks > 0; ticks--) {
       clock.advance(100);
       state.leaseClock.tick();
@@ -120,14 +120,14 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
     assert.equal(lessor.remainingSeconds(id), ttlSeconds);
   };
 
-  pass(400);
+  advance(400);
   save();
   assert.equal(log.length, 1);
   await renew();
 
   // The next checkpoint comes due just after the renewal starts clearing the previous one.
   lessor.checkpoint(id, 900);
-  pass(400);
+  advance(400);
   await renew();
 });
 
@@ -142,9 +142,9 @@ test("a keep-alive is resent to the next leader if the current one never respond
       return () => changed.delete(listener);
     },
   };
-  const silent = { leaseRenew: () => new Promise(() => undefined) };
+  const unresponsive = { leaseRenew: () => new Promise(() => undefined) };
   const next = { leaseRenew: async () => 60 };
-  const transport = { peer: (id: bigint) => (id === 1n ? silent : next) };
+  const transport = { peer: (id: bigint) => (id === 1n ? unresponsive : next) };
   const clock = new ManualClock();
   const parts = { driver, transport, reads: { isStopped: false }, timeoutMs: 60_000 };
   const options = { state, clock, ...parts } as unknown as LeaseServiceOptions;

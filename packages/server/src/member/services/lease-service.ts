@@ -15,11 +15,11 @@ import {
   LeaseTimeToLiveResponse,
   ResponseHeader,
 } from "@kvorum/proto";
-import { MEMBER, type Who } from "../../auth/caller.ts";
+import { MEMBER, type GetCaller } from "../../auth/caller.ts";
 import type { Clock, Random } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { type Later, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
+import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
 import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../apply/quota.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -53,22 +53,22 @@ export class LeaseService {
     this.#options = options;
   }
 
-  leaseGrant(request: LeaseGrantRequest, who: Who): Reply<LeaseGrantResponse> {
+  leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): Reply<LeaseGrantResponse> {
     const { proposals, space } = this.#options;
     space.check(leaseGrantCost(request));
     const ID = request.ID === 0n ? this.#freshId() : request.ID;
-    return proposals.submit("leaseGrant", { ...request, ID }, who());
+    return proposals.submit("leaseGrant", { ...request, ID }, getCaller());
   }
 
-  leaseRevoke(request: LeaseRevokeRequest, who: Who): Reply<LeaseRevokeResponse> {
-    return this.#options.proposals.submit("leaseRevoke", request, who());
+  leaseRevoke(request: LeaseRevokeRequest, getCaller: GetCaller): Reply<LeaseRevokeResponse> {
+    return this.#options.proposals.submit("leaseRevoke", request, getCaller());
   }
 
   /** Avoids allocating a promise on the leader, because keep-alives are frequent. */
-  leaseRenew(id: bigint, who: Who): Later<number> {
+  leaseRenew(id: bigint, getCaller: GetCaller): AsyncResult<number> {
     const { driver, reads, state } = this.#options;
     // A lease keeps its keys alive, so renewing it requires permission to write them.
-    if (state.auth.isEnabled) state.rights.lease(who(), "write", id);
+    if (state.auth.isEnabled) state.permissions.lease(getCaller(), "write", id);
     if (!driver.isLeader) return this.#renewAtLeader(id);
     const renewal = new Renewal(() => this.#renewAtLeader(id));
     reads.afterAsLeader(() => this.#renew(id)).listen(renewal);
@@ -77,26 +77,26 @@ export class LeaseService {
 
   async leaseTimeToLive(
     request: LeaseTimeToLiveRequest,
-    who: Who,
+    getCaller: GetCaller,
   ): Promise<LeaseTimeToLiveResponse> {
     const { state } = this.#options;
-    state.auth.checkUser(who());
+    state.auth.checkUser(getCaller());
     const response = await this.#atLeader(
       () => this.timeToLiveAsLeader(request),
       (leader) => leader.leaseTimeToLive(request),
     );
-    if (state.auth.isEnabled) state.rights.keys(who(), "read", response.keys.map(bytesToKey));
+    if (state.auth.isEnabled) state.permissions.keys(getCaller(), "read", response.keys.map(bytesToKey));
     return response;
   }
 
   /** Requires permission to read the keys of all leases. */
-  async leaseLeases(who: Who): Promise<LeaseLeasesResponse> {
+  async leaseLeases(getCaller: GetCaller): Promise<LeaseLeasesResponse> {
     const { reads, state } = this.#options;
     await reads.wait();
     if (state.auth.isEnabled) {
-      const caller = who();
+      const caller = getCaller();
       state.auth.checkUser(caller);
-      for (const { id } of state.lessor.list()) state.rights.lease(caller, "read", id);
+      for (const { id } of state.lessor.list()) state.permissions.lease(caller, "read", id);
     }
     return LeaseLeasesResponse.create({
       header: this.#header(),
@@ -115,21 +115,21 @@ export class LeaseService {
     return reads.afterAsLeader(() => this.#renew(id));
   }
 
-  #renew(id: bigint): number | Later<number> {
+  #renew(id: bigint): number | AsyncResult<number> {
     const { lessor } = this.#options.state;
-    return lessor.hasCheckpoint(id) ? this.#renewSaved(id) : lessor.renew(id);
+    return lessor.hasCheckpoint(id) ? this.#renewCheckpointed(id) : lessor.renew(id);
   }
 
   /**
    * Clears the lease's checkpoint before renewing it. Otherwise the next leader would resume from the
    * checkpoint and expire the lease earlier than promised.
    */
-  async #renewSaved(id: bigint): Promise<number> {
+  async #renewCheckpointed(id: bigint): Promise<number> {
     const { proposals, state } = this.#options;
     const checkpoints = [{ ID: id, remainingTTL: 0 }];
     state.lessor.postponeCheckpoint(id);
     await proposals.submit("leaseCheckpoint", { checkpoints }, MEMBER, { asLeader: true });
-    this.#checkLeads();
+    this.#checkIsLeader();
     return state.lessor.renew(id);
   }
 
@@ -138,9 +138,9 @@ export class LeaseService {
     const { state } = this.#options;
     // A long deletion removes the lease's keys one by one. Wait, so that the response has all of them or
     // none.
-    while (request.keys && state.store.longWrite !== undefined) {
-      await state.store.longWrite;
-      this.#checkLeads();
+    while (request.keys && state.store.incrementalWrite !== undefined) {
+      await state.store.incrementalWrite;
+      this.#checkIsLeader();
     }
     const lease = state.lessor.get(request.ID);
     const remaining = state.lessor.remainingSeconds(request.ID);
@@ -168,16 +168,16 @@ export class LeaseService {
   }
 
   /** Retries the request across leader changes. A leader's response is final. */
-  async #atLeader<T>(own: () => Promise<T>, ask: (leader: PeerRequests) => Promise<T>): Promise<T> {
+  async #atLeader<T>(runLocally: () => Promise<T>, forward: (leader: PeerRequests) => Promise<T>): Promise<T> {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     while (!reads.isStopped) {
       try {
-        if (driver.isLeader) return await own();
+        if (driver.isLeader) return await runLocally();
         const leader = transport.peer(driver.leader);
-        if (leader !== undefined) return await this.#whileItLeads(ask(leader));
+        if (leader !== undefined) return await this.#untilLeaderChange(forward(leader));
       } catch (error) {
-        if (!isAboutLeader(error)) throw error;
+        if (!isLeaderUnavailable(error)) throw error;
       }
       if (clock.monotonicMs() >= deadlineMs) {
         throw EtcdError.from(driver.leader === NONE ? EtcdErrors.noLeader : EtcdErrors.timeout);
@@ -188,28 +188,28 @@ export class LeaseService {
   }
 
   /** Rejects as soon as the leader changes, because a stalled leader may never respond. */
-  #whileItLeads<T>(answer: Promise<T>): Promise<T> {
+  #untilLeaderChange<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const forget = this.#options.driver.onLeaderChange(() => {
+      const unsubscribe = this.#options.driver.onLeaderChange(() => {
         fail(EtcdError.from(EtcdErrors.leaderChanged));
       });
       const fail = (error: unknown): void => {
-        forget();
+        unsubscribe();
         reject(error);
       };
-      answer.then((value) => {
-        forget();
+      response.then((value) => {
+        unsubscribe();
         resolve(value);
       }, fail);
     });
   }
 
   async #confirmLeadership(): Promise<void> {
-    this.#checkLeads();
+    this.#checkIsLeader();
     await this.#options.reads.afterAsLeader(() => undefined);
   }
 
-  #checkLeads(): void {
+  #checkIsLeader(): void {
     if (!this.#options.driver.isLeader) throw EtcdError.from(EtcdErrors.notLeader);
   }
 
@@ -227,11 +227,11 @@ export class LeaseService {
 
 /** A renewal on this member as the leader. It is forwarded to the next leader if leadership is lost. */
 class Renewal extends Reply<number> implements ReplyListener<number> {
-  readonly #elsewhere: () => Later<number>;
+  readonly #forward: () => AsyncResult<number>;
 
-  constructor(elsewhere: () => Later<number>) {
+  constructor(forward: () => AsyncResult<number>) {
     super();
-    this.#elsewhere = elsewhere;
+    this.#forward = forward;
   }
 
   onReply(ttlSeconds: number): void {
@@ -239,8 +239,8 @@ class Renewal extends Reply<number> implements ReplyListener<number> {
   }
 
   onFailure(error: unknown): void {
-    if (!isAboutLeader(error)) return this.reject(error);
-    listenTo(this.#elsewhere(), {
+    if (!isLeaderUnavailable(error)) return this.reject(error);
+    listenTo(this.#forward(), {
       onReply: (ttlSeconds) => this.resolve(ttlSeconds),
       onFailure: (failure) => this.reject(failure),
     });
@@ -248,7 +248,7 @@ class Renewal extends Reply<number> implements ReplyListener<number> {
 }
 
 /** Reports whether the request failed to reach the leader: there was no response, or a non-leader responded. */
-function isAboutLeader(error: unknown): boolean {
+function isLeaderUnavailable(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return true;
   const reasons = [EtcdErrors.notLeader, EtcdErrors.leaderChanged, EtcdErrors.notPrimaryLessor];
   return reasons.some((reason) => error.is(reason));

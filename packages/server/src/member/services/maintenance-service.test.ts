@@ -8,21 +8,21 @@ test("leadership: a transfer fails early if the transferee is gone", async () =>
   const driver = { leader: 1n, run() {} };
   const options = { clock, driver, transferTimeoutMs: 7_000 };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);
-  let isThere = true;
+  let isPresent = true;
   let outcome = "waits";
   const transfer = service
-    .transferLeadership(2n, () => isThere)
+    .transferLeadership(2n, () => isPresent)
     .catch((error: Error) => {
       outcome = error.message;
     });
-  const pass = async (): Promise<void> => {
+  const advance = async (): Promise<void> => {
     clock.advance(100);
     await new Promise(setImmediate);
   };
-  await pass();
+  await advance();
   assert.equal(outcome, "waits");
-  isThere = false;
-  await pass();
+  isPresent = false;
+  await advance();
   assert.equal(outcome, "too few members are left");
   await transfer;
 });

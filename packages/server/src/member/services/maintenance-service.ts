@@ -14,16 +14,16 @@ import {
   ResponseHeader,
   StatusResponse,
 } from "@kvorum/proto";
-import type { Who } from "../../auth/caller.ts";
+import type { GetCaller } from "../../auth/caller.ts";
 import { openSnapshotStream } from "../../backup/snapshot-stream.ts";
 import type { Clock } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../../lib/version.ts";
 import {
-  DamagedRecordError,
-  type DamagedRecords,
-  nameVersions,
-  type VersionName,
+  CorruptRecordError,
+  type CorruptRecords,
+  formatVersions,
+  type VersionId,
 } from "../../mvcc/damaged-records.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -34,7 +34,7 @@ import { type Measurements, timed } from "../measurements.ts";
 import type { SnapshotFile } from "../member-options.ts";
 import type { BackupStream } from "../ports.ts";
 import { etcdBuckets, hashBuckets } from "../snapshots/etcd-buckets.ts";
-import type { ShortDisk } from "../space/short-disk.ts";
+import type { LowDiskMonitor } from "../space/short-disk.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 export interface MaintenanceServiceOptions {
@@ -44,7 +44,7 @@ export interface MaintenanceServiceOptions {
   readonly proposals: Proposals;
   readonly reads: Pick<LinearizableReads, "wait">;
   readonly space: SpaceGuard;
-  readonly disk: Pick<ShortDisk, "isShort" | "freeBytes">;
+  readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
   readonly clock: Clock;
   readonly transferTimeoutMs: number;
   /** Creates a backup of the live store, as described in `MemberDeps`. */
@@ -86,10 +86,10 @@ export class MaintenanceService {
     });
   }
 
-  async alarm(request: AlarmRequest, who: Who): Promise<AlarmResponse> {
+  async alarm(request: AlarmRequest, getCaller: GetCaller): Promise<AlarmResponse> {
     const { state, proposals } = this.#options;
     if (request.action !== AlarmRequest_AlarmAction.GET) {
-      return proposals.submit("alarm", request, who());
+      return proposals.submit("alarm", request, getCaller());
     }
     return AlarmResponse.create({
       header: ResponseHeader.create({ revision: state.store.currentRevision }),
@@ -104,7 +104,7 @@ export class MaintenanceService {
 
   async #hash(): Promise<HashResponse> {
     const { state } = this.#options;
-    await state.store.mendPages();
+    await state.store.repairPages();
     const view = await state.freeze();
     try {
       const hash = await hashBuckets(await etcdBuckets(view));
@@ -121,14 +121,14 @@ export class MaintenanceService {
    */
   async hashKV(request: HashKVRequest, toCompare = false): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
-    const answer = await timed(clock, measurements.hashKv, () =>
+    const result = await timed(clock, measurements.hashKv, () =>
       state.store.hashByRevision(request.revision, toCompare),
     );
     return HashKVResponse.create({
-      header: ResponseHeader.create({ revision: answer.currentRevision }),
-      hash: answer.hash,
-      compactRevision: answer.compactRevision,
-      hashRevision: answer.revision,
+      header: ResponseHeader.create({ revision: result.currentRevision }),
+      hash: result.hash,
+      compactRevision: result.compactRevision,
+      hashRevision: result.revision,
     });
   }
 
@@ -173,12 +173,12 @@ export class MaintenanceService {
   }
 
   /** Resolves when the target is the leader. Rejects on timeout, or when `isPossible` returns false. */
-  async transferLeadership(targetId: bigint, possible = (): boolean => true): Promise<void> {
+  async transferLeadership(targetId: bigint, isPossible = (): boolean => true): Promise<void> {
     const { driver, clock, transferTimeoutMs } = this.#options;
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs;
     driver.run((node) => node.transferLeader(targetId));
     while (driver.leader !== targetId) {
-      if (!possible()) throw new Error("too few members remain");
+      if (!isPossible()) throw new Error("too few members remain");
       if (clock.monotonicMs() > deadlineMs) throw EtcdError.from(EtcdErrors.timeoutLeaderTransfer);
       await sleep(clock, TRANSFER_POLL_MS);
     }
@@ -203,43 +203,43 @@ export class MaintenanceService {
   async backup(isPartial = false): Promise<BackupStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
-    await state.store.mendPages();
+    await state.store.repairPages();
     const backup = new AbortController();
     this.#backups.add(backup);
     const file = await this.#openFile(isPartial).catch((error: unknown) => {
       this.#backups.delete(backup);
       throw error;
     });
-    const { damaged } = state.store;
-    damaged.note(file.leftOut);
-    const read = notingDamage(file.chunks, damaged, () => {
+    const { corruptRecords: corrupt } = state.store;
+    corrupt.add(file.omitted);
+    const read = trackCorruption(file.chunks, corrupt, () => {
       measurements.backupAtMs = clock.wallMs();
     });
-    const chunks = closing(read, backup.signal, async () => {
+    const chunks = withCleanup(read, backup.signal, async () => {
       this.#backups.delete(backup);
       await file.close();
       measurements.backup.observe((clock.monotonicMs() - startMs) / 1000);
     });
     const release = (chunk: Buffer): void => file.release(chunk);
     const { totalBytes } = file;
-    const leftOut = nameVersions(file.leftOut);
-    return { totalBytes, version: STORAGE_VERSION, leftOut, chunks, release };
+    const omitted = formatVersions(file.omitted);
+    return { totalBytes, version: STORAGE_VERSION, omitted, chunks, release };
   }
 
   async #openFile(isPartial: boolean): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
     await this.#reopening;
-    return openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openOwnFile(isPartial);
+    return openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openFileInline(isPartial);
   }
 
   /** Creates the backup in time slices on the event loop. */
-  async #openOwnFile(isPartial: boolean): Promise<SnapshotFile> {
+  async #openFileInline(isPartial: boolean): Promise<SnapshotFile> {
     const view = await this.#options.state.freeze();
-    const leftOut: VersionName[] = [];
+    const omitted: VersionId[] = [];
     try {
-      const buckets = await etcdBuckets(view, isPartial ? leftOut : undefined);
+      const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
       const stream = await openSnapshotStream(buckets);
-      return { ...stream, leftOut, close: () => view.close() };
+      return { ...stream, omitted, close: () => view.close() };
     } catch (error) {
       await view.close();
       throw error;
@@ -248,14 +248,14 @@ export class MaintenanceService {
 
   #errors(): string[] {
     const { state, driver, disk } = this.#options;
-    const damaged = state.store.damaged.size;
+    const corrupt = state.store.corruptRecords.size;
     return [
       ...(driver.leader === NONE ? [EtcdErrors.noLeader.message] : []),
       ...state.alarms.list(AlarmType.NONE).map(alarmText),
-      ...(disk.isShort ? [`disk nearly full: ${mebibytes(disk.freeBytes)} MiB left`] : []),
+      ...(disk.isLow ? [`disk nearly full: ${mebibytes(disk.freeBytes)} MiB left`] : []),
       // Report only the number of corrupt records, because the caller may not be authorized to see the keys.
       // The log lists them.
-      ...(damaged === 0 ? [] : [`damaged records: ${damaged}`]),
+      ...(corrupt === 0 ? [] : [`damaged records: ${corrupt}`]),
     ];
   }
 }
@@ -272,16 +272,16 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
 }
 
 /** Forwards the chunks, and records any corruption found while reading them in `corrupt`. */
-async function* notingDamage(
+async function* trackCorruption(
   chunks: AsyncGenerator<Buffer>,
-  damaged: DamagedRecords,
+  corrupt: CorruptRecords,
   onRead: () => void,
 ): AsyncGenerator<Buffer> {
   try {
     yield* chunks;
     onRead();
   } catch (error) {
-    if (error instanceof DamagedRecordError) damaged.note(error.versions);
+    if (error instanceof CorruptRecordError) corrupt.add(error.versions);
     throw error;
   }
 }
@@ -290,7 +290,7 @@ async function* notingDamage(
  * Forwards the chunks. Calls `close` when they end, a read fails, the signal aborts, or the reader stops,
  * even before the first chunk.
  */
-function closing(
+function withCleanup(
   chunks: AsyncGenerator<Buffer>,
   signal: AbortSignal,
   close: () => Promise<void>,

@@ -13,7 +13,7 @@ import type { ClusterPort, Transport } from "../ports.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
-const READY_SHARE = 0.9;
+const READY_FRACTION = 0.9;
 
 export interface MembershipServiceOptions {
   readonly clock: Clock;
@@ -67,16 +67,16 @@ export class MembershipService implements ClusterPort {
 
   async memberRemove(id: bigint): Promise<MemberMessage[]> {
     const { cluster, guard } = this.#options;
-    const known = cluster().member(id);
-    if (known === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+    const existing = cluster().member(id);
+    if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     guard.checkRemove(id);
-    return this.#change("ConfChangeRemoveNode", known, false);
+    return this.#change("ConfChangeRemoveNode", existing, false);
   }
 
   async memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]> {
-    const known = this.#options.cluster().member(id);
-    if (known === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
-    return this.#change("ConfChangeUpdateNode", { ...known, peerURLs }, false);
+    const existing = this.#options.cluster().member(id);
+    if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+    return this.#change("ConfChangeUpdateNode", { ...existing, peerURLs }, false);
   }
 
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
@@ -93,12 +93,12 @@ export class MembershipService implements ClusterPort {
   async promoteAsLeader(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, guard } = this.#options;
     if (!driver.isLeader) throw EtcdError.from(EtcdErrors.notLeader);
-    const known = cluster().member(id);
-    if (known === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
-    if (!known.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
-    if (!driver.isCaughtUp(id, READY_SHARE)) throw EtcdError.from(EtcdErrors.learnerNotReady);
+    const existing = cluster().member(id);
+    if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+    if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
+    if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
-    const members = await this.#change("ConfChangeAddNode", { ...known, isLearner: false }, true);
+    const members = await this.#change("ConfChangeAddNode", { ...existing, isLearner: false }, true);
     this.#promotedTotal += 1;
     return members;
   }

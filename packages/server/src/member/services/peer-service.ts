@@ -10,7 +10,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { FoundingOptions } from "../founding/founding.ts";
+import type { BootstrapOptions } from "../founding/founding.ts";
 import { HOW_TO_RESTORE, howToReplace } from "../founding/rejoin.ts";
 import {
   EarlierRestoreFilter,
@@ -23,14 +23,14 @@ import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
 import type { EraseStep, OfferedSegment, PeerHost, SegmentChunkRequest } from "../ports.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
-import type { ShortDisk } from "../space/short-disk.ts";
+import type { LowDiskMonitor } from "../space/short-disk.ts";
 import type { ErasureService } from "./erasure-service.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 /** The parts of the member that peer requests use. */
-interface ReachedMember {
+interface ServedMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
@@ -38,7 +38,7 @@ interface ReachedMember {
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
-  readonly disk: Pick<ShortDisk, "isShort">;
+  readonly disk: Pick<LowDiskMonitor, "isLow">;
   readonly erasure: Pick<ErasureService, "poll">;
   readonly backfill: Pick<HistoryBackfill, "offer" | "chunk">;
 }
@@ -46,9 +46,9 @@ interface ReachedMember {
 export interface PeerServiceOptions {
   readonly identity: Identity;
   readonly stableLog: StableLog;
-  readonly fetchMembership: FoundingOptions["fetchMembership"];
+  readonly fetchMembership: BootstrapOptions["fetchMembership"];
   /** A function, because this service is created before the member is fully constructed. */
-  readonly member: () => ReachedMember;
+  readonly member: () => ServedMember;
   readonly state: StateMachine;
   readonly clock: Clock;
   readonly log: Log;
@@ -60,11 +60,11 @@ export interface PeerServiceOptions {
  * `hasSameId` means that the other cluster has the same ID as this one, because the same members bootstrapped
  * it with the same token.
  */
-function describeForeign(
+function describeMismatch(
   peer: ClusterMember,
-  isNamesake: boolean,
+  hasSameId: boolean,
 ): { readonly msg: string; readonly remedy: string } {
-  if (isNamesake) {
+  if (hasSameId) {
     return {
       msg: "a peer's cluster was bootstrapped again without the existing data; this member keeps its data and will not join it",
       remedy: `to continue with this member's data, stop the peer and ${howToReplace(peer)}`,
@@ -132,7 +132,7 @@ export class PeerService implements PeerHost {
    */
   removedFromCluster(by: bigint): void {
     const { log, onRemoved } = this.#options;
-    if (!this.#hearsLeader()) return onRemoved();
+    if (!this.#hasLeaderContact()) return onRemoved();
     if (this.#disputed.has(by)) return;
     this.#disputed.add(by);
     log.error(
@@ -146,7 +146,7 @@ export class PeerService implements PeerHost {
     );
   }
 
-  #hearsLeader(): boolean {
+  #hasLeaderContact(): boolean {
     const { leaderId, isLeader, core } = this.#options.member();
     return isLeader || (leaderId !== NONE && core.transport.activeSince(leaderId) !== undefined);
   }
@@ -155,12 +155,12 @@ export class PeerService implements PeerHost {
    * Logs the mismatch but does not stop, because the peer may be misconfigured or its URL may be wrong. This
    * member still has its data and serves what it can.
    */
-  foreignPeer(id: bigint, clusterId: bigint): void {
+  reportClusterMismatch(id: bigint, clusterId: bigint): void {
     const { log, state } = this.#options;
     const peer = state.cluster.member(id);
     if (peer === undefined) return;
-    const own = this.#options.member().identity.clusterId;
-    const { msg, remedy } = describeForeign(peer, clusterId === own);
+    const localClusterId = this.#options.member().identity.clusterId;
+    const { msg, remedy } = describeMismatch(peer, clusterId === localClusterId);
     // A restored member that has never had a leader is probably the mismatched one, and would split the cluster.
     const lastResort = isUnusedRestore(this.#options.stableLog)
       ? ""
@@ -169,7 +169,7 @@ export class PeerService implements PeerHost {
       "remote-peer-id": formatId(id),
       "remote-peer-urls": peer.peerURLs,
       "remote-peer-cluster-id": formatId(clusterId),
-      "local-member-cluster-id": formatId(own),
+      "local-member-cluster-id": formatId(localClusterId),
       remedy: remedy + lastResort,
       "remedy-after-restore": HOW_TO_RESTORE,
     });
@@ -193,8 +193,8 @@ export class PeerService implements PeerHost {
   async receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { core } = this.#options.member();
     const index = message.snapshot?.metadata.index ?? 0;
-    if (index <= this.#options.state.applied.index) throw refusal(`${index} is not newer`);
-    if (core.driver.isInstalling) throw refusal("another one is being installed");
+    if (index <= this.#options.state.applied.index) throw snapshotRejected(`${index} is not newer`);
+    if (core.driver.isInstalling) throw snapshotRejected("another one is being installed");
     const { clock, measurements } = this.#options;
     await timed(clock, measurements.receiveSnapshot, () => core.snapshots.receive(message, chunks));
     core.driver.receiveSnapshot(message);
@@ -220,8 +220,8 @@ export class PeerService implements PeerHost {
     return this.#options.member().maintenance.hashKV(request, true);
   }
 
-  hasRoom(): Promise<boolean> {
-    return Promise.resolve(!this.#options.member().disk.isShort);
+  hasFreeSpace(): Promise<boolean> {
+    return Promise.resolve(!this.#options.member().disk.isLow);
   }
 
   erase(step: EraseStep): Promise<boolean> {
@@ -237,6 +237,6 @@ export class PeerService implements PeerHost {
   }
 }
 
-function refusal(reason: string): EtcdError {
+function snapshotRejected(reason: string): EtcdError {
   return new EtcdError(GrpcCode.FailedPrecondition, `snapshot rejected: ${reason}`);
 }

@@ -47,30 +47,30 @@ async function guardOf(others: readonly Voter[], strict = true): Promise<Reconfi
 
 const is = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
   error instanceof EtcdError && error.is(status);
-const GONE: Voter = { connectedMs: undefined };
+const DISCONNECTED: Voter = { connectedMs: undefined };
 
 test("a voter is added only if there is a quorum without it", async () => {
   (await guardOf([])).checkAdd(false);
   (await guardOf([{}, {}])).checkAdd(false);
-  const oneDown = await guardOf([{}, GONE]);
+  const oneDown = await guardOf([{}, DISCONNECTED]);
   assert.throws(() => oneDown.checkAdd(false), is(EtcdErrors.unhealthy));
   const fresh = await guardOf([{}, { connectedMs: 1_000 }]);
   assert.throws(() => fresh.checkAdd(false), is(EtcdErrors.unhealthy));
   const unstarted = await guardOf([{ started: false }]);
   assert.throws(() => unstarted.checkAdd(false), is(EtcdErrors.memberNotEnoughStarted));
-  (await guardOf([{}, GONE], false)).checkAdd(false);
+  (await guardOf([{}, DISCONNECTED], false)).checkAdd(false);
 });
 
 test("a voter is removed only if the rest form a quorum, and a disconnected voter or a learner can always be removed", async () => {
   (await guardOf([{}, {}])).checkRemove(2n);
-  const oneDown = await guardOf([{}, GONE]);
+  const oneDown = await guardOf([{}, DISCONNECTED]);
   oneDown.checkRemove(3n);
   oneDown.checkRemove(9n);
   assert.throws(() => oneDown.checkRemove(2n), is(EtcdErrors.unhealthy));
   assert.throws(() => oneDown.checkRemove(1n), is(EtcdErrors.unhealthy));
   const unstarted = await guardOf([{}, { started: false }]);
   assert.throws(() => unstarted.checkRemove(2n), is(EtcdErrors.memberNotEnoughStarted));
-  (await guardOf([{}, GONE], false)).checkRemove(2n);
+  (await guardOf([{}, DISCONNECTED], false)).checkRemove(2n);
 });
 
 test("a learner is promoted only if a quorum of voters, including it, has started", async () => {

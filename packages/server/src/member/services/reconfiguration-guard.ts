@@ -38,11 +38,11 @@ export class ReconfigurationGuard {
     const voters = this.#options.cluster().voters();
     const started = startedCount(voters);
     const alone = voters.length === 1;
-    const grown = voters.length + 1;
-    if (!isLearner && !(started === 1 && alone) && started < quorumOf(grown)) {
+    const newSize = voters.length + 1;
+    if (!isLearner && !(started === 1 && alone) && started < quorumOf(newSize)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
-    if (!alone && this.#connectedCount(voters) < quorumOf(grown)) {
+    if (!alone && this.#connectedCount(voters) < quorumOf(newSize)) {
       throw EtcdError.from(EtcdErrors.unhealthy);
     }
   }
@@ -56,8 +56,8 @@ export class ReconfigurationGuard {
     const { localId, transport, cluster } = this.#options;
     if (cluster().member(id)?.isLearner === true) return;
     const voters = cluster().voters();
-    const left = voters.filter((member) => member.id !== id);
-    if (startedCount(left) < quorumOf(left.length)) {
+    const remaining = voters.filter((member) => member.id !== id);
+    if (startedCount(remaining) < quorumOf(remaining.length)) {
       throw EtcdError.from(EtcdErrors.memberNotEnoughStarted);
     }
     if (id !== localId && transport.activeSince(id) === undefined) return;

@@ -6,7 +6,7 @@ import {
   SettingsListResponse,
   SettingState,
 } from "@kvorum/proto";
-import type { Who } from "../../auth/caller.ts";
+import type { GetCaller } from "../../auth/caller.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -29,16 +29,16 @@ export class SettingsService {
   }
 
   /** The cluster-wide settings that are set, by name. */
-  get ofCluster(): Readonly<Record<string, string>> {
+  get clusterValues(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#options.state.settings.texts);
   }
 
   /** Requires the root role, which is checked when the entry is applied. */
-  async change(request: SettingsChangeRequest, who: Who): Promise<SettingsChangeResponse> {
+  async change(request: SettingsChangeRequest, getCaller: GetCaller): Promise<SettingsChangeResponse> {
     const { state, proposals, reads } = this.#options;
     await reads.wait();
     const change = checkChange(request, state.settings.texts);
-    const { header } = await proposals.submit("settingsChange", change, who());
+    const { header } = await proposals.submit("settingsChange", change, getCaller());
     return SettingsChangeResponse.create({ header });
   }
 

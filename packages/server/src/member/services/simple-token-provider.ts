@@ -2,7 +2,7 @@ import type { Caller } from "../../auth/caller.ts";
 import { hashToken, newSimpleToken } from "../../auth/simple-tokens.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -41,7 +41,7 @@ export class SimpleTokenProvider implements TokenProvider {
   }
 
   /** Waits if the token is unknown, because another member may have just issued it. */
-  recognize(token: string): Later<void> | undefined {
+  verify(token: string): AsyncResult<void> | undefined {
     const { reads, state } = this.#options;
     return state.tokens.userOf(token) === undefined ? reads.wait() : undefined;
   }

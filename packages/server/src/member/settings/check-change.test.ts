@@ -11,17 +11,17 @@ interface Change {
 }
 
 /** Returns what the log would store. */
-function checked({ set = {}, unset = [] }: Change, present: Texts = {}): Change {
+function checked({ set = {}, unset = [] }: Change, current: Texts = {}): Change {
   const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
   const request = SettingsChangeRequest.create({ set: pairs, unset: [...unset] });
-  const change = checkChange(request, new Map(Object.entries(present)));
+  const change = checkChange(request, new Map(Object.entries(current)));
   const texts = Object.fromEntries(change.set.map(({ flag, value }) => [flag, value]));
   return { set: texts, unset: change.unset };
 }
 
-function refusal(change: Change, present?: Texts): string {
+function rejection(change: Change, current?: Texts): string {
   try {
-    return `taken: ${JSON.stringify(checked(change, present))}`;
+    return `taken: ${JSON.stringify(checked(change, current))}`;
   } catch (error) {
     assert.ok(error instanceof EtcdError && error.code === GrpcCode.InvalidArgument);
     return error.message;
@@ -53,11 +53,11 @@ test("the error for an invalid name or value explains what is expected", () => {
     [{ "auto-compaction-mode": "hourly" }, /^auto-compaction-mode takes periodic or revision/],
     [{ "quota-backend-bytes": "8GiB", "max-txn-ops": "many" }, /^max-txn-ops takes/],
   ];
-  for (const [set, expected] of cases) assert.match(refusal({ set }), expected);
-  assert.match(refusal({}), /names no setting/);
-  assert.match(refusal({ unset: ["max-txn-ops", "max-txn-ops"] }), /max-txn-ops is named twice/);
+  for (const [set, expected] of cases) assert.match(rejection({ set }), expected);
+  assert.match(rejection({}), /names no setting/);
+  assert.match(rejection({ unset: ["max-txn-ops", "max-txn-ops"] }), /max-txn-ops is named twice/);
   const both = { set: { "max-txn-ops": "9" }, unset: ["max-txn-ops"] };
-  assert.match(refusal(both), /max-txn-ops is named twice/);
+  assert.match(rejection(both), /max-txn-ops is named twice/);
 });
 
 test("compaction mode and retention are set and unset together", () => {
@@ -68,9 +68,9 @@ test("compaction mode and retention are set and unset together", () => {
   }
   // An empty value behaves as it does for the flag.
   assert.equal(checked({ set: { [retention]: "" } }).set?.[retention], "0");
-  assert.match(refusal({ set: { [mode]: "revision" } }), /-mode needs auto-compaction-retention/);
+  assert.match(rejection({ set: { [mode]: "revision" } }), /-mode needs auto-compaction-retention/);
   assert.match(
-    refusal({ set: { [mode]: "revision" } }, hourly),
+    rejection({ set: { [mode]: "revision" } }, hourly),
     /takes a number of revisions, not/,
   );
   const thousand = { [mode]: "revision", [retention]: "1000" };

@@ -22,39 +22,39 @@ const RETENTION = "auto-compaction-retention";
  */
 export function checkChange(
   { set, unset }: SettingsChangeRequest,
-  present: SettingTexts,
+  current: SettingTexts,
 ): SettingsChangeRequest {
   const names = [...set.map(({ flag }) => flag), ...unset];
   if (names.length === 0) throw invalid("the request specifies no settings");
-  for (const [at, name] of names.entries()) {
+  for (const [position, name] of names.entries()) {
     if (!isSetting(name)) throw unknown(name);
-    if (names.indexOf(name) !== at) throw invalid(`${name} is specified twice`);
+    if (names.indexOf(name) !== position) throw invalid(`${name} is specified twice`);
   }
   for (const { flag, value } of set) {
-    const { takes, accepts } = SETTING_RULES[flag as ClusterSetting];
-    if (!accepts(value)) throw invalid(`${flag} must be ${takes}, got ${quote(value)}`);
+    const { expected, accepts } = SETTING_RULES[flag as ClusterSetting];
+    if (!accepts(value)) throw invalid(`${flag} must be ${expected}, got ${quote(value)}`);
   }
-  const asked = new Map(set.map(({ flag, value }) => [flag, value]));
+  const requested = new Map(set.map(({ flag, value }) => [flag, value]));
   const isCompactionUnset = unset.includes(MODE) || unset.includes(RETENTION);
-  const next = withCompaction(asked, isCompactionUnset ? new Map() : present);
-  const left = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
+  const next = withCompaction(requested, isCompactionUnset ? new Map() : current);
+  const removed = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
   return SettingsChangeRequest.create({
     set: [...textsOf(valuesOf(next))].map(([flag, value]) => Setting.create({ flag, value })),
-    unset: [...left].filter((name) => !next.has(name)),
+    unset: [...removed].filter((name) => !next.has(name)),
   });
 }
 
 /** The compaction mode and retention are only meaningful together, so they are set and unset together. */
-function withCompaction(asked: SettingTexts, present: SettingTexts): SettingTexts {
-  if (!asked.has(MODE) && !asked.has(RETENTION)) return asked;
-  const mode = asked.get(MODE) ?? present.get(MODE) ?? "periodic";
-  const retention = asked.get(RETENTION) ?? present.get(RETENTION);
+function withCompaction(requested: SettingTexts, current: SettingTexts): SettingTexts {
+  if (!requested.has(MODE) && !requested.has(RETENTION)) return requested;
+  const mode = requested.get(MODE) ?? current.get(MODE) ?? "periodic";
+  const retention = requested.get(RETENTION) ?? current.get(RETENTION);
   if (retention === undefined) throw invalid(`${MODE} requires ${RETENTION}`);
   if (parseCompaction({ mode, retention }) === undefined) {
     const takes = mode === "revision" ? "a number of revisions" : "a duration such as 1h";
     throw invalid(`in ${mode} mode, ${RETENTION} must be ${takes}, got ${quote(retention)}`);
   }
-  return new Map([...asked, [MODE, mode], [RETENTION, retention]]);
+  return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
 }
 
 function isSetting(name: string): name is ClusterSetting {

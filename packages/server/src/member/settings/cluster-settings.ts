@@ -7,14 +7,14 @@
 import type { SettingsChangeRequest } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { type PartOfSettings, type SettingTexts, valuesOf } from "./setting-values.ts";
+import { type PartialSettings, type SettingTexts, valuesOf } from "./setting-values.ts";
 
 export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
 
 export class ClusterSettings {
   readonly #backend: Backend;
   #texts: SettingTexts;
-  #values: PartOfSettings;
+  #values: PartialSettings;
 
   constructor(backend: Backend) {
     const stored = backend.get(buckets.cluster, clusterSettingsKey);
@@ -29,7 +29,7 @@ export class ClusterSettings {
   }
 
   /** The parsed values. A member falls back to its own flag for any that is undefined. */
-  get values(): PartOfSettings {
+  get values(): PartialSettings {
     return this.#values;
   }
 

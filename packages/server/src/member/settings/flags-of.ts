@@ -17,10 +17,10 @@ export function flagsOf({
 }
 
 /** Logs one line listing the flags that cluster settings override. */
-export function tellOverruled(flags: SettingValues, set: SettingTexts, log: Log): void {
-  const own = textsOf(flags);
-  const overruled = [...set].filter(([name, text]) => own.has(name) && own.get(name) !== text);
-  if (overruled.length === 0) return;
-  const fields = overruled.map(([name, text]) => [name, `${text}, not ${own.get(name)}`]);
+export function logOverriddenFlags(flags: SettingValues, set: SettingTexts, log: Log): void {
+  const local = textsOf(flags);
+  const overridden = [...set].filter(([name, text]) => local.has(name) && local.get(name) !== text);
+  if (overridden.length === 0) return;
+  const fields = overridden.map(([name, text]) => [name, `${text}, not ${local.get(name)}`]);
   log.info("cluster settings override this member's flags", Object.fromEntries(fields));
 }

@@ -6,7 +6,7 @@ import { parseCount, parseNonNegativeMs } from "./units.ts";
 
 export interface SettingRule {
   /** Describes the valid values, for the error message. */
-  readonly takes: string;
+  readonly expected: string;
   readonly accepts: (text: string) => boolean;
 }
 
@@ -16,28 +16,28 @@ const MODES = ["periodic", "revision"];
 
 export const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
   "quota-backend-bytes": {
-    takes: "a size of at least 16MiB, such as 8GiB, or none",
+    expected: "a size of at least 16MiB, such as 8GiB, or none",
     accepts: (text) => text === "none" || (parseQuota(text) ?? 0) >= QUOTA_BYTES_MIN,
   },
   "auto-compaction-mode": {
-    takes: "periodic or revision",
+    expected: "periodic or revision",
     accepts: (text) => MODES.includes(text),
   },
   "auto-compaction-retention": {
-    takes: "a duration such as 1h, or a number of revisions in revision mode",
+    expected: "a duration such as 1h, or a number of revisions in revision mode",
     accepts: (retention) =>
       MODES.some((mode) => parseCompaction({ mode, retention }) !== undefined),
   },
   "history-retention": {
-    takes: "a duration such as 24h or 7d, or 0 to disable history",
+    expected: "a duration such as 24h or 7d, or 0 to disable history",
     accepts: (text) => parseNonNegativeMs(text) !== undefined,
   },
   "history-max-bytes": {
-    takes: "a size such as 4GiB",
+    expected: "a size such as 4GiB",
     accepts: (text) => parseSize(text) !== undefined,
   },
   "max-txn-ops": {
-    takes: "a positive integer",
+    expected: "a positive integer",
     accepts: (text) => (parseCount(text) ?? 0) >= 1,
   },
 };

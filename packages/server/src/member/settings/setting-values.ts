@@ -17,7 +17,7 @@ export interface SettingValues {
   readonly historyBytesMax: number;
 }
 
-export type PartOfSettings = {
+export type PartialSettings = {
   readonly [Name in keyof SettingValues]: SettingValues[Name] | undefined;
 };
 
@@ -34,7 +34,7 @@ function formatQuota(bytes: number): string {
 }
 
 /** Parses the settings, skipping those that are unset or that only a later release understands. */
-export function valuesOf(texts: SettingTexts): PartOfSettings {
+export function valuesOf(texts: SettingTexts): PartialSettings {
   const read = (
     name: ClusterSetting,
     parse: (text: string) => number | undefined,
@@ -54,7 +54,7 @@ export function valuesOf(texts: SettingTexts): PartOfSettings {
 }
 
 /** Formats the settings canonically, so equal values have equal texts. Omits undefined values. */
-export function textsOf(values: PartOfSettings): SettingTexts {
+export function textsOf(values: PartialSettings): SettingTexts {
   const compaction = compactionTexts(values.autoCompaction);
   const texts: Readonly<Record<ClusterSetting, string | undefined>> = {
     "quota-backend-bytes": textOf(values.quotaBytes, formatQuota),

@@ -59,7 +59,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     snapshotCount: 20,
     catchupEntries,
     logBytesMax,
-    onRelieved: () => events.push("relieved"),
+    onCaughtUp: () => events.push("relieved"),
     onFatal: (error) => events.push(`fatal: ${(error as Error).message}`),
   });
   return { time, checkpointer, stableLog, state, events };

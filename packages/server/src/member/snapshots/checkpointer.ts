@@ -25,7 +25,7 @@ export interface CheckpointerOptions {
   /** Maximum size of the in-memory log. Default `LOG_BYTES_MAX`. */
   readonly logBytesMax?: number | undefined;
   /** Called when applying can resume. */
-  readonly onRelieved: () => void;
+  readonly onCaughtUp: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -43,7 +43,7 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  * snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
-const RETAINED_SHARE = 3 / 4;
+const RETAINED_FRACTION = 3 / 4;
 
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
@@ -77,7 +77,7 @@ export class Checkpointer {
     if (this.#options.backend().pendingBytes > 0) this.applied();
   }
 
-  #noteDurable(checkpoint: SnapshotMetadata): void {
+  #onDurable(checkpoint: SnapshotMetadata): void {
     const { stableLog } = this.#options;
     if (checkpoint.index <= stableLog.snapshot().metadata.index) return;
     stableLog.setCheckpoint(checkpoint);
@@ -137,14 +137,14 @@ export class Checkpointer {
   async #run(): Promise<void> {
     try {
       const checkpoint = await this.#options.checkpoint();
-      if (checkpoint !== undefined && !this.#suspended) this.#noteDurable(checkpoint);
+      if (checkpoint !== undefined && !this.#suspended) this.#onDurable(checkpoint);
     } catch (error) {
       this.#stopped = true;
       this.#options.onFatal(error);
     }
     this.#running = undefined;
     if (this.#stopped) return;
-    this.#options.onRelieved();
+    this.#options.onCaughtUp();
     if (this.#options.backend().pendingBytes > 0) this.applied();
   }
 
@@ -156,7 +156,7 @@ export class Checkpointer {
     if (index - this.#compactedAt < snapshotCount && !isLarge) return;
     this.#compactedAt = index;
     const bySize = isLarge
-      ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_SHARE))
+      ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;
     const compactTo = Math.max(bySize, index - catchupEntries);
     if (compactTo < stableLog.firstIndex()) return;

@@ -2,7 +2,7 @@
  * Exposes a frozen view of the backend as the buckets of an etcd database, for backups and the whole-store
  * hash. Most records are already stored in etcd's format; those in `meta` and `members` are generated here.
  */
-import { encodeAuth, UNTOUCHED_AUTH } from "../../auth/auth-records.ts";
+import { encodeAuth, INITIAL_AUTH } from "../../auth/auth-records.ts";
 import type { BucketEntry, BucketSource } from "../../backup/bolt/bucket-source.ts";
 import { memoryBucket } from "../../backup/bolt/bucket-source.ts";
 import { encodeMeta } from "../../backup/buckets/meta-bucket.ts";
@@ -15,8 +15,8 @@ import {
   readCompactRevision,
   scheduledCompactKey,
 } from "../../mvcc/compact-marks.ts";
-import type { VersionName } from "../../mvcc/damaged-records.ts";
-import { etcdRecordLengths, etcdRecords, soundRecords } from "../../mvcc/etcd-records.ts";
+import type { VersionId } from "../../mvcc/damaged-records.ts";
+import { etcdRecordLengths, etcdRecords, salvagedRecords } from "../../mvcc/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
@@ -24,24 +24,24 @@ import { decodeApplied } from "../apply/applied.ts";
 
 /**
  * Returns all top-level buckets, sorted by name. The view must outlive the sources. Reading corrupt records
- * throws a `DamagedRecordError`, unless `omitted` is given. They are then skipped, and appended to `omitted`
+ * throws a `CorruptRecordError`, unless `omitted` is given. They are then skipped, and appended to `omitted`
  * when the lengths are read.
  */
 export async function etcdBuckets(
   view: FrozenView,
-  leftOut?: VersionName[],
+  omitted?: VersionId[],
 ): Promise<BucketSource[]> {
   const auth = await readAll(view, buckets.auth);
   return [
-    copied(view, BUCKET_NAME.alarm, buckets.alarm),
-    memoryBucket(BUCKET_NAME.auth, auth.length > 0 ? auth : encodeAuth(UNTOUCHED_AUTH)),
-    copied(view, BUCKET_NAME.authRoles, buckets.authRoles),
-    copied(view, BUCKET_NAME.authUsers, buckets.authUsers),
-    copied(view, BUCKET_NAME.cluster, buckets.cluster),
-    leftOut === undefined ? wholeHistory(view) : soundHistory(view, leftOut),
-    copied(view, BUCKET_NAME.lease, buckets.lease),
+    passthroughBucket(view, BUCKET_NAME.alarm, buckets.alarm),
+    memoryBucket(BUCKET_NAME.auth, auth.length > 0 ? auth : encodeAuth(INITIAL_AUTH)),
+    passthroughBucket(view, BUCKET_NAME.authRoles, buckets.authRoles),
+    passthroughBucket(view, BUCKET_NAME.authUsers, buckets.authUsers),
+    passthroughBucket(view, BUCKET_NAME.cluster, buckets.cluster),
+    omitted === undefined ? allRevisions(view) : intactRevisions(view, omitted),
+    passthroughBucket(view, BUCKET_NAME.lease, buckets.lease),
     memoryBucket(BUCKET_NAME.members, await memberEntries(view)),
-    copied(view, BUCKET_NAME.membersRemoved, buckets.membersRemoved),
+    passthroughBucket(view, BUCKET_NAME.membersRemoved, buckets.membersRemoved),
     memoryBucket(BUCKET_NAME.meta, metaEntries(view)),
   ];
 }
@@ -65,7 +65,7 @@ export async function hashBuckets(sources: readonly BucketSource[]): Promise<num
   return hash;
 }
 
-function wholeHistory(view: FrozenView): BucketSource {
+function allRevisions(view: FrozenView): BucketSource {
   return {
     name: BUCKET_NAME.key,
     lengths: () => etcdRecordLengths(view),
@@ -74,15 +74,15 @@ function wholeHistory(view: FrozenView): BucketSource {
 }
 
 /** Reads all records twice, because the file length depends on which records are corrupt. */
-function soundHistory(view: FrozenView, leftOut: VersionName[]): BucketSource {
+function intactRevisions(view: FrozenView, omitted: VersionId[]): BucketSource {
   return {
     name: BUCKET_NAME.key,
     async *lengths() {
-      for await (const records of soundRecords(view, (version) => leftOut.push(version))) {
+      for await (const records of salvagedRecords(view, (version) => omitted.push(version))) {
         yield records.flatMap(({ keyLength, valueLength }) => [keyLength, valueLength]);
       }
     },
-    entries: () => soundRecords(view, () => undefined),
+    entries: () => salvagedRecords(view, () => undefined),
   };
 }
 
@@ -104,7 +104,7 @@ async function memberEntries(view: FrozenView): Promise<BucketEntry[]> {
   return records.map(({ key, value }) => ({ key, value: toEtcdRecord(value) }));
 }
 
-function copied(view: FrozenView, name: string, bucket: Bucket): BucketSource {
+function passthroughBucket(view: FrozenView, name: string, bucket: Bucket): BucketSource {
   return {
     name,
     async *lengths() {

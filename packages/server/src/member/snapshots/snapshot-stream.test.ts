@@ -5,8 +5,8 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import { encodePutMeta } from "../../mvcc/key-meta.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
-import type { BucketIterator, FrozenView, RecordWalk } from "../../storage/backend.ts";
-import { type Bucket, buckets, formerKeyValue } from "../../storage/buckets.ts";
+import type { BucketIterator, FrozenView, RecordScanner } from "../../storage/backend.ts";
+import { type Bucket, buckets, legacyKeyValue } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 import { encodeSnapshot, SnapshotReader } from "./snapshot-stream.ts";
 
@@ -23,10 +23,10 @@ function viewOf(content: Content): FrozenView {
   const stored = (content.get(buckets.keyValue) ?? []).map(([key, value]) =>
     EntrySlice.of(key, value),
   );
-  const records = (): RecordWalk => ({
+  const records = (): RecordScanner => ({
     read: () => Promise.resolve(stored.length > 0),
     take: () => stored.shift(),
-    hasDamaged: false,
+    hasCorrupt: false,
     close: () => Promise.resolve(),
   });
   return { get: () => undefined, iterate, records } as unknown as FrozenView;
@@ -40,15 +40,15 @@ async function encoded(content: Content): Promise<Buffer> {
 }
 
 /** Decodes the stream in chunks of this size, and returns the records as text. */
-function decoded(stream: Buffer, pieceBytes: number): string[] {
+function decoded(stream: Buffer, chunkBytes: number): string[] {
   const records: string[] = [];
   const reader = new SnapshotReader((bucket, key, value) => {
     records.push(
       `${bucket} ${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")}`,
     );
   });
-  for (let at = 0; at < stream.length; at += pieceBytes) {
-    reader.push(stream.subarray(at, at + pieceBytes));
+  for (let at = 0; at < stream.length; at += chunkBytes) {
+    reader.push(stream.subarray(at, at + chunkBytes));
   }
   reader.finish();
   return records;
@@ -66,13 +66,13 @@ const contents = fc.tuple(records, records).map(
 
 test("a stream decodes to the same records for any chunk size", async () => {
   await fc.assert(
-    fc.asyncProperty(contents, fc.integer({ min: 1, max: 5_000 }), async (content, pieceBytes) => {
+    fc.asyncProperty(contents, fc.integer({ min: 1, max: 5_000 }), async (content, chunkBytes) => {
       const expected = [...content].flatMap(([bucket, entries]) =>
         entries.map(([key, value]) => {
           return `${bucket} ${Buffer.from(key).toString("hex")} ${Buffer.from(value).toString("hex")}`;
         }),
       );
-      assert.deepEqual(decoded(await encoded(content), pieceBytes), expected);
+      assert.deepEqual(decoded(await encoded(content), chunkBytes), expected);
     }),
     { numRuns: 20 },
   );
@@ -89,15 +89,15 @@ test("records longer than a chunk are split and reassembled", async () => {
     fc.asyncProperty(
       longRecords,
       fc.integer({ min: 3, max: 400_000 }),
-      async (lengths, pieceBytes) => {
+      async (lengths, chunkBytes) => {
         const entries = lengths.map(([keyBytes, valueBytes], i): EngineEntry => {
           return [Buffer.alloc(keyBytes, i), Buffer.alloc(valueBytes, i + 1)];
         });
         const stream = await encoded(new Map([[buckets.lease, entries]]));
         const read: EngineEntry[] = [];
         const reader = new SnapshotReader((_bucket, key, value) => read.push([key, value]));
-        for (let at = 0; at < stream.length; at += pieceBytes) {
-          reader.push(Buffer.from(stream.subarray(at, at + pieceBytes)));
+        for (let at = 0; at < stream.length; at += chunkBytes) {
+          reader.push(Buffer.from(stream.subarray(at, at + chunkBytes)));
         }
         reader.finish();
         assert.equal(read.length, entries.length);
@@ -166,7 +166,7 @@ test("the backend's internal records are neither sent nor accepted", async () =>
   assert.deepEqual(sent, others);
   const stream = await encoded(new Map([[buckets.lease, [entry]]]));
   // Bucket 3 is retired. Records in it would leave keys without values.
-  for (const bucket of [...own, formerKeyValue, 200]) {
+  for (const bucket of [...own, legacyKeyValue, 200]) {
     const forged = Buffer.from(stream);
     forged[0] = bucket;
     assert.throws(() => decoded(forged, 1000), { message: new RegExp(`unknown bucket ${bucket}`) });

@@ -10,10 +10,10 @@
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import type { VersionName } from "../../mvcc/damaged-records.ts";
+import type { VersionId } from "../../mvcc/damaged-records.ts";
 import { storedRecords } from "../../mvcc/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
-import { type Bucket, buckets, isBucket, isOfBackend } from "../../storage/buckets.ts";
+import { type Bucket, buckets, isBucket, isInternalBucket } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 
@@ -25,7 +25,7 @@ const FIELD_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** The buckets that make up the state. The receiver's backend writes its own records to the others. */
 function stateBuckets(): Bucket[] {
-  return Object.values(buckets).filter((bucket) => !isOfBackend(bucket));
+  return Object.values(buckets).filter((bucket) => !isInternalBucket(bucket));
 }
 
 /**
@@ -35,15 +35,15 @@ function stateBuckets(): Bucket[] {
  */
 export async function* encodeSnapshot(
   view: FrozenView,
-  onDamaged: (version: VersionName) => void,
+  onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<Uint8Array> {
   const chunk = new ChunkBuffer();
   for (const bucket of stateBuckets()) {
-    const batches = bucket === buckets.keyValue ? records(view, onDamaged) : copied(view, bucket);
+    const batches = bucket === buckets.keyValue ? records(view, onCorrupt) : bucketEntries(view, bucket);
     for await (const entries of batches) {
       for (const [key, value] of entries) {
         for (const part of [recordHeader(bucket, key.length, value.length), key, value]) {
-          for (let at = chunk.add(part, 0); chunk.isFull; at = chunk.add(part, at)) {
+          for (let offset = chunk.add(part, 0); chunk.isFull; offset = chunk.add(part, offset)) {
             yield chunk.take();
           }
         }
@@ -56,15 +56,15 @@ export async function* encodeSnapshot(
   yield end;
 }
 
-function copied(view: FrozenView, bucket: Bucket): AsyncGenerator<readonly EngineEntry[]> {
+function bucketEntries(view: FrozenView, bucket: Bucket): AsyncGenerator<readonly EngineEntry[]> {
   return entryBatches(view.iterate(bucket));
 }
 
 async function* records(
   view: FrozenView,
-  onDamaged: (version: VersionName) => void,
+  onCorrupt: (version: VersionId) => void,
 ): AsyncGenerator<readonly EngineEntry[]> {
-  for await (const batch of storedRecords(view, onDamaged)) {
+  for await (const batch of storedRecords(view, onCorrupt)) {
     yield batch.map(({ key, value }) => [key, value]);
   }
 }
@@ -118,7 +118,7 @@ export class SnapshotReader {
   readonly #visit: SnapshotVisitor;
   /** The start of a record that continues in the next chunk. */
   #parts: Buffer[] = [];
-  #gathered = 0;
+  #buffered = 0;
   /** Bytes needed to make progress on that record: first its header, then the whole record. */
   #needed = 0;
   #offset = 0;
@@ -135,69 +135,69 @@ export class SnapshotReader {
    */
   push(chunk: Uint8Array): void {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    let at = this.#complete(bytes);
-    while (at < bytes.length) {
-      const length = this.#take(bytes, at);
+    let offset = this.#complete(bytes);
+    while (offset < bytes.length) {
+      const length = this.#consume(bytes, offset);
       if (length === 0) {
-        this.#keep(bytes.subarray(at));
+        this.#buffer(bytes.subarray(offset));
         return;
       }
-      at += length;
+      offset += length;
     }
   }
 
   /** Call at the end of the stream. Throws if the snapshot is incomplete. */
   finish(): void {
-    if (!this.#ended || this.#gathered > 0) this.#fail("snapshot stream is truncated");
+    if (!this.#ended || this.#buffered > 0) this.#fail("snapshot stream is truncated");
   }
 
   /** Continues a record started in an earlier chunk. Returns the number of bytes consumed. */
   #complete(bytes: Buffer): number {
-    let at = 0;
-    while (this.#gathered > 0 && at < bytes.length) {
-      const part = bytes.subarray(at, at + this.#needed - this.#gathered);
-      at += part.length;
-      this.#keep(part);
-      if (this.#gathered < this.#needed) continue;
-      const whole = Buffer.concat(this.#parts, this.#gathered);
+    let offset = 0;
+    while (this.#buffered > 0 && offset < bytes.length) {
+      const part = bytes.subarray(offset, offset + this.#needed - this.#buffered);
+      offset += part.length;
+      this.#buffer(part);
+      if (this.#buffered < this.#needed) continue;
+      const whole = Buffer.concat(this.#parts, this.#buffered);
       this.#parts = [];
-      this.#gathered = 0;
+      this.#buffered = 0;
       // The header is now complete, and may show that more bytes are needed.
-      if (this.#take(whole, 0) === 0) this.#keep(whole);
+      if (this.#consume(whole, 0) === 0) this.#buffer(whole);
     }
-    return at;
+    return offset;
   }
 
-  #keep(part: Buffer): void {
+  #buffer(part: Buffer): void {
     this.#parts.push(part);
-    this.#gathered += part.length;
+    this.#buffered += part.length;
   }
 
-  /** Visits the record at `at` and returns its length; returns 0 if the record is incomplete. */
-  #take(bytes: Buffer, at: number): number {
+  /** Visits the record at `offset` and returns its length; returns 0 if the record is incomplete. */
+  #consume(bytes: Buffer, offset: number): number {
     if (this.#ended) this.#fail("bytes after the end of the snapshot");
-    const length = this.#lengthAt(bytes, at);
+    const length = this.#lengthAt(bytes, offset);
     this.#needed = length;
-    if (bytes.length - at < length) return 0;
-    if (bytes[at] === 0) this.#takeEnd(bytes, at);
-    else this.#takeRecord(bytes, at, at + length);
+    if (bytes.length - offset < length) return 0;
+    if (bytes[offset] === 0) this.#consumeEnd(bytes, offset);
+    else this.#consumeRecord(bytes, offset, offset + length);
     this.#offset += length;
     return length;
   }
 
-  /** The length of the record at `at`, or of its header if that is incomplete. */
-  #lengthAt(bytes: Buffer, at: number): number {
-    const bucket = bytes[at]!;
+  /** The length of the record at `offset`, or of its header if that is incomplete. */
+  #lengthAt(bytes: Buffer, offset: number): number {
+    const bucket = bytes[offset]!;
     if (bucket === 0) return END_BYTES;
-    if (!isBucket(bucket) || isOfBackend(bucket)) this.#fail(`unknown bucket ${bucket}`);
-    if (bytes.length - at < RECORD_HEADER_BYTES) return RECORD_HEADER_BYTES;
-    const keyLength = bytes.readUInt32LE(at + 1);
-    const valueLength = bytes.readUInt32LE(at + 5);
+    if (!isBucket(bucket) || isInternalBucket(bucket)) this.#fail(`unknown bucket ${bucket}`);
+    if (bytes.length - offset < RECORD_HEADER_BYTES) return RECORD_HEADER_BYTES;
+    const keyLength = bytes.readUInt32LE(offset + 1);
+    const valueLength = bytes.readUInt32LE(offset + 5);
     if (Math.max(keyLength, valueLength) > FIELD_BYTES_MAX) this.#fail("invalid record length");
     return RECORD_HEADER_BYTES + keyLength + valueLength;
   }
 
-  #takeRecord(bytes: Buffer, start: number, end: number): void {
+  #consumeRecord(bytes: Buffer, start: number, end: number): void {
     this.#crc = crc32c(bytes, this.#crc, start, end);
     const keyStart = start + RECORD_HEADER_BYTES;
     const keyEnd = keyStart + bytes.readUInt32LE(start + 1);
@@ -205,8 +205,8 @@ export class SnapshotReader {
     this.#visit(bucket, bytes.subarray(keyStart, keyEnd), bytes.subarray(keyEnd, end));
   }
 
-  #takeEnd(bytes: Buffer, at: number): void {
-    if (bytes.readUInt32LE(at + 1) !== this.#crc) this.#fail("snapshot checksum does not match");
+  #consumeEnd(bytes: Buffer, offset: number): void {
+    if (bytes.readUInt32LE(offset + 1) !== this.#crc) this.#fail("snapshot checksum does not match");
     this.#ended = true;
   }
 

@@ -6,7 +6,7 @@
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
-import { nameVersions, type VersionName } from "../../mvcc/damaged-records.ts";
+import { formatVersions, type VersionId } from "../../mvcc/damaged-records.ts";
 import type { Message, SnapshotMetadata } from "../../raft/messages.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { StagedStore } from "../../storage/store-dir.ts";
@@ -23,7 +23,7 @@ export interface SnapshotTransferOptions {
   readonly clock: Clock;
   readonly stageStore: () => Promise<StagedStore>;
   /** Transfers leadership to another member, whose data may be intact. Returns false if there is none. */
-  readonly leaveToAnother: () => boolean;
+  readonly delegateSnapshots: () => boolean;
   readonly log: Log;
 }
 
@@ -48,14 +48,14 @@ export class SnapshotTransfer {
 
   /**
    * Sends the current state, which may be newer than the snapshot that the message describes. Rejects with
-   * `DamagedRecordError` if a record is corrupt and another member can send the snapshot instead.
+   * `CorruptRecordError` if a record is corrupt and another member can send the snapshot instead.
    */
   async send(message: Message): Promise<void> {
     const { state } = this.#options;
-    await state.store.mendPages();
+    await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
-    const chunks = encodeSnapshot(view, (version) => this.#lack(version, message.to));
+    const chunks = encodeSnapshot(view, (version) => this.#onCorruptRecord(version, message.to));
     try {
       await this.#options.transport.sendSnapshot({ ...message, snapshot }, chunks);
     } finally {
@@ -65,11 +65,11 @@ export class SnapshotTransfer {
     }
   }
 
-  #lack(version: VersionName, to: bigint): void {
-    const { state, leaveToAnother, log } = this.#options;
-    const damage = state.store.damaged.met(version);
-    if (leaveToAnother()) throw damage;
-    const fields = { to: to.toString(16), "left-out": nameVersions([version]) };
+  #onCorruptRecord(version: VersionId, to: bigint): void {
+    const { state, delegateSnapshots, log } = this.#options;
+    const corruption = state.store.corruptRecords.report(version);
+    if (delegateSnapshots()) throw corruption;
+    const fields = { to: to.toString(16), "left-out": formatVersions([version]) };
     log.warn("a snapshot for another member omits a corrupt record", fields);
   }
 
@@ -108,7 +108,7 @@ export class SnapshotTransfer {
    * Deletes a received snapshot that Raft rejected. Must not be called while one is being received or
    * installed.
    */
-  discardRefused(): Promise<void> {
+  discardRejected(): Promise<void> {
     return this.#discardReceived();
   }
 
@@ -174,10 +174,10 @@ export async function installSnapshot(
   const { index, term } = metadata;
   await state.replace(staged.backend);
   await staged.activate();
-  const known = stableLog.initialState().hardState;
+  const stored = stableLog.initialState().hardState;
   const hardState =
     message.term === 0
-      ? { ...known, commit: Math.max(known.commit, index) }
+      ? { ...stored, commit: Math.max(stored.commit, index) }
       : { term: message.term, vote: message.vote, commit: message.commit };
   await wal.append({ snapshot: { index, term }, hardState }, { sync: true });
   stableLog.reset(metadata);

@@ -54,9 +54,9 @@ export class Eraser {
     const { state } = opened;
     const isApplied = (): boolean =>
       core.driver.basicStatus().applied >= index && !core.driver.isInstalling;
-    await this.#until(isApplied, PROGRESS_MS, "it has not caught up with the cluster");
-    await this.#within(state.store.compacted, PROGRESS_MS, "its compaction has not finished");
-    await this.#within(state.checkpoint(), PROGRESS_MS, "its disk is full or too slow");
+    await this.#waitUntil(isApplied, PROGRESS_MS, "it has not caught up with the cluster");
+    await this.#withTimeout(state.store.compacted, PROGRESS_MS, "its compaction has not finished");
+    await this.#withTimeout(state.checkpoint(), PROGRESS_MS, "its disk is full or too slow");
   }
 
   async #erase(step: EraseStep): Promise<void> {
@@ -72,17 +72,17 @@ export class Eraser {
     await this.#eraseLog(step.index);
     await this.#eraseStore(backend);
     await this.#eraseOtherStores();
-    if (state.backend !== backend) throw refusal("it received a snapshot during the erasure");
+    if (state.backend !== backend) throw failedPrecondition("it received a snapshot during the erasure");
     this.#erased = { backend, step };
   }
 
   async #eraseLog(index: number): Promise<void> {
     const { wal } = this.#options.opened;
     const { checkpointer } = this.#options.core;
-    const last = await this.#within(wal.cut(), PROGRESS_MS, "its disk is full or too slow");
+    const last = await this.#withTimeout(wal.cut(), PROGRESS_MS, "its disk is full or too slow");
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
-    await this.#until(isCovered, PROGRESS_MS, "its log has uncommitted entries");
+    await this.#waitUntil(isCovered, PROGRESS_MS, "its log has uncommitted entries");
     await checkpointer.releaseLog(index, last);
     await wal.removeBroken();
   }
@@ -90,16 +90,16 @@ export class Eraser {
   async #eraseStore(backend: Backend): Promise<void> {
     const { maintenance } = this.#options;
     // The engine retains deleted data for older views, and a backup opens its view in another thread.
-    await this.#until(() => !maintenance.isBackingUp, PINNED_MS, "a running backup pins its files");
-    await this.#within(backend.snapshotsClosed(), PINNED_MS, PINNED);
+    await this.#waitUntil(() => !maintenance.isBackingUp, PINNED_MS, "a running backup pins its files");
+    await this.#withTimeout(backend.snapshotsClosed(), PINNED_MS, PINNED);
     await backend.expunge();
-    let left: readonly string[] | undefined;
+    let remaining: readonly string[] | undefined;
     const areGone = async (): Promise<boolean> => {
       // Files that become obsolete later were written without the values.
-      left = (await backend.obsoleteFiles()).filter((name) => left?.includes(name) ?? true);
-      return left.length === 0;
+      remaining = (await backend.obsoleteFiles()).filter((name) => remaining?.includes(name) ?? true);
+      return remaining.length === 0;
     };
-    await this.#until(areGone, PINNED_MS, PINNED, FILES_POLL_MS);
+    await this.#waitUntil(areGone, PINNED_MS, PINNED, FILES_POLL_MS);
   }
 
   async #eraseOtherStores(): Promise<void> {
@@ -107,20 +107,20 @@ export class Eraser {
     const { driver, snapshots } = this.#options.core;
     const isStaging = (): boolean => snapshots.isReceiving || driver.isInstalling;
     // A reopened engine retains its previous directory for existing readers.
-    await this.#within(state.backend.snapshotsClosed(), PINNED_MS, PINNED);
+    await this.#withTimeout(state.backend.snapshotsClosed(), PINNED_MS, PINNED);
     const areGone = async (): Promise<boolean> => {
       // Yield first, so that any received snapshot has been passed to Raft.
       await sleep(state.clock, 0);
       if (isStaging()) return false;
-      await snapshots.discardRefused();
-      return (await store.removeEarlier(isStaging)).length === 0;
+      await snapshots.discardRejected();
+      return (await store.removeOlderStores(isStaging)).length === 0;
     };
     const reason = "it is receiving a snapshot, or has a leftover store that a restart removes";
-    await this.#until(areGone, PINNED_MS, reason);
+    await this.#waitUntil(areGone, PINNED_MS, reason);
   }
 
-  async #until(
-    holds: () => boolean | Promise<boolean>,
+  async #waitUntil(
+    condition: () => boolean | Promise<boolean>,
     timeoutMs: number,
     reason: string,
     pollMs = POLL_MS,
@@ -129,21 +129,21 @@ export class Eraser {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       if (store.isClosed) throw EtcdError.from(EtcdErrors.stopped);
-      if (await holds()) return;
-      if (clock.monotonicMs() > deadlineMs) throw refusal(reason);
+      if (await condition()) return;
+      if (clock.monotonicMs() > deadlineMs) throw failedPrecondition(reason);
       await sleep(clock, pollMs);
     }
   }
 
-  #within<T>(work: Promise<T>, timeoutMs: number, reason: string): Promise<T> {
+  #withTimeout<T>(work: Promise<T>, timeoutMs: number, reason: string): Promise<T> {
     const { clock } = this.#options.opened.state;
     return new Promise((resolve, reject) => {
-      const timer = clock.setTimer(timeoutMs, () => reject(refusal(reason)));
+      const timer = clock.setTimer(timeoutMs, () => reject(failedPrecondition(reason)));
       void work.then(resolve, reject).finally(() => timer.cancel());
     });
   }
 }
 
-function refusal(reason: string): EtcdError {
+function failedPrecondition(reason: string): EtcdError {
   return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }

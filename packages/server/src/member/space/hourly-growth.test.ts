@@ -9,7 +9,7 @@ function grown(sizes: readonly number[]): HourlyGrowth {
   const growth = new HourlyGrowth();
   for (const [hour, size] of sizes.entries()) {
     for (let minute = 0; minute < 60; minute += 10) {
-      growth.note(5_000 + (hour + minute / 60) * HOUR_MS, size + minute);
+      growth.record(5_000 + (hour + minute / 60) * HOUR_MS, size + minute);
     }
   }
   return growth;

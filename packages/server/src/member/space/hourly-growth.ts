@@ -10,7 +10,7 @@ export class HourlyGrowth {
   readonly #sizes: number[] = [];
   #nextMs = 0;
 
-  note(nowMs: number, sizeBytes: number): void {
+  record(nowMs: number, sizeBytes: number): void {
     if (this.#sizes.length > 0 && nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + HOUR_MS;
     this.#sizes.push(sizeBytes);

@@ -18,7 +18,7 @@ export interface LiveScan {
  * Writes other than appends, such as lease updates, add or free an unknown amount. A scan is due when they
  * reach this fraction of the live data, which bounds both the error and the cost of scans.
  */
-const UNCERTAIN_SHARE = 1 / 8;
+const UNCERTAIN_FRACTION = 1 / 8;
 const SCAN_INTERVAL_MS = 1_000;
 
 function otherBytesOf({ writtenBytes, appendedBytes }: Backend): number {
@@ -75,7 +75,7 @@ export class LiveSize {
     const { scan, bytes = 0 } = this;
     if (scan === undefined || this.#hasFailed) return true;
     if (this.#state.store.compactionsQueued > 0) return false;
-    return otherBytesOf(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_SHARE;
+    return otherBytesOf(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_FRACTION;
   }
 
   #start(): Promise<void> {

@@ -4,7 +4,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 /** Clears the NOSPACE alarms of removed members, which would otherwise block puts forever. */
-export async function endOrphanedAlarms(
+export async function clearOrphanedAlarms(
   { alarms, cluster }: Pick<StateMachine, "alarms" | "cluster">,
   proposals: Pick<Proposals, "submit">,
 ): Promise<void> {

@@ -4,7 +4,7 @@ import type { Log } from "../../env/env.ts";
 /** Warning thresholds, in percent of the quota. */
 const LEVELS = [90, 75];
 /** A warning clears only this far below its threshold, so that it does not flap with each compaction. */
-const SLACK = 5;
+const HYSTERESIS = 5;
 
 export class QuotaWarnings {
   readonly #log: Pick<Log, "warn">;
@@ -20,7 +20,7 @@ export class QuotaWarnings {
   }
 
   /** Call after each measurement. A quota of 0 means no quota. */
-  measured(sizeBytes: number, quotaBytes: number): void {
+  update(sizeBytes: number, quotaBytes: number): void {
     const percent = quotaBytes === 0 ? 0 : (sizeBytes / quotaBytes) * 100;
     const level = LEVELS.find((each) => percent >= each) ?? 0;
     if (level > this.#level) {
@@ -30,6 +30,6 @@ export class QuotaWarnings {
         remedy: "compact it, delete keys, or raise quota-backend-bytes with kvorumctl config set",
       });
     }
-    if (level > this.#level || percent < this.#level - SLACK) this.#level = level;
+    if (level > this.#level || percent < this.#level - HYSTERESIS) this.#level = level;
   }
 }

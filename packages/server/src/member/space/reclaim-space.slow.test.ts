@@ -7,7 +7,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
-import { nextTurn } from "../../mvcc/turn.ts";
+import { yieldToEventLoop } from "../../mvcc/turn.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { classicLevelOpener } from "../../storage/level/classic-level.ts";
 import { guardOf } from "../testing/guarded-store.ts";
@@ -29,7 +29,7 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
   }
   const compacted = store.store.compact(store.store.currentRevision);
   while (store.store.compactionsQueued > 0) {
-    await store.checkpoint().then(() => nextTurn(nodeClock));
+    await store.checkpoint().then(() => yieldToEventLoop(nodeClock));
   }
   await compacted;
   await store.checkpoint();
@@ -38,7 +38,7 @@ async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
 
 async function reclaimerOf(store: TestStore, log = silentLog) {
   const { guard, state } = await guardOf(store, 32 * MB);
-  const disk = { isShort: false, isFull: false, needsAlarm: false };
+  const disk = { isLow: false, isFull: false, needsAlarm: false };
   const maintenance = {
     isBackingUp: false,
     isDefragmenting: false,
@@ -82,7 +82,7 @@ test("a backup is aborted only when the garbage that it pins fills the disk", as
   maintenance.isBackingUp = true;
   await tick(0);
   assert.equal(maintenance.isBackingUp, true);
-  disk.isShort = true;
+  disk.isLow = true;
   await tick(0);
   assert.equal(maintenance.isBackingUp, false);
 });

@@ -10,15 +10,15 @@ import type { LiveExtent } from "../../mvcc/live-extents.ts";
 import type { Backend, BucketSpan } from "../../storage/backend.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
-import { GrowingPause } from "../succession/growing-pause.ts";
+import { ExponentialBackoff } from "../succession/growing-pause.ts";
 import type { LiveScan } from "./live-size.ts";
-import type { ShortDisk } from "./short-disk.ts";
+import type { LowDiskMonitor } from "./short-disk.ts";
 import type { SpaceGuard } from "./space-guard.ts";
 
 export interface SpaceReclaimerOptions {
   readonly state: Pick<StateMachine, "alarms" | "backend" | "clock" | "store">;
   readonly space: Pick<SpaceGuard, "live" | "quotaBytes" | "sizeBytes" | "sizeInUseBytes">;
-  readonly disk: Pick<ShortDisk, "isFull" | "isShort" | "needsAlarm">;
+  readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "needsAlarm">;
   readonly maintenance: Pick<
     MaintenanceService,
     "abortBackups" | "isBackingUp" | "isDefragmenting" | "reopenStore"
@@ -31,12 +31,12 @@ const MIB = 1024 * 1024;
  * Garbage is tolerated up to this fraction of the live data, because reclaiming it rewrites the live data
  * around it.
  */
-const TOLERATED_SHARE = 1 / 4;
+const TOLERATED_FRACTION = 1 / 4;
 /** A small store tolerates one engine write buffer of garbage, or this fraction of a small quota. */
 const TOLERATED_BYTES_MIN = 16 * MIB;
-const TOLERATED_QUOTA_SHARE = 1 / 8;
+const TOLERATED_QUOTA_FRACTION = 1 / 8;
 /** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
-const EXTENT_GARBAGE_SHARE = 1 / 6;
+const EXTENT_GARBAGE_RATIO = 1 / 6;
 /** The engine's range size estimates are accurate only to a few blocks. */
 const EXTENT_GARBAGE_BYTES_MIN = 64 * 1024;
 /** The engine's per-entry overhead, which a rewrite cannot remove. */
@@ -68,13 +68,13 @@ export class SpaceReclaimer {
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
     if (scan.removedTotal !== this.#reclaimedTotal) this.#retry = createBackoff();
     this.#reclaimedTotal = scan.removedTotal;
-    if (state.backend.needsReopen && !disk.isShort && this.#reopenRetry.isOver(nowMs)) {
+    if (state.backend.needsReopen && !disk.isLow && this.#reopenRetry.hasElapsed(nowMs)) {
       void this.#run(
         () => maintenance.reopenStore(),
         this.#reopenRetry,
         "failed to rotate the manifest of the store",
       );
-    } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.isOver(nowMs)) {
+    } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.hasElapsed(nowMs)) {
       void this.#run(() => this.#reclaim(scan), this.#retry, "failed to free space");
     }
   }
@@ -83,7 +83,7 @@ export class SpaceReclaimer {
     const { disk, log, maintenance, space } = this.#options;
     const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
     const allowance = disk.isFull || disk.needsAlarm ? 0 : space.sizeInUseBytes;
-    if (!disk.isShort || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
+    if (!disk.isLow || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
     log.warn("aborting a slow backup, because the garbage it pins is filling the disk", {
       "pinned-bytes": pinnedBytes,
     });
@@ -97,15 +97,15 @@ export class SpaceReclaimer {
 
   get #toleratedBytes(): number {
     const { disk, space, state } = this.#options;
-    if (disk.isShort || state.alarms.isRaised(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
+    if (disk.isLow || state.alarms.isRaised(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
     const floor = Math.min(
       TOLERATED_BYTES_MIN,
-      space.quotaBytes * TOLERATED_QUOTA_SHARE || Infinity,
+      space.quotaBytes * TOLERATED_QUOTA_FRACTION || Infinity,
     );
-    return Math.max(floor, space.sizeInUseBytes * TOLERATED_SHARE);
+    return Math.max(floor, space.sizeInUseBytes * TOLERATED_FRACTION);
   }
 
-  async #run(work: () => Promise<void>, retry: GrowingPause, failure: string): Promise<void> {
+  async #run(work: () => Promise<void>, retry: ExponentialBackoff, failure: string): Promise<void> {
     const { log, state } = this.#options;
     const { backend } = state;
     this.#isRunning = true;
@@ -114,7 +114,7 @@ export class SpaceReclaimer {
     } catch (error) {
       if (this.#isLive(backend)) log.warn(failure, { error });
     }
-    retry.begin(state.clock.monotonicMs());
+    retry.start(state.clock.monotonicMs());
     this.#isRunning = false;
   }
 
@@ -138,8 +138,8 @@ export class SpaceReclaimer {
   }
 }
 
-function createBackoff(): GrowingPause {
-  return new GrowingPause({ firstMs: 2_000, longestMs: 60_000 });
+function createBackoff(): ExponentialBackoff {
+  return new ExponentialBackoff({ initialMs: 2_000, maxMs: 60_000 });
 }
 
 /** Returns the extents worth rewriting. Adjacent ones are merged, because each step has a fixed cost. */
@@ -147,7 +147,7 @@ async function planSteps(backend: Backend, extents: readonly LiveExtent[]): Prom
   const steps: (BucketSpan & { lt: BucketSpan["lt"]; liveBytes: number })[] = [];
   for (const { entries, liveBytes, ...span } of extents) {
     const garbage = (await backend.spanBytes(span)) - liveBytes - entries * ENTRY_OVERHEAD_BYTES;
-    if (garbage < Math.max(EXTENT_GARBAGE_BYTES_MIN, liveBytes * EXTENT_GARBAGE_SHARE)) continue;
+    if (garbage < Math.max(EXTENT_GARBAGE_BYTES_MIN, liveBytes * EXTENT_GARBAGE_RATIO)) continue;
     const last = steps.at(-1);
     if (last?.bucket === span.bucket && last.lt === span.gte && last.liveBytes < STEP_LIVE_BYTES) {
       last.lt = span.lt;

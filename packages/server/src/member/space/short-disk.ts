@@ -4,44 +4,44 @@
  * so that the cluster accepts only deletions.
  */
 import { quorumOf } from "@kvorum/proto";
-import type { DiskRoom } from "../../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../../env/disk-room.ts";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Transport } from "../ports.ts";
 
-export interface ShortDiskOptions {
+export interface LowDiskMonitorOptions {
   readonly memberId: bigint;
   /** The disks of the data directory and the WAL. If empty, nothing is monitored. */
-  readonly rooms: readonly DiskRoom[];
+  readonly disks: readonly DiskSpaceMonitor[];
   readonly state: Pick<StateMachine, "cluster">;
   readonly transport: Pick<Transport, "activeSince" | "peer">;
   /** Transfers leadership to one of these members, if this member is the leader. Never rejects. */
-  readonly handOver: (heirs: readonly bigint[]) => Promise<void>;
+  readonly transferLeadership: (transferees: readonly bigint[]) => Promise<void>;
   readonly log: Log;
 }
 
 const INTERVAL_MS = 1_000;
 const MIB = 1024 * 1024;
 
-export class ShortDisk {
-  readonly #options: ShortDiskOptions;
-  #isShort = false;
+export class LowDiskMonitor {
+  readonly #options: LowDiskMonitorOptions;
+  #isLow = false;
   #needsAlarm = false;
   #nextMs = 0;
-  #isLooking = false;
+  #isChecking = false;
 
-  constructor(options: ShortDiskOptions) {
+  constructor(options: LowDiskMonitorOptions) {
     this.#options = options;
   }
 
   /** True while free space is so low that this member should accept no new data. */
-  get isShort(): boolean {
-    return this.#isShort;
+  get isLow(): boolean {
+    return this.#isLow;
   }
 
   /** True while a write is blocked waiting for free space, so that this member is falling behind. */
   get isFull(): boolean {
-    return this.#options.rooms.some(({ isFull }) => isFull);
+    return this.#options.disks.some(({ isFull }) => isFull);
   }
 
   /** True while the whole cluster must stop accepting new data, because its quorum depends on this member. */
@@ -51,67 +51,67 @@ export class ShortDisk {
 
   /** Free bytes on the fuller disk, or undefined if unknown. */
   get freeBytes(): number | undefined {
-    const free = this.#options.rooms.flatMap(({ space }) => (space ? [space.freeBytes] : []));
+    const free = this.#options.disks.flatMap(({ space }) => (space ? [space.freeBytes] : []));
     return free.length === 0 ? undefined : Math.min(...free);
   }
 
   /** Stops waiting for free space. Call on shutdown. */
-  giveUp(): void {
-    for (const room of this.#options.rooms) room.giveUp();
+  stopWaiting(): void {
+    for (const disk of this.#options.disks) disk.stopRetrying();
   }
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    if (nowMs < this.#nextMs || this.#isLooking || this.#options.rooms.length === 0) return;
+    if (nowMs < this.#nextMs || this.#isChecking || this.#options.disks.length === 0) return;
     this.#nextMs = nowMs + INTERVAL_MS;
-    this.#isLooking = true;
-    this.#look()
+    this.#isChecking = true;
+    this.#check()
       .catch((error: unknown) =>
         this.#options.log.warn("failed to check free disk space", { error }),
       )
       .finally(() => {
-        this.#isLooking = false;
+        this.#isChecking = false;
       });
   }
 
-  async #look(): Promise<void> {
-    const { memberId, rooms, handOver, state } = this.#options;
-    for (const room of rooms) await room.measure();
-    this.#note(rooms.some(({ isShort }) => isShort));
-    if (!this.#isShort) return;
-    const others = await this.#othersWithRoom();
+  async #check(): Promise<void> {
+    const { memberId, disks, transferLeadership, state } = this.#options;
+    for (const disk of disks) await disk.measure();
+    this.#update(disks.some(({ isLow }) => isLow));
+    if (!this.#isLow) return;
+    const others = await this.#peersWithSpace();
     const voters = state.cluster.voters();
     const isVoter = voters.some(({ id }) => id === memberId);
     this.#needsAlarm = isVoter && others.length < quorumOf(voters.length);
-    if (others.length > 0) await handOver(others);
+    if (others.length > 0) await transferLeadership(others);
   }
 
-  #note(isShort: boolean): void {
+  #update(isLow: boolean): void {
     const { log } = this.#options;
-    if (isShort && !this.#isShort) {
+    if (isLow && !this.#isLow) {
       log.warn("the disk is nearly full", {
         "free-mib": Math.floor((this.freeBytes ?? 0) / MIB),
         remedy: "free up disk space; the member recovers automatically",
       });
     }
-    if (!isShort && this.#isShort) log.info("the disk has enough free space again");
-    this.#isShort = isShort;
-    if (!isShort) this.#needsAlarm = false;
+    if (!isLow && this.#isLow) log.info("the disk has enough free space again");
+    this.#isLow = isLow;
+    if (!isLow) this.#needsAlarm = false;
   }
 
   /** Returns the other voters that are connected and have free space. */
-  async #othersWithRoom(): Promise<readonly bigint[]> {
+  async #peersWithSpace(): Promise<readonly bigint[]> {
     const { memberId, state, transport } = this.#options;
     const others = state.cluster.voters().filter(({ id }) => id !== memberId);
-    const answers = others.map(async ({ id }) => {
+    const responses = others.map(async ({ id }) => {
       if (transport.activeSince(id) === undefined) return [];
       // Older releases do not support this request.
-      const hasRoom = await transport
+      const hasSpace = await transport
         .peer(id)
-        ?.hasRoom()
+        ?.hasFreeSpace()
         .catch(() => true);
-      return hasRoom === true ? [id] : [];
+      return hasSpace === true ? [id] : [];
     });
-    return (await Promise.all(answers)).flat();
+    return (await Promise.all(responses)).flat();
   }
 }

@@ -6,12 +6,12 @@ import type { Proposals } from "../log/proposals.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 
 const OWN: AlarmMember = { memberID: 1n, alarm: AlarmType.NOSPACE };
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** A cluster with these alarms, and a member whose store has `freeBytes` left. */
-class Scene {
+class Fixture {
   raised: AlarmMember[];
-  room = 0;
+  freeBytes = 0;
   hasReplayed = true;
   readonly alarm: SpaceAlarm;
   #nowMs = 0;
@@ -26,7 +26,7 @@ class Scene {
       memberId: 1n,
       alarms: () => ({ list: () => this.raised }),
       proposals: { submit } as unknown as Proposals,
-      hasRoom: (bytes) => bytes < this.room,
+      hasSpace: (bytes) => bytes < this.freeBytes,
       hasReplayed: () => this.hasReplayed,
       log: silentLog,
     });
@@ -36,48 +36,48 @@ class Scene {
     for (let passed = 0; passed < seconds; passed++) {
       this.#nowMs += 1000;
       this.alarm.tick(this.#nowMs);
-      await turn();
+      await nextIteration();
     }
     return this.raised;
   }
 }
 
 test("the alarm clears a few seconds after its cause is gone", async () => {
-  const scene = new Scene();
-  scene.alarm.raise("full", 100);
-  assert.deepEqual(await scene.after(60), [OWN]);
-  scene.room = 50;
-  assert.deepEqual(await scene.after(60), [OWN], "the refused write still has no room");
-  scene.room = 500;
-  assert.deepEqual(await scene.after(3), [OWN]);
-  scene.room = 0;
-  await scene.after(1);
-  scene.room = 500;
-  assert.deepEqual(await scene.after(4), [OWN], "the time counts from the last lack of room");
-  assert.deepEqual(await scene.after(2), []);
+  const fixture = new Fixture();
+  fixture.alarm.raise("full", 100);
+  assert.deepEqual(await fixture.after(60), [OWN]);
+  fixture.freeBytes = 50;
+  assert.deepEqual(await fixture.after(60), [OWN], "the refused write still has no room");
+  fixture.freeBytes = 500;
+  assert.deepEqual(await fixture.after(3), [OWN]);
+  fixture.freeBytes = 0;
+  await fixture.after(1);
+  fixture.freeBytes = 500;
+  assert.deepEqual(await fixture.after(4), [OWN], "the time counts from the last lack of room");
+  assert.deepEqual(await fixture.after(2), []);
 });
 
 test("an alarm from before a restart also clears, because the quota may have been raised", async () => {
-  const scene = new Scene(OWN);
-  scene.room = 500;
-  assert.deepEqual(await scene.after(6), []);
+  const fixture = new Fixture(OWN);
+  fixture.freeBytes = 500;
+  assert.deepEqual(await fixture.after(6), []);
 });
 
 test("an alarm from before a restart clears even if it is only in the log", async () => {
-  const scene = new Scene();
-  scene.room = 500;
-  scene.hasReplayed = false;
-  await scene.after(1);
-  scene.raised.push(OWN);
-  scene.hasReplayed = true;
-  assert.deepEqual(await scene.after(6), []);
+  const fixture = new Fixture();
+  fixture.freeBytes = 500;
+  fixture.hasReplayed = false;
+  await fixture.after(1);
+  fixture.raised.push(OWN);
+  fixture.hasReplayed = true;
+  assert.deepEqual(await fixture.after(6), []);
 });
 
 test("alarms raised by clients and other members are not cleared", async () => {
   const other = { ...OWN, memberID: 2n };
-  const scene = new Scene(other);
-  scene.room = 500;
-  await scene.after(1);
-  scene.raised.push(OWN);
-  assert.deepEqual(await scene.after(60), [other, OWN]);
+  const fixture = new Fixture(other);
+  fixture.freeBytes = 500;
+  await fixture.after(1);
+  fixture.raised.push(OWN);
+  assert.deepEqual(await fixture.after(60), [other, OWN]);
 });

@@ -15,7 +15,7 @@ export interface SpaceAlarmOptions {
   readonly alarms: () => Pick<AlarmStore, "list">;
   readonly proposals: Pick<Proposals, "submit">;
   /** Reports whether a write of this many bytes would fit, with some headroom. */
-  readonly hasRoom: (bytes: number) => boolean;
+  readonly hasSpace: (bytes: number) => boolean;
   /** True once the entries that were in the log at startup have been applied. One of them may raise the alarm. */
   readonly hasReplayed: () => boolean;
   readonly log: Log;
@@ -25,17 +25,17 @@ export interface SpaceAlarmOptions {
  * How long the cause must be gone before the alarm is cleared. This prevents flapping, and lets etcd scripts
  * that disarm the alarm themselves still find it.
  */
-const CALM_MS = 5_000;
+const CLEAR_DELAY_MS = 5_000;
 
 export class SpaceAlarm {
   readonly #options: SpaceAlarmOptions;
   /** True if this member raised the alarm, possibly before its last restart. */
-  #isOwn = false;
+  #isSelfRaised = false;
   /** True until log replay has revealed any alarm raised before the restart. */
   #isStarting = true;
   /** The size of the last write that was rejected for lack of space. */
-  #refusedBytes = 0;
-  #calmSinceMs: number | undefined;
+  #rejectedBytes = 0;
+  #hasSpaceSinceMs: number | undefined;
   #isSubmitting = false;
 
   constructor(options: SpaceAlarmOptions) {
@@ -43,11 +43,11 @@ export class SpaceAlarm {
   }
 
   /** Call when a write of this many bytes does not fit, or when there is no space at all. */
-  raise(reason: string, bytes: number = this.#refusedBytes): void {
-    this.#refusedBytes = bytes;
-    this.#calmSinceMs = undefined;
+  raise(reason: string, bytes: number = this.#rejectedBytes): void {
+    this.#rejectedBytes = bytes;
+    this.#hasSpaceSinceMs = undefined;
     if (this.#isSubmitting || this.#isRaised) return;
-    this.#isOwn = true;
+    this.#isSelfRaised = true;
     this.#options.log.warn(`${reason}, raising the NOSPACE alarm`);
     this.#submit(AlarmRequest_AlarmAction.ACTIVATE);
   }
@@ -57,15 +57,15 @@ export class SpaceAlarm {
     if (this.#isSubmitting) return;
     if (this.#isStarting && this.#options.hasReplayed()) {
       this.#isStarting = false;
-      this.#isOwn = true;
+      this.#isSelfRaised = true;
     }
-    if (!this.#isRaised) this.#isOwn = false;
-    if (!this.#isOwn || !this.#options.hasRoom(this.#refusedBytes)) {
-      this.#calmSinceMs = undefined;
+    if (!this.#isRaised) this.#isSelfRaised = false;
+    if (!this.#isSelfRaised || !this.#options.hasSpace(this.#rejectedBytes)) {
+      this.#hasSpaceSinceMs = undefined;
       return;
     }
-    this.#calmSinceMs ??= nowMs;
-    if (nowMs - this.#calmSinceMs < CALM_MS) return;
+    this.#hasSpaceSinceMs ??= nowMs;
+    if (nowMs - this.#hasSpaceSinceMs < CLEAR_DELAY_MS) return;
     this.#options.log.info("space is available again, clearing the NOSPACE alarm");
     this.#submit(AlarmRequest_AlarmAction.DEACTIVATE);
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
-import { nextTurn } from "../../mvcc/turn.ts";
+import { yieldToEventLoop } from "../../mvcc/turn.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { guardOf } from "../testing/guarded-store.ts";
 
@@ -74,7 +74,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.equal(guard.throttlesApply, false);
   pins.unpin(1);
   while (store.store.compactionsQueued > 0) {
-    await store.checkpoint().then(() => nextTurn(state.clock));
+    await store.checkpoint().then(() => yieldToEventLoop(state.clock));
   }
   await removed;
   await guard.live.refresh();

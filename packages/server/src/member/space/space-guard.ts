@@ -9,7 +9,7 @@ import type { Proposals } from "../log/proposals.ts";
 import { HourlyGrowth } from "./hourly-growth.ts";
 import { LiveSize } from "./live-size.ts";
 import { QuotaWarnings } from "./quota-warnings.ts";
-import type { ShortDisk } from "./short-disk.ts";
+import type { LowDiskMonitor } from "./short-disk.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 
 export interface SpaceGuardOptions {
@@ -20,7 +20,7 @@ export interface SpaceGuardOptions {
   /** The last log index at startup. */
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
-  readonly disk: Pick<ShortDisk, "isFull" | "needsAlarm">;
+  readonly disk: Pick<LowDiskMonitor, "isFull" | "needsAlarm">;
   readonly log: Log;
 }
 
@@ -35,14 +35,14 @@ const UNSETTLED_QUOTAS_MAX = 2;
  * There is compaction debt once the store has grown by this fraction of its live data since the compaction
  * started.
  */
-const DEBT_SHARE = 1 / 8;
+const DEBT_FRACTION = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
 /** With this much debt and a second compaction queued, only a few bytes are applied per checkpoint. */
-const BACKLOG_SHARE = 1 / 4;
+const BACKLOG_FRACTION = 1 / 4;
 const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
 const THROTTLED_BYTES = 512 * 1024;
 /** Space counts as available again once the store is below this fraction of its quota. */
-const ROOMY_SHARE = 0.9;
+const CLEAR_ALARM_FRACTION = 0.9;
 
 export class SpaceGuard {
   readonly growth: HourlyGrowth = new HourlyGrowth();
@@ -64,7 +64,7 @@ export class SpaceGuard {
     this.#alarm = new SpaceAlarm({
       ...options,
       alarms: () => options.state.alarms,
-      hasRoom: (bytes) => this.#hasRoom(bytes),
+      hasSpace: (bytes) => this.#hasSpace(bytes),
       hasReplayed: () => options.state.applied.index >= options.replayedIndex,
     });
   }
@@ -98,41 +98,41 @@ export class SpaceGuard {
   /** Call on every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
-    this.#noteCompactionDebt();
+    this.#updateCompactionDebt();
     if (nowMs < this.#nextMeasureMs || this.#measuring) return;
     this.#nextMeasureMs = nowMs + MEASURE_INTERVAL_MS;
     this.#measuring = true;
-    if (this.live.scan !== undefined) this.growth.note(nowMs, this.sizeInUseBytes);
+    if (this.live.scan !== undefined) this.growth.record(nowMs, this.sizeInUseBytes);
     this.measure()
-      .then(() => this.#attend(nowMs))
+      .then(() => this.#updateAlarm(nowMs))
       .catch((error: unknown) => this.#options.log.warn("failed to measure the store", { error }))
       .finally(() => {
         this.#measuring = false;
       });
   }
 
-  #attend(nowMs: number): void {
+  #updateAlarm(nowMs: number): void {
     if (this.#options.disk.needsAlarm) this.#alarm.raise("the disk is nearly full");
     else this.#alarm.tick(nowMs);
   }
 
-  #noteCompactionDebt(): void {
+  #updateCompactionDebt(): void {
     const { backend, foreground, store } = this.#options.state;
     if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
     const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
     this.#hasBacklog =
       store.compactionsQueued > 1 &&
-      grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_SHARE);
+      grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_FRACTION);
     // A snapshot transfer or a hash pins garbage until it finishes.
     const isPinning = this.#sizeBytes > this.sizeInUseBytes * 1.5 + BACKLOG_BYTES_MIN;
     foreground.hasCompactionDebt =
-      isPinning || grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_SHARE);
+      isPinning || grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_FRACTION);
   }
 
   /** Measures the size on disk now. */
   async measure(): Promise<void> {
     this.#sizeBytes = await this.#options.state.backend.sizeBytes();
-    if (this.live.isSettled) this.#warnings.measured(this.sizeInUseBytes, this.quotaBytes);
+    if (this.live.isSettled) this.#warnings.update(this.sizeInUseBytes, this.quotaBytes);
   }
 
   /** Throws `database space exceeded` if a write of this cost does not fit. */
@@ -153,9 +153,9 @@ export class SpaceGuard {
     return (this.live.bytes ?? this.#sizeBytes) + this.#options.state.backend.pendingBytes;
   }
 
-  #hasRoom(bytes: number): boolean {
+  #hasSpace(bytes: number): boolean {
     const { quotaBytes } = this;
     const used = this.#usedBytes;
-    return quotaBytes === 0 || (used < quotaBytes * ROOMY_SHARE && used + bytes < quotaBytes);
+    return quotaBytes === 0 || (used < quotaBytes * CLEAR_ALARM_FRACTION && used + bytes < quotaBytes);
   }
 }

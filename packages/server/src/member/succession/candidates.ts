@@ -1,6 +1,6 @@
 /** Ranks the other members as targets for a leader transfer. */
 import type { Transport } from "../ports.ts";
-import type { FollowerPace } from "./follower-pace.ts";
+import type { FollowerLagTracker } from "./follower-pace.ts";
 
 export interface Candidate {
   readonly id: bigint;
@@ -17,7 +17,7 @@ export interface CandidatesOptions {
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
   /** Each member's match index on the leader. */
   readonly matches: () => ReadonlyMap<bigint, number>;
-  readonly pace: Pick<FollowerPace, "roundsOf">;
+  readonly lagTracker: Pick<FollowerLagTracker, "roundsOf">;
 }
 
 export class Candidates {
@@ -29,15 +29,15 @@ export class Candidates {
 
   /** Returns the other connected voters, best first. */
   list(): Candidate[] {
-    const { memberId, voters, transport, matches, pace } = this.#options;
-    const known = matches();
+    const { memberId, voters, transport, matches, lagTracker } = this.#options;
+    const matchIndexes = matches();
     return voters()
       .filter(({ id }) => id !== memberId && this.#isConnected(id))
       .map(({ id }) => ({
         id,
         priority: transport.leaderPriority(id),
-        match: known.get(id) ?? 0,
-        rounds: pace.roundsOf(id),
+        match: matchIndexes.get(id) ?? 0,
+        rounds: lagTracker.roundsOf(id),
       }))
       .sort(bySuitability);
   }
@@ -50,8 +50,8 @@ export class Candidates {
   /** True if the member is connected and enough voters, including this one, are available to elect it. */
   canLead(id: bigint): boolean {
     const { memberId, voters } = this.#options;
-    const here = voters().filter((each) => each.id === memberId || this.#isConnected(each.id));
-    return this.#isConnected(id) && this.isQuorum(here.length);
+    const available = voters().filter((each) => each.id === memberId || this.#isConnected(each.id));
+    return this.#isConnected(id) && this.isQuorum(available.length);
   }
 
   #isConnected(id: bigint): boolean {

@@ -2,23 +2,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WalWrite } from "../../wal/wal.ts";
 import type { Candidate } from "./candidates.ts";
-import { DiskRetreat } from "./disk-retreat.ts";
-import { GrowingPause } from "./growing-pause.ts";
+import { DiskStallTransfer } from "./disk-retreat.ts";
+import { ExponentialBackoff } from "./growing-pause.ts";
 
 /** The index of the leader's stalled write. */
 const INDEX = 100;
-const PAUSE_MS = 1_000;
+const BACKOFF_MS = 1_000;
 
 /** The leader of a three-member cluster, with a stalled disk. */
 class Leader {
-  readonly disk: { write: WalWrite | undefined } = { write: { lastIndex: INDEX } };
-  readonly asked: bigint[] = [];
+  readonly disk: { stalledWrite: WalWrite | undefined } = { stalledWrite: { lastIndex: INDEX } };
+  readonly attempted: bigint[] = [];
   #list: readonly Candidate[] = [];
-  readonly #retreat = new DiskRetreat({
+  readonly #transfer = new DiskStallTransfer({
     disk: this.disk,
     candidates: { list: () => [...this.#list], isQuorum: (count) => count >= 2 },
-    pause: new GrowingPause({ firstMs: PAUSE_MS, longestMs: 100 * PAUSE_MS }),
-    handOverTo: (id) => this.asked.push(id),
+    backoff: new ExponentialBackoff({ initialMs: BACKOFF_MS, maxMs: 100 * BACKOFF_MS }),
+    transferTo: (id) => this.attempted.push(id),
   });
 
   /** Sets the followers' match indexes. */
@@ -33,7 +33,7 @@ class Leader {
   }
 
   tick(nowMs = 0): void {
-    this.#retreat.tick(nowMs);
+    this.#transfer.tick(nowMs);
   }
 }
 
@@ -41,28 +41,28 @@ test("a leader transfers only if a quorum of other members has synced its stalle
   for (const matches of [[], [INDEX], [INDEX, INDEX - 1], [INDEX - 1, INDEX - 1]]) {
     const leader = new Leader().follow(...matches);
     leader.tick();
-    assert.deepEqual(leader.asked, [], `others at ${matches.join()}`);
+    assert.deepEqual(leader.attempted, [], `others at ${matches.join()}`);
   }
   const leader = new Leader().follow(INDEX, INDEX);
-  leader.disk.write = undefined;
+  leader.disk.stalledWrite = undefined;
   leader.tick();
-  assert.deepEqual(leader.asked, []);
-  leader.disk.write = { lastIndex: INDEX };
+  assert.deepEqual(leader.attempted, []);
+  leader.disk.stalledWrite = { lastIndex: INDEX };
   leader.tick();
-  assert.deepEqual(leader.asked, [2n]);
+  assert.deepEqual(leader.attempted, [2n]);
 });
 
 test("if the first transfer fails, the other candidate is tried once", () => {
   const leader = new Leader().follow(INDEX, INDEX);
   for (let tick = 0; tick < 5; tick++) leader.tick(tick);
-  assert.deepEqual(leader.asked, [2n, 3n]);
+  assert.deepEqual(leader.attempted, [2n, 3n]);
 });
 
 test("transfers back off when a disk stalls repeatedly", () => {
   const leader = new Leader().follow(INDEX, INDEX);
-  for (let nowMs = 0; nowMs < 100 * PAUSE_MS; nowMs += PAUSE_MS / 10) {
-    leader.disk.write = { lastIndex: INDEX };
+  for (let nowMs = 0; nowMs < 100 * BACKOFF_MS; nowMs += BACKOFF_MS / 10) {
+    leader.disk.stalledWrite = { lastIndex: INDEX };
     leader.tick(nowMs);
   }
-  assert.equal(leader.asked.length, 7, "after 0, 1, 3, 7, 15, 31 and 63 pauses");
+  assert.equal(leader.attempted.length, 7, "after 0, 1, 3, 7, 15, 31 and 63 pauses");
 });

@@ -8,48 +8,48 @@
  * member qualifies or transfers back off exponentially.
  */
 import type { Candidates } from "./candidates.ts";
-import type { GrowingPause } from "./growing-pause.ts";
-import type { HangingDisk } from "./hanging-disk.ts";
+import type { ExponentialBackoff } from "./growing-pause.ts";
+import type { DiskStallDetector } from "./hanging-disk.ts";
 
-export interface DiskRetreatOptions {
-  readonly disk: Pick<HangingDisk, "write">;
+export interface DiskStallTransferOptions {
+  readonly disk: Pick<DiskStallDetector, "stalledWrite">;
   readonly candidates: Pick<Candidates, "list" | "isQuorum">;
   /** The backoff between transfers for different stalls. */
-  readonly pause: GrowingPause;
-  readonly handOverTo: (id: bigint) => void;
+  readonly backoff: ExponentialBackoff;
+  readonly transferTo: (id: bigint) => void;
 }
 
-export class DiskRetreat {
-  readonly #options: DiskRetreatOptions;
+export class DiskStallTransfer {
+  readonly #options: DiskStallTransferOptions;
   /** The stalled write that triggered the transfer, and the transferees attempted for it. */
-  #cause: HangingDisk["write"];
-  readonly #asked = new Set<bigint>();
+  #cause: DiskStallDetector["stalledWrite"];
+  readonly #attempted = new Set<bigint>();
 
-  constructor(options: DiskRetreatOptions) {
+  constructor(options: DiskStallTransferOptions) {
     this.#options = options;
   }
 
   /** Call on every tick while this member is the leader and no transfer is in progress. */
   tick(nowMs: number): void {
-    const { disk, candidates, handOverTo } = this.#options;
-    const { write } = disk;
-    if (write === undefined) return;
-    const quicker = candidates.list().filter(({ match }) => match >= write.lastIndex);
-    if (!candidates.isQuorum(quicker.length) || !this.#mayRetreat(write, nowMs)) return;
+    const { disk, candidates, transferTo } = this.#options;
+    const { stalledWrite } = disk;
+    if (stalledWrite === undefined) return;
+    const caughtUp = candidates.list().filter(({ match }) => match >= stalledWrite.lastIndex);
+    if (!candidates.isQuorum(caughtUp.length) || !this.#mayTransfer(stalledWrite, nowMs)) return;
     // Try the next candidate, in case the previous transferee has just failed.
-    const successor = quicker.find(({ id }) => !this.#asked.has(id));
-    if (successor === undefined) return;
-    this.#asked.add(successor.id);
-    handOverTo(successor.id);
+    const transferee = caughtUp.find(({ id }) => !this.#attempted.has(id));
+    if (transferee === undefined) return;
+    this.#attempted.add(transferee.id);
+    transferTo(transferee.id);
   }
 
-  #mayRetreat(write: HangingDisk["write"], nowMs: number): boolean {
+  #mayTransfer(write: DiskStallDetector["stalledWrite"], nowMs: number): boolean {
     if (write === this.#cause) return true;
-    const { pause } = this.#options;
-    if (!pause.isOver(nowMs)) return false;
-    pause.begin(nowMs);
+    const { backoff } = this.#options;
+    if (!backoff.hasElapsed(nowMs)) return false;
+    backoff.start(nowMs);
     this.#cause = write;
-    this.#asked.clear();
+    this.#attempted.clear();
     return true;
   }
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FollowerPace } from "./follower-pace.ts";
+import { FollowerLagTracker } from "./follower-pace.ts";
 
-const QUICK = 2n;
+const FAST = 2n;
 const SLOW = 3n;
 const ROUND_TICKS = 10;
 
@@ -10,23 +10,23 @@ test("a member keeps up if it syncs, within a round, the leader's log as of the 
   let isLeader = true;
   let lastIndex = 0;
   const matches = new Map<bigint, number>();
-  const pace = new FollowerPace({
+  const tracker = new FollowerLagTracker({
     roundTicks: ROUND_TICKS,
     isLeader: () => isLeader,
     lastIndex: () => lastIndex,
     matches: () => matches,
   });
   /** One entry is appended per tick. One member syncs it a few ticks later, the other more than a round later. */
-  const pass = (ticks: number): void => {
+  const advance = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick++) {
       lastIndex += 1;
-      matches.set(QUICK, lastIndex - ROUND_TICKS / 2).set(SLOW, lastIndex - 2 * ROUND_TICKS);
-      pace.tick();
+      matches.set(FAST, lastIndex - ROUND_TICKS / 2).set(SLOW, lastIndex - 2 * ROUND_TICKS);
+      tracker.tick();
     }
   };
-  pass(3 * (ROUND_TICKS + 1));
-  assert.deepEqual([pace.roundsOf(QUICK), pace.roundsOf(SLOW)], [3, 0]);
+  advance(3 * (ROUND_TICKS + 1));
+  assert.deepEqual([tracker.roundsOf(FAST), tracker.roundsOf(SLOW)], [3, 0]);
   isLeader = false;
-  pass(1);
-  assert.equal(pace.roundsOf(QUICK), 0, "only a leader knows");
+  advance(1);
+  assert.equal(tracker.roundsOf(FAST), 0, "only a leader knows");
 });

@@ -5,7 +5,7 @@
  * Time is measured in leader ticks, so that after a process pause the acknowledgments received in the
  * meantime are processed before the next round ends.
  */
-export interface FollowerPaceOptions {
+export interface FollowerLagTrackerOptions {
   /** The length of a round, in ticks. */
   readonly roundTicks: number;
   readonly isLeader: () => boolean;
@@ -15,14 +15,14 @@ export interface FollowerPaceOptions {
   readonly matches: () => ReadonlyMap<bigint, number>;
 }
 
-export class FollowerPace {
-  readonly #options: FollowerPaceOptions;
+export class FollowerLagTracker {
+  readonly #options: FollowerLagTrackerOptions;
   /** The index that every member should have synced by the end of the round. */
-  #goal = 0;
+  #targetIndex = 0;
   #ticks = 0;
   #rounds = new Map<bigint, number>();
 
-  constructor(options: FollowerPaceOptions) {
+  constructor(options: FollowerLagTrackerOptions) {
     this.#options = options;
   }
 
@@ -34,12 +34,12 @@ export class FollowerPace {
       this.#ticks = 0;
       return;
     }
-    if (this.#ticks === 0) this.#goal = lastIndex();
+    if (this.#ticks === 0) this.#targetIndex = lastIndex();
     this.#ticks += 1;
     if (this.#ticks <= roundTicks) return;
     const rounds = new Map<bigint, number>();
     for (const [id, match] of matches()) {
-      rounds.set(id, match >= this.#goal ? this.roundsOf(id) + 1 : 0);
+      rounds.set(id, match >= this.#targetIndex ? this.roundsOf(id) + 1 : 0);
     }
     this.#rounds = rounds;
     this.#ticks = 0;

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GrowingPause } from "./growing-pause.ts";
+import { ExponentialBackoff } from "./growing-pause.ts";
 
 test("the delay grows with repeated attempts and resets after a long quiet period", () => {
-  const pause = new GrowingPause({ firstMs: 10, longestMs: 100 });
+  const backoff = new ExponentialBackoff({ initialMs: 10, maxMs: 100 });
   const times: number[] = [];
   for (let nowMs = 0; nowMs < 400; nowMs++) {
-    if (!pause.isOver(nowMs)) continue;
+    if (!backoff.hasElapsed(nowMs)) continue;
     times.push(nowMs);
-    pause.begin(nowMs);
+    backoff.start(nowMs);
   }
   assert.deepEqual(times, [0, 10, 30, 70, 150, 250, 350]);
-  pause.begin(10_000);
-  assert.ok(pause.isOver(10_010));
+  backoff.start(10_000);
+  assert.ok(backoff.hasElapsed(10_010));
 });

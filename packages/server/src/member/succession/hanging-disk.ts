@@ -4,28 +4,28 @@
  */
 import type { Wal, WalWrite } from "../../wal/wal.ts";
 
-export class HangingDisk {
-  readonly #wal: Pick<Wal, "underWay">;
+export class DiskStallDetector {
+  readonly #wal: Pick<Wal, "inFlight">;
   readonly #ticksMax: number;
   #seen: WalWrite | undefined;
   #ticks = 0;
 
   /** A write that takes longer than `ticksMax` ticks is considered stalled. */
-  constructor(wal: Pick<Wal, "underWay">, ticksMax: number) {
+  constructor(wal: Pick<Wal, "inFlight">, ticksMax: number) {
     this.#wal = wal;
     this.#ticksMax = ticksMax;
   }
 
   /** Call on every tick. */
   tick(): void {
-    const { underWay } = this.#wal;
-    this.#ticks = underWay === this.#seen ? this.#ticks + 1 : 0;
-    this.#seen = underWay;
+    const { inFlight } = this.#wal;
+    this.#ticks = inFlight === this.#seen ? this.#ticks + 1 : 0;
+    this.#seen = inFlight;
   }
 
   /** The stalled write, if any. */
-  get write(): WalWrite | undefined {
-    const { underWay } = this.#wal;
-    return underWay === this.#seen && this.#ticks >= this.#ticksMax ? underWay : undefined;
+  get stalledWrite(): WalWrite | undefined {
+    const { inFlight } = this.#wal;
+    return inFlight === this.#seen && this.#ticks >= this.#ticksMax ? inFlight : undefined;
   }
 }

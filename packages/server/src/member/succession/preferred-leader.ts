@@ -3,7 +3,7 @@
  * while. If it does not remain the leader, further attempts back off exponentially.
  */
 import type { Candidates } from "./candidates.ts";
-import type { GrowingPause } from "./growing-pause.ts";
+import type { ExponentialBackoff } from "./growing-pause.ts";
 
 export interface PreferredLeaderOptions {
   /** This member's priority. */
@@ -12,8 +12,8 @@ export interface PreferredLeaderOptions {
   /** True while this member is sending a snapshot, which a new leader would have to restart. */
   readonly isSendingSnapshot: () => boolean;
   /** The backoff between attempts. */
-  readonly pause: GrowingPause;
-  readonly handOverTo: (id: bigint) => void;
+  readonly backoff: ExponentialBackoff;
+  readonly transferTo: (id: bigint) => void;
 }
 
 /** For how many election timeouts the transferee must have kept up under this leader. */
@@ -28,13 +28,13 @@ export class PreferredLeader {
 
   /** Call on every tick while this member is the leader and no transfer is in progress. */
   tick(nowMs: number): void {
-    const { priority, candidates, isSendingSnapshot, pause, handOverTo } = this.#options;
-    if (!pause.isOver(nowMs)) return;
+    const { priority, candidates, isSendingSnapshot, backoff, transferTo } = this.#options;
+    if (!backoff.hasElapsed(nowMs)) return;
     const preferred = candidates
       .list()
       .find((each) => each.priority > priority && each.rounds >= STEADY_ROUNDS);
     if (preferred === undefined || isSendingSnapshot()) return;
-    pause.begin(nowMs);
-    handOverTo(preferred.id);
+    backoff.start(nowMs);
+    transferTo(preferred.id);
   }
 }

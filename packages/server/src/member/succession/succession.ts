@@ -11,18 +11,18 @@ import type { RaftDriver } from "../log/raft-driver.ts";
 import type { Transport } from "../ports.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { Candidates } from "./candidates.ts";
-import { DiskRetreat } from "./disk-retreat.ts";
-import { FollowerPace } from "./follower-pace.ts";
-import { GrowingPause } from "./growing-pause.ts";
-import { HangingDisk } from "./hanging-disk.ts";
+import { DiskStallTransfer } from "./disk-retreat.ts";
+import { FollowerLagTracker } from "./follower-pace.ts";
+import { ExponentialBackoff } from "./growing-pause.ts";
+import { DiskStallDetector } from "./hanging-disk.ts";
 import { PreferredLeader } from "./preferred-leader.ts";
 
-export interface SuccessionOptions {
+export interface LeaderTransferOptions {
   readonly memberId: bigint;
   readonly voters: () => readonly { readonly id: bigint }[];
   readonly driver: RaftDriver;
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
-  readonly wal: Pick<Wal, "last" | "underWay">;
+  readonly wal: Pick<Wal, "last" | "inFlight">;
   readonly maintenance: Pick<MaintenanceService, "transferLeadership">;
   readonly electionTicks: number;
   readonly tickMs: number;
@@ -31,63 +31,63 @@ export interface SuccessionOptions {
 }
 
 /** The reason for an automatic leader transfer. */
-export type HandoverReason = "disk" | "priority";
+export type TransferReason = "disk" | "priority";
 
 /** Backoff bounds, in election timeouts. */
-const PAUSE_FIRST = 30;
-const PAUSE_LONGEST = 3600;
+const BACKOFF_INITIAL = 30;
+const BACKOFF_MAX = 3600;
 
-export class Succession {
+export class LeaderTransfer {
   /** The number of automatic transfers that this member has initiated, by reason. */
-  readonly counts: Record<HandoverReason, number> = { disk: 0, priority: 0 };
-  readonly #options: SuccessionOptions;
-  readonly #disk: HangingDisk;
-  readonly #pace: FollowerPace;
+  readonly counts: Record<TransferReason, number> = { disk: 0, priority: 0 };
+  readonly #options: LeaderTransferOptions;
+  readonly #disk: DiskStallDetector;
+  readonly #lagTracker: FollowerLagTracker;
   readonly #candidates: Candidates;
-  readonly #retreat: DiskRetreat;
+  readonly #stallTransfer: DiskStallTransfer;
   readonly #preferred: PreferredLeader;
-  #hasLeftSnapshots = false;
+  #hasDelegatedSnapshots = false;
 
-  constructor(options: SuccessionOptions) {
+  constructor(options: LeaderTransferOptions) {
     this.#options = options;
     const { memberId, voters, transport, driver, wal, electionTicks, priority } = options;
     const matches = (): ReadonlyMap<bigint, number> => driver.matches();
-    this.#disk = new HangingDisk(wal, electionTicks);
-    this.#pace = new FollowerPace({
+    this.#disk = new DiskStallDetector(wal, electionTicks);
+    this.#lagTracker = new FollowerLagTracker({
       roundTicks: electionTicks,
       isLeader: () => driver.isLeader,
       lastIndex: () => wal.last.index,
       matches,
     });
-    const candidates = new Candidates({ memberId, voters, transport, matches, pace: this.#pace });
+    const candidates = new Candidates({ memberId, voters, transport, matches, lagTracker: this.#lagTracker });
     this.#candidates = candidates;
-    this.#retreat = new DiskRetreat({
+    this.#stallTransfer = new DiskStallTransfer({
       disk: this.#disk,
       candidates,
-      pause: this.#createPause(),
-      handOverTo: (id) => this.#ask(id, "disk"),
+      backoff: this.#createBackoff(),
+      transferTo: (id) => this.#startTransfer(id, "disk"),
     });
     this.#preferred = new PreferredLeader({
       priority,
       candidates,
       isSendingSnapshot: () => driver.isSendingSnapshot,
-      pause: this.#createPause(),
-      handOverTo: (id) => this.#ask(id, "priority"),
+      backoff: this.#createBackoff(),
+      transferTo: (id) => this.#startTransfer(id, "priority"),
     });
   }
 
   /** True while a WAL write has been in flight for longer than an election timeout. */
-  get isDiskHanging(): boolean {
-    return this.#disk.write !== undefined;
+  get isDiskStalled(): boolean {
+    return this.#disk.stalledWrite !== undefined;
   }
 
   /** Call on every tick. */
   tick(nowMs: number): void {
     const { driver } = this.#options;
     this.#disk.tick();
-    this.#pace.tick();
+    this.#lagTracker.tick();
     if (!driver.isLeader || driver.basicStatus().leadTransferee !== NONE) return;
-    if (this.isDiskHanging) this.#retreat.tick(nowMs);
+    if (this.isDiskStalled) this.#stallTransfer.tick(nowMs);
     else this.#preferred.tick(nowMs);
   }
 
@@ -95,13 +95,13 @@ export class Succession {
    * If this member is the leader, transfers leadership to another voter, limited to `allowed` if given. Never
    * rejects.
    */
-  async handOver(heirs?: readonly bigint[]): Promise<void> {
+  async transferLeadership(allowed?: readonly bigint[]): Promise<void> {
     const { maintenance, log } = this.#options;
-    const successor = this.#successor(heirs);
-    if (successor === undefined) return;
+    const transferee = this.#pickTransferee(allowed);
+    if (transferee === undefined) return;
     // Abort the transfer if the transferee also stops, since the whole cluster may be shutting down.
-    const possible = (): boolean => this.#candidates.canLead(successor);
-    await maintenance.transferLeadership(successor, possible).catch((error: unknown) => {
+    const isPossible = (): boolean => this.#candidates.canLead(transferee);
+    await maintenance.transferLeadership(transferee, isPossible).catch((error: unknown) => {
       log.warn("leadership transfer failed", { error });
     });
   }
@@ -111,21 +111,21 @@ export class Succession {
    * transferee. Runs only once, because leadership would cycle forever if the other members were also
    * corrupt.
    */
-  leaveSnapshots(): boolean {
-    if (this.#hasLeftSnapshots || this.#successor() === undefined) return false;
-    this.#hasLeftSnapshots = true;
-    void this.handOver();
+  delegateSnapshots(): boolean {
+    if (this.#hasDelegatedSnapshots || this.#pickTransferee() === undefined) return false;
+    this.#hasDelegatedSnapshots = true;
+    void this.transferLeadership();
     return true;
   }
 
   /** Returns the best transferee, or undefined if this member is not the leader or no voter is eligible. */
-  #successor(heirs?: readonly bigint[]): bigint | undefined {
+  #pickTransferee(allowed?: readonly bigint[]): bigint | undefined {
     if (!this.#options.driver.isLeader) return undefined;
-    const candidates = this.#candidates.list().filter(({ id }) => heirs?.includes(id) !== false);
+    const candidates = this.#candidates.list().filter(({ id }) => allowed?.includes(id) !== false);
     return candidates.find(({ id }) => this.#candidates.canLead(id))?.id;
   }
 
-  #ask(id: bigint, reason: HandoverReason): void {
+  #startTransfer(id: bigint, reason: TransferReason): void {
     const { driver, log } = this.#options;
     const to = formatId(id);
     if (reason === "disk") log.warn("disk stall detected; transferring leadership", { to });
@@ -134,11 +134,11 @@ export class Succession {
     driver.run((node) => node.transferLeader(id));
   }
 
-  #createPause(): GrowingPause {
+  #createBackoff(): ExponentialBackoff {
     const electionTimeoutMs = this.#options.electionTicks * this.#options.tickMs;
-    return new GrowingPause({
-      firstMs: PAUSE_FIRST * electionTimeoutMs,
-      longestMs: PAUSE_LONGEST * electionTimeoutMs,
+    return new ExponentialBackoff({
+      initialMs: BACKOFF_INITIAL * electionTimeoutMs,
+      maxMs: BACKOFF_MAX * electionTimeoutMs,
     });
   }
 }

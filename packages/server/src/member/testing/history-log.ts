@@ -25,7 +25,7 @@ export class HistoryLog {
   async dropHistory(replica: Replica): Promise<void> {
     const { archive, backend, store } = replica.state;
     const { compactRevision } = store;
-    archive!.forget(backend, { finished: compactRevision, scheduled: compactRevision });
+    archive!.reset(backend, { finished: compactRevision, scheduled: compactRevision });
     await archive!.sweep();
   }
 

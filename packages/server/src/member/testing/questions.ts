@@ -1,7 +1,7 @@
 /** History queries against a replica, with results formatted as text. */
 import { KeyValue } from "@kvorum/proto";
-import { type ChangesQuery, LargeQueries } from "../../history/reading/changes.ts";
-import type { Keys } from "../../history/archive/segment-reader.ts";
+import { type ChangesQuery, LargeQuerySlots } from "../../history/reading/changes.ts";
+import type { KeyInterval } from "../../history/archive/segment-reader.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Replica } from "./replica.ts";
 
@@ -26,10 +26,10 @@ export async function stateAt(
   revision: number,
   limit = Infinity,
 ): Promise<StateAt> {
-  const query = { keys: EVERYTHING, revision, limit, countOnly: false, withOrigins: false };
+  const query = { keys: EVERYTHING, revision, limit, countOnly: false, withMeta: false };
   const found: string[] = [];
   let ended = { count: -1, hasMore: false };
-  for await (const { items, end } of replica.past.rangeAt(query, () => undefined)) {
+  for await (const { items, end } of replica.history.rangeAt(query, () => undefined)) {
     found.push(...items.map(({ record }) => textOf(record)!));
     if (end !== undefined) ended = end;
   }
@@ -40,17 +40,17 @@ export async function stateAt(
 export async function changesOf(
   replica: Replica,
   query: Partial<ChangesQuery> = {},
-  large: LargeQueries = new LargeQueries(),
+  large: LargeQuerySlots = new LargeQuerySlots(),
 ): Promise<string[]> {
   const all = { keys: EVERYTHING, from: 0, to: Infinity, newestFirst: false, limit: Infinity };
-  const { revision: reach } = await replica.past.reach();
-  const rest = { reach, withPrevious: true, after: undefined };
+  const { revision: reach } = await replica.history.oldestRevision();
+  const rest = { oldestRevision: reach, withPrevious: true, after: undefined };
   const found: string[] = [];
-  const parts = replica.past.changes({ ...all, ...rest, ...query }, () => undefined, large);
+  const parts = replica.history.changes({ ...all, ...rest, ...query }, () => undefined, large);
   for await (const { items } of parts) {
-    for (const { version, record, previous, origin } of items) {
+    for (const { version, record, previous, meta } of items) {
       const what = textOf(record) ?? version.key;
-      found.push([version.main, what, textOf(previous), origin?.user, origin?.timeMs].join(" "));
+      found.push([version.main, what, textOf(previous), meta?.user, meta?.timeMs].join(" "));
     }
   }
   return found;
@@ -60,10 +60,10 @@ export async function changesOf(
 export async function unknownAt(
   replica: Replica,
   revision: number,
-  keys: Keys = EVERYTHING,
-): Promise<readonly Keys[]> {
-  const query = { keys, revision, limit: Infinity, countOnly: true, withOrigins: false };
-  const parts = replica.past.rangeAt(query, () => undefined);
+  keys: KeyInterval = EVERYTHING,
+): Promise<readonly KeyInterval[]> {
+  const query = { keys, revision, limit: Infinity, countOnly: true, withMeta: false };
+  const parts = replica.history.rangeAt(query, () => undefined);
   const first = await parts.next();
   await parts.return(undefined);
   return first.done === true ? [] : first.value.unknown!;

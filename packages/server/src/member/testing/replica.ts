@@ -7,7 +7,7 @@ import type { CrashOutcome } from "../../env/memory-inode.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/prng.ts";
-import { Past } from "../../history/reading/past.ts";
+import { HistoryReader } from "../../history/reading/past.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { EntryApplier, type EntryApplierOptions } from "../apply/entry-applier.ts";
@@ -47,10 +47,10 @@ export class Replica {
     return replica;
   }
 
-  get past(): Past {
-    const { store, origins, archive, clock, foreground } = this.state;
+  get history(): HistoryReader {
+    const { store, revisionMeta, archive, clock, foreground } = this.state;
     assert.ok(archive !== undefined);
-    return new Past(() => ({ store, origins, archive, clock, foreground }));
+    return new HistoryReader(() => ({ store, revisionMeta, archive, clock, foreground }));
   }
 
   /** Applies the log entries after the applied index. */

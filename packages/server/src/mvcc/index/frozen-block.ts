@@ -11,7 +11,7 @@ import {
   type KeySpan,
   type StoredVersion,
   writeEntry,
-  writeOnlyEntry,
+  writeSingleVersionEntry,
 } from "./packed-entry.ts";
 
 /** Maximum keys per block, the same as for an index leaf. */
@@ -26,7 +26,7 @@ const BLOCK_REVISIONS_FULL = 2048;
 export const REVISIONS_MAX = 100_000;
 
 /** Block statistics that are available without decoding it. */
-export interface BlockFacts {
+export interface BlockStats {
   /** Number of keys. */
   readonly size: number;
   /** Number of keys that are not deleted. */
@@ -41,14 +41,14 @@ export interface BlockContent {
   readonly values: readonly KeyIndex[];
 }
 
-export class FrozenBlock implements BlockFacts {
+export class FrozenBlock implements BlockStats {
   readonly bytes: Buffer;
   readonly size: number;
   readonly live: number;
   readonly hasLeases: boolean;
 
   /** `bytes` must not be modified afterward. */
-  constructor(bytes: Uint8Array, { size, live, hasLeases }: BlockFacts) {
+  constructor(bytes: Uint8Array, { size, live, hasLeases }: BlockStats) {
     this.bytes = asBuffer(bytes);
     this.size = size;
     this.live = live;
@@ -67,12 +67,12 @@ export class FrozenBlock implements BlockFacts {
     return { bytes, start: 0, end: bytes.length, size, live, hasLeases };
   }
 
-  thaw(): BlockContent {
+  decode(): BlockContent {
     const reader = new EntryReader();
     reader.open(this.bytes, 0);
     const keys: string[] = [];
     const values: KeyIndex[] = [];
-    for (let left = this.size; left > 0; left--) {
+    for (let remaining = this.size; remaining > 0; remaining--) {
       keys.push(reader.key());
       values.push(reader.keyIndex());
     }
@@ -81,13 +81,13 @@ export class FrozenBlock implements BlockFacts {
 }
 
 /** The location of a block in a writer's buffer. */
-export interface BlockExtent extends BlockFacts {
+export interface BlockExtent extends BlockStats {
   readonly start: number;
   readonly end: number;
 }
 
 /** A run of encoded entries. */
-export interface PackedEntries extends BlockFacts {
+export interface PackedEntries extends BlockStats {
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;
@@ -122,9 +122,9 @@ export class BlockWriter {
   }
 
   /** Adds a key that has a single version. */
-  addOnly(key: KeySpan, version: StoredVersion): void {
+  addSingleVersion(key: KeySpan, version: StoredVersion): void {
     this.#reserve(entryBytesMax(key.end - key.start, 1));
-    this.#at = writeOnlyEntry(this.#bytes, this.#at, key, version);
+    this.#at = writeSingleVersionEntry(this.#bytes, this.#at, key, version);
     this.#endKey(1, version.version === 0, version.lease !== 0n);
   }
 
@@ -142,8 +142,8 @@ export class BlockWriter {
 
   endBlock(): void {
     if (this.#keys > 0) {
-      const facts = { size: this.#keys, live: this.#live, hasLeases: this.#hasLeases };
-      this.#blocks.push({ start: this.#start, end: this.#at, ...facts });
+      const stats = { size: this.#keys, live: this.#live, hasLeases: this.#hasLeases };
+      this.#blocks.push({ start: this.#start, end: this.#at, ...stats });
     }
     this.#start = this.#at;
     this.#keys = 0;

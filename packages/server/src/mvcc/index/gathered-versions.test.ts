@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeTombstoneMeta } from "../key-meta.ts";
-import { GatheredVersions } from "./gathered-versions.ts";
+import { VersionSorter } from "./gathered-versions.ts";
 
 const VERSIONS = 500;
 
@@ -11,7 +11,7 @@ function pageOf(version: number): Uint8Array {
 }
 
 test("growing the buffers yields periodically and preserves existing versions", async () => {
-  const versions = new GatheredVersions(0);
+  const versions = new VersionSorter(0);
   let pauses = 0;
   const pause = (): Promise<void> => {
     pauses++;
@@ -21,9 +21,9 @@ test("growing the buffers yields periodically and preserves existing versions", 
   assert.ok(pauses > 20, `${pauses} pauses`);
   const { bytes, entries, order } = await versions.sorted(pause);
   assert.equal(order.length, VERSIONS);
-  for (const [version, place] of order.entries()) {
+  for (const [version, position] of order.entries()) {
     const page = pageOf(version);
-    const start = entries[place]!;
+    const start = entries[position]!;
     assert.equal(bytes.compare(page, 0, page.length, start, start + page.length), 0);
   }
 });

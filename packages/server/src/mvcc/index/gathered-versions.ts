@@ -6,8 +6,8 @@
 import { keyOrder, type Pause } from "../../lib/key-order.ts";
 import { KeyMetaReader } from "../key-meta.ts";
 
-const FIRST_BYTES = 2 ** 18;
-const FIRST_VERSIONS = 2 ** 13;
+const INITIAL_BYTES = 2 ** 18;
+const INITIAL_VERSIONS = 2 ** 13;
 /** The smallest entry: a tombstone with a one-byte key. */
 const ENTRY_BYTES_MIN = 4;
 /** Bytes copied between yields when a buffer grows. */
@@ -21,13 +21,13 @@ export interface SortedVersions {
   readonly order: Uint32Array;
 }
 
-export class GatheredVersions {
+export class VersionSorter {
   /** The concatenated pages. */
-  #bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  #bytes = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   #length = 0;
   /** For each entry, its start offset and its key's offset in `#bytes`. The key is the entry's last field. */
-  #entries: Uint32Array = new Uint32Array(FIRST_VERSIONS);
-  #keys: Uint32Array = new Uint32Array(FIRST_VERSIONS);
+  #entries: Uint32Array = new Uint32Array(INITIAL_VERSIONS);
+  #keys: Uint32Array = new Uint32Array(INITIAL_VERSIONS);
   #count = 0;
   readonly #meta = new KeyMetaReader();
   readonly #above: number;
@@ -95,13 +95,13 @@ export class GatheredVersions {
     // `sorted` needs one extra slot.
     const count = this.#count + Math.ceil(pageBytes / ENTRY_BYTES_MIN) + 1;
     if (count > this.#entries.length) {
-      this.#entries = await longer(this.#entries, count, pause);
-      this.#keys = await longer(this.#keys, count, pause);
+      this.#entries = await growArray(this.#entries, count, pause);
+      this.#keys = await growArray(this.#keys, count, pause);
     }
   }
 }
 
-async function longer(numbers: Uint32Array, length: number, pause: Pause): Promise<Uint32Array> {
+async function growArray(numbers: Uint32Array, length: number, pause: Pause): Promise<Uint32Array> {
   const grown = new Uint32Array(Math.max(numbers.length * 2, length));
   await copy(new Uint8Array(numbers.buffer), new Uint8Array(grown.buffer), pause);
   return grown;

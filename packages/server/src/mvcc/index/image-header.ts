@@ -33,25 +33,25 @@ export interface ImageHeader extends ImageOrigin {
 export const IMAGE_HEADER_BYTES = 96;
 const MAGIC = Buffer.from("KVRMIDX\n");
 /** The format written by a clean shutdown. The first release can read it too. */
-const FORMAT_STOP = 2;
+const FORMAT_SHUTDOWN = 2;
 /** The format written while the member is running. It stores `newest` instead of `keysTotal`. */
-const FORMAT_RUNNING = 3;
-const FIRST_NUMBER = 16;
+const FORMAT_PERIODIC = 3;
+const FIELDS_OFFSET = 16;
 const CRC_OFFSET = IMAGE_HEADER_BYTES - 4;
 
 export function encodeImageHeader(header: ImageHeader): Uint8Array {
   const bytes = new Uint8Array(IMAGE_HEADER_BYTES);
   bytes.set(MAGIC);
-  const format = header.newest === undefined ? FORMAT_STOP : FORMAT_RUNNING;
+  const format = header.newest === undefined ? FORMAT_SHUTDOWN : FORMAT_PERIODIC;
   putUint32(bytes, MAGIC.length, format);
-  for (const [at, number] of numbersOf(header).entries()) {
-    putUint64(bytes, FIRST_NUMBER + 8 * at, number);
+  for (const [at, number] of fieldsOf(header).entries()) {
+    putUint64(bytes, FIELDS_OFFSET + 8 * at, number);
   }
   putUint32(bytes, CRC_OFFSET, crc32c(bytes, 0, 0, CRC_OFFSET));
   return bytes;
 }
 
-function numbersOf(header: ImageHeader): number[] {
+function fieldsOf(header: ImageHeader): number[] {
   const { checkpoint, appliedIndex, appliedTerm, compactRevision } = header;
   const { currentRevision, newest, keysTotal, size, slabs, content } = header;
   const origin = [checkpoint, appliedIndex, appliedTerm, compactRevision + 1];
@@ -64,21 +64,21 @@ export function decodeImageHeader(bytes: Uint8Array): ImageHeader {
     throw new ImageError("the file is not an index image");
   }
   const format = getUint32(bytes, MAGIC.length);
-  if (format !== FORMAT_STOP && format !== FORMAT_RUNNING) {
+  if (format !== FORMAT_SHUTDOWN && format !== FORMAT_PERIODIC) {
     throw new ImageError(`format ${format} is not supported`);
   }
   if (crc32c(bytes, 0, 0, CRC_OFFSET) !== getUint32(bytes, CRC_OFFSET)) {
     throw new ImageError("the header is corrupt");
   }
-  const number = (at: number): number => tryGetUint64(bytes, FIRST_NUMBER + 8 * at) ?? 0;
+  const number = (at: number): number => tryGetUint64(bytes, FIELDS_OFFSET + 8 * at) ?? 0;
   return {
     checkpoint: number(0),
     appliedIndex: number(1),
     appliedTerm: number(2),
     compactRevision: number(3) - 1,
     currentRevision: number(4),
-    newest: format === FORMAT_RUNNING ? number(5) : undefined,
-    keysTotal: format === FORMAT_RUNNING ? 0 : number(5),
+    newest: format === FORMAT_PERIODIC ? number(5) : undefined,
+    keysTotal: format === FORMAT_PERIODIC ? 0 : number(5),
     size: number(6),
     slabs: number(7),
     content: number(8),

@@ -13,7 +13,7 @@ import { crc32c } from "../../lib/crc32c.ts";
 import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { ImageError } from "./image-error.ts";
 
-export const SLAB_HEAD_BYTES = 16;
+export const SLAB_HEADER_BYTES = 16;
 const BLOCK_ENTRY_BYTES = 8;
 
 /** An encoded slab. Its parts are written consecutively. */
@@ -24,13 +24,13 @@ export interface EncodedSlab {
 }
 
 /** The bytes are valid until `writer` is used again. */
-export function encodeSlab(writer: BlockWriter, place: number): EncodedSlab {
+export function encodeSlab(writer: BlockWriter, slabIndex: number): EncodedSlab {
   const { bytes, blocks } = writer.take();
-  const table = new Uint8Array(SLAB_HEAD_BYTES + blocks.length * BLOCK_ENTRY_BYTES);
-  putUint32(table, 4, place);
+  const table = new Uint8Array(SLAB_HEADER_BYTES + blocks.length * BLOCK_ENTRY_BYTES);
+  putUint32(table, 4, slabIndex);
   putUint32(table, 8, blocks.length);
   putUint32(table, 12, bytes.length);
-  let at = SLAB_HEAD_BYTES;
+  let at = SLAB_HEADER_BYTES;
   let keys = 0;
   for (const { start, end, size, live, hasLeases } of blocks) {
     putUint32(table, at, end - start);
@@ -46,15 +46,15 @@ export function encodeSlab(writer: BlockWriter, place: number): EncodedSlab {
 }
 
 /** Returns the total size of a slab, including the header, given its header. */
-export function slabBytes(head: Uint8Array): number {
-  return SLAB_HEAD_BYTES + getUint32(head, 8) * BLOCK_ENTRY_BYTES + getUint32(head, 12);
+export function slabBytes(header: Uint8Array): number {
+  return SLAB_HEADER_BYTES + getUint32(header, 8) * BLOCK_ENTRY_BYTES + getUint32(header, 12);
 }
 
 /** Verifies a slab and returns its checksum, which identifies its content. */
-export function checkSlab(slab: Uint8Array, place: number): number {
+export function checkSlab(slab: Uint8Array, slabIndex: number): number {
   const crc = getUint32(slab, 0);
-  if (crc32c(slab, 0, 4) !== crc || getUint32(slab, 4) !== place) {
-    throw new ImageError(`slab ${place} is corrupt`);
+  if (crc32c(slab, 0, 4) !== crc || getUint32(slab, 4) !== slabIndex) {
+    throw new ImageError(`slab ${slabIndex} is corrupt`);
   }
   return crc;
 }
@@ -62,9 +62,9 @@ export function checkSlab(slab: Uint8Array, place: number): number {
 /** Returns the blocks of a verified slab. They share its memory. */
 export function slabBlocks(slab: Uint8Array): FrozenBlock[] {
   const blocks: FrozenBlock[] = [];
-  let entry = SLAB_HEAD_BYTES;
+  let entry = SLAB_HEADER_BYTES;
   let start = entry + getUint32(slab, 8) * BLOCK_ENTRY_BYTES;
-  for (let left = getUint32(slab, 8); left > 0; left--) {
+  for (let remaining = getUint32(slab, 8); remaining > 0; remaining--) {
     const end = start + getUint32(slab, entry);
     const [size, live, hasLeases] = [slab[entry + 4]!, slab[entry + 5]!, slab[entry + 6] === 1];
     blocks.push(new FrozenBlock(slab.subarray(start, end), { size, live, hasLeases }));

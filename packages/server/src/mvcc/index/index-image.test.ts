@@ -9,7 +9,7 @@ import { FaultFileSystem, mutatingKinds } from "../../env/testing/fault-file-sys
 import { Prng } from "../../lib/prng.ts";
 import type { ImageHeader, ImageOrigin } from "./image-header.ts";
 import {
-  type ImageFacts,
+  type ImageMetadata,
   readIndexImage,
   requireOrigin,
   removeIndexImage,
@@ -21,7 +21,7 @@ import { TreeIndex } from "./tree-index.ts";
 const directory = "/store";
 const path = `${directory}/index-image`;
 const origin: ImageOrigin = { checkpoint: 9, appliedIndex: 7, appliedTerm: 3, compactRevision: -1 };
-const facts: ImageFacts = { ...origin, currentRevision: 5000, keysTotal: 12 };
+const metadata: ImageMetadata = { ...origin, currentRevision: 5000, keysTotal: 12 };
 const pause = (): Promise<void> => Promise.resolve();
 const isOf =
   (state: ImageOrigin) =>
@@ -113,7 +113,7 @@ test("an index loaded from its image equals the original and behaves the same af
       const written = new Writer(new TreeIndex(), 1);
       for (const change of before) written.apply(change);
       const fs = await createDisk();
-      await writeIndexImage({ fs, directory }, written.index, facts, pause);
+      await writeIndexImage({ fs, directory }, written.index, metadata, pause);
       const loaded = new Writer(await reload(fs), 1 + before.length);
       for (const change of after) {
         written.apply(change);
@@ -121,7 +121,7 @@ test("an index loaded from its image equals the original and behaves the same af
         assert.equal(loaded.index.size, written.index.size);
       }
       // Some leaves were never decoded, so the second image copies them unchanged.
-      await writeIndexImage({ fs, directory }, loaded.index, facts, pause);
+      await writeIndexImage({ fs, directory }, loaded.index, metadata, pause);
       const again = await reload(fs);
       assert.deepEqual(dump(again, start, end), dump(written.index, start, end));
       assert.deepEqual(dump(again), dump(written.index));
@@ -137,7 +137,7 @@ test("an image preserves the leases of its keys", async () => {
     writer.apply({ op: "put", key: `k${i}`, lease: i === 5 || i > 400 ? BigInt(i) : 0n });
   }
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, writer.index, facts, pause);
+  await writeIndexImage({ fs, directory }, writer.index, metadata, pause);
   const image = await readIndexImage({ fs, directory }, isOf(origin), pause);
   const leases: string[] = [];
   for (const block of image!.blocks) {
@@ -162,12 +162,12 @@ function largeIndex(): TreeIndex {
 test("an image with many slabs is read completely", async () => {
   const index = largeIndex();
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, index, facts, pause);
+  await writeIndexImage({ fs, directory }, index, metadata, pause);
   assert.deepEqual(dump(await reload(fs)), dump(index));
   const { header } = (await readIndexImage({ fs, directory }, isOf(origin), pause))!;
   assert.ok(header.slabs > 2);
-  assert.equal(header.currentRevision, facts.currentRevision);
-  assert.equal(header.keysTotal, facts.keysTotal);
+  assert.equal(header.currentRevision, metadata.currentRevision);
+  assert.equal(header.keysTotal, metadata.keysTotal);
 });
 
 async function change(
@@ -182,30 +182,30 @@ async function change(
 test("a corrupt, truncated, oversized or unrelated file is rejected", async () => {
   const fs = await createDisk();
   const read = () => readIndexImage({ fs, directory }, isOf(origin), pause);
-  await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
-  const whole = await readFile(fs, path);
-  const restore = () => change(fs, (file) => writeFully(file, whole, 0));
-  const places = Array.from({ length: 30 }, (_none, i) => Math.floor((i * whole.length) / 30));
-  for (const place of [...places, 5, 9, 50, 95, 96, 101, 110, whole.length - 1]) {
-    const flipped = Uint8Array.of(whole[place]! ^ 4);
-    await change(fs, (file) => writeFully(file, flipped, place));
-    await assert.rejects(read(), { name: "ImageError" }, `byte ${place}`);
+  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
+  const intact = await readFile(fs, path);
+  const restore = () => change(fs, (file) => writeFully(file, intact, 0));
+  const offsets = Array.from({ length: 30 }, (_none, i) => Math.floor((i * intact.length) / 30));
+  for (const offset of [...offsets, 5, 9, 50, 95, 96, 101, 110, intact.length - 1]) {
+    const flipped = Uint8Array.of(intact[offset]! ^ 4);
+    await change(fs, (file) => writeFully(file, flipped, offset));
+    await assert.rejects(read(), { name: "ImageError" }, `byte ${offset}`);
     await restore();
   }
-  for (const length of [0, 8, 95, 96, 300, whole.length - 1]) {
+  for (const length of [0, 8, 95, 96, 300, intact.length - 1]) {
     await change(fs, (file) => file.truncate(length));
     await assert.rejects(read(), { name: "ImageError" }, `${length} bytes`);
     await restore();
   }
   await change(fs, (file, size) => writeFully(file, Uint8Array.of(0), size));
   await assert.rejects(read(), { name: "ImageError" });
-  await change(fs, (file) => file.truncate(whole.length));
+  await change(fs, (file) => file.truncate(intact.length));
   await read();
 });
 
 test("an image of a different store state is rejected", async () => {
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
+  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
   for (const name of ["checkpoint", "appliedIndex", "appliedTerm", "compactRevision"] as const) {
     const other = { ...origin, [name]: origin[name] + 1 };
     const reading = readIndexImage({ fs, directory }, isOf(other), pause);
@@ -232,7 +232,7 @@ test("a failed write leaves no image, and a crashed write leaves none or a compl
         if (!mutatingKinds.has(kind) || seen++ !== step) return undefined;
         return isCrash ? { kind: "last", act: crash! } : { kind: "error", code: "ENOSPC" };
       });
-      const writing = writeIndexImage({ fs: faulty, directory }, index, facts, pause);
+      const writing = writeIndexImage({ fs: faulty, directory }, index, metadata, pause);
       const outcome = await Promise.race([
         writing.then(
           () => "written",
@@ -257,7 +257,7 @@ test("a failed write leaves no image, and a crashed write leaves none or a compl
 
 test("a removed image does not reappear after a crash", async () => {
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, largeIndex(), facts, pause);
+  await writeIndexImage({ fs, directory }, largeIndex(), metadata, pause);
   await removeIndexImage({ fs, directory });
   fs.crash("random", new Prng(1));
   assert.equal(await tryStat(fs, path), undefined);
@@ -270,7 +270,7 @@ test("no image is written if a key's history is too long for a block", async () 
   const loaded = index.get("k")!;
   for (let main = 3; main < 100_100; main++) loaded.put(main, 0);
   const fs = await createDisk();
-  const writing = writeIndexImage({ fs, directory }, index, facts, pause);
+  const writing = writeIndexImage({ fs, directory }, index, metadata, pause);
   await assert.rejects(writing, { name: "ImageError" });
   assert.deepEqual(await fs.readdir(directory), []);
 });
@@ -282,7 +282,7 @@ test("a scan slice limits how many long histories it decodes", async () => {
     for (let put = 0; put < 300; put++) writer.apply({ op: "put", key, lease: 0n });
   }
   const fs = await createDisk();
-  await writeIndexImage({ fs, directory }, writer.index, facts, pause);
+  await writeIndexImage({ fs, directory }, writer.index, metadata, pause);
   const index = await reload(fs);
   const keys: string[] = [];
   let next: string | undefined = "";

@@ -22,7 +22,7 @@ import {
   type ImageHeader,
   type ImageOrigin,
 } from "./image-header.ts";
-import { checkSlab, encodeSlab, SLAB_HEAD_BYTES, slabBlocks, slabBytes } from "./image-slab.ts";
+import { checkSlab, encodeSlab, SLAB_HEADER_BYTES, slabBlocks, slabBytes } from "./image-slab.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 const NAME = "index-image";
@@ -33,14 +33,14 @@ const SLAB_BYTES_FULL = 256 * 1024;
 /** Slabs are batched up to this size, because on a busy member each write waits many ms for the event loop. */
 const WRITE_BYTES = 2 * 1024 * 1024;
 
-export interface ImagePlace {
+export interface ImageLocation {
   readonly fs: FileSystem;
   /** The directory of the store that the image belongs to. */
   readonly directory: string;
 }
 
 /** The header fields that cannot be derived from the index. */
-export type ImageFacts = ImageOrigin &
+export type ImageMetadata = ImageOrigin &
   Pick<ImageHeader, "currentRevision" | "newest" | "keysTotal">;
 
 export interface LoadedImage {
@@ -55,16 +55,16 @@ export interface LoadedImage {
  * rejects.
  */
 export async function writeIndexImage(
-  place: ImagePlace,
+  location: ImageLocation,
   index: TreeIndex,
-  facts: ImageFacts,
+  metadata: ImageMetadata,
   pause: Pause,
 ): Promise<void> {
   try {
-    await prepareIndexImage(place, index, () => Promise.resolve(facts), pause);
-    await publishIndexImage(place);
+    await prepareIndexImage(location, index, () => Promise.resolve(metadata), pause);
+    await publishIndexImage(location);
   } catch (error) {
-    await removeIndexImage(place);
+    await removeIndexImage(location);
     throw error;
   }
 }
@@ -74,16 +74,16 @@ export async function writeIndexImage(
  * concurrently, so `finalMetadata` is called after all keys have been written.
  */
 export async function prepareIndexImage(
-  { fs, directory }: ImagePlace,
+  { fs, directory }: ImageLocation,
   index: TreeIndex,
-  factsAtEnd: () => Promise<ImageFacts>,
+  finalMetadata: () => Promise<ImageMetadata>,
   pause: Pause,
 ): Promise<Uint8Array> {
   const path = `${directory}/${TEMPORARY}`;
   const file = await fs.open(path, { access: "read-write", create: "may", truncate: true });
   try {
     const written = await new ImageWriter(file, pause).write(index);
-    const id = encodeImageHeader({ ...(await factsAtEnd()), ...written });
+    const id = encodeImageHeader({ ...(await finalMetadata()), ...written });
     await writeFully(file, id, 0);
     await file.sync();
     return id;
@@ -93,13 +93,13 @@ export async function prepareIndexImage(
 }
 
 /** Replaces the previous image with the prepared one. */
-export async function publishIndexImage({ fs, directory }: ImagePlace): Promise<void> {
+export async function publishIndexImage({ fs, directory }: ImageLocation): Promise<void> {
   await fs.rename(`${directory}/${TEMPORARY}`, `${directory}/${NAME}`);
   await fs.syncDirectory(directory);
 }
 
 /** Removes a prepared image, ignoring errors. */
-export async function discardPreparedImage({ fs, directory }: ImagePlace): Promise<void> {
+export async function discardPreparedImage({ fs, directory }: ImageLocation): Promise<void> {
   await fs.unlink(`${directory}/${TEMPORARY}`).catch(() => undefined);
 }
 
@@ -108,22 +108,22 @@ export async function discardPreparedImage({ fs, directory }: ImagePlace): Promi
  * header.
  */
 export async function readIndexImage(
-  { fs, directory }: ImagePlace,
-  judge: (header: ImageHeader, id: Uint8Array) => void,
+  { fs, directory }: ImageLocation,
+  validate: (header: ImageHeader, id: Uint8Array) => void,
   pause: Pause,
 ): Promise<LoadedImage | undefined> {
   const path = `${directory}/${NAME}`;
   if ((await tryStat(fs, path)) === undefined) return undefined;
   const file = await fs.open(path);
   try {
-    return await new ImageReader(file, pause).read(judge);
+    return await new ImageReader(file, pause).read(validate);
   } finally {
     await file.close();
   }
 }
 
 /** Durably removes the image and any temporary file left by an interrupted write. */
-export async function removeIndexImage({ fs, directory }: ImagePlace): Promise<void> {
+export async function removeIndexImage({ fs, directory }: ImageLocation): Promise<void> {
   const names = (await fs.readdir(directory)).filter((name) => NAMES.has(name));
   for (const name of names) {
     await fs.unlink(`${directory}/${name}`);
@@ -136,8 +136,8 @@ class ImageWriter {
   readonly #pause: Pause;
   readonly #blocks = new BlockWriter(SLAB_BYTES_FULL * 2);
   /** Buffered slabs, to be written at `#position`. */
-  readonly #unwritten = Buffer.allocUnsafeSlow(WRITE_BYTES);
-  #unwrittenBytes = 0;
+  readonly #buffer = Buffer.allocUnsafeSlow(WRITE_BYTES);
+  #bufferedBytes = 0;
   #position = IMAGE_HEADER_BYTES;
   #slabs = 0;
   #size = 0;
@@ -161,12 +161,12 @@ class ImageWriter {
   async #writeSlab(): Promise<void> {
     const { parts, crc, keys } = encodeSlab(this.#blocks, this.#slabs);
     for (const part of parts) {
-      if (this.#unwrittenBytes + part.length > WRITE_BYTES) await this.#flush();
+      if (this.#bufferedBytes + part.length > WRITE_BYTES) await this.#flush();
       if (part.length > WRITE_BYTES) {
         await this.#write(part);
       } else {
-        this.#unwritten.set(part, this.#unwrittenBytes);
-        this.#unwrittenBytes += part.length;
+        this.#buffer.set(part, this.#bufferedBytes);
+        this.#bufferedBytes += part.length;
       }
     }
     this.#slabs++;
@@ -175,8 +175,8 @@ class ImageWriter {
   }
 
   async #flush(): Promise<void> {
-    await this.#write(this.#unwritten.subarray(0, this.#unwrittenBytes));
-    this.#unwrittenBytes = 0;
+    await this.#write(this.#buffer.subarray(0, this.#bufferedBytes));
+    this.#bufferedBytes = 0;
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
@@ -199,40 +199,40 @@ class ImageReader {
     this.#pause = pause;
   }
 
-  async read(judge: (header: ImageHeader, id: Uint8Array) => void): Promise<LoadedImage> {
+  async read(validate: (header: ImageHeader, id: Uint8Array) => void): Promise<LoadedImage> {
     this.#end = (await this.#file.stat()).size;
-    const id = await this.#bytes(0, IMAGE_HEADER_BYTES);
+    const id = await this.#readBytes(0, IMAGE_HEADER_BYTES);
     const header = decodeImageHeader(id);
-    judge(header, id);
-    let slab = await this.#slab();
-    for (let place = 0; place < header.slabs; place++) {
-      const isLast = place + 1 === header.slabs;
-      const [next] = await Promise.all([isLast ? EMPTY : this.#slab(), this.#take(slab, place)]);
+    validate(header, id);
+    let slab = await this.#readSlab();
+    for (let location = 0; location < header.slabs; location++) {
+      const isLast = location + 1 === header.slabs;
+      const [next] = await Promise.all([isLast ? EMPTY : this.#readSlab(), this.#addSlab(slab, location)]);
       slab = next;
     }
     const blocks = this.#blocks;
     const size = blocks.reduce((sum, block) => sum + block.size, 0);
-    const isWhole = this.#position === this.#end && this.#content === header.content;
-    if (!isWhole || size !== header.size) {
+    const isComplete = this.#position === this.#end && this.#content === header.content;
+    if (!isComplete || size !== header.size) {
       throw new ImageError("its content does not match its header");
     }
     return { header, id, blocks };
   }
 
-  async #take(slab: Uint8Array, place: number): Promise<void> {
-    this.#content = addToContent(this.#content, checkSlab(slab, place));
+  async #addSlab(slab: Uint8Array, location: number): Promise<void> {
+    this.#content = addToContent(this.#content, checkSlab(slab, location));
     this.#blocks.push(...slabBlocks(slab));
     await this.#pause();
   }
 
-  async #slab(): Promise<Uint8Array> {
-    const length = slabBytes(await this.#bytes(this.#position, SLAB_HEAD_BYTES));
-    const slab = await this.#bytes(this.#position, length);
+  async #readSlab(): Promise<Uint8Array> {
+    const length = slabBytes(await this.#readBytes(this.#position, SLAB_HEADER_BYTES));
+    const slab = await this.#readBytes(this.#position, length);
     this.#position += length;
     return slab;
   }
 
-  async #bytes(position: number, length: number): Promise<Uint8Array> {
+  async #readBytes(position: number, length: number): Promise<Uint8Array> {
     if (position + length > this.#end) throw new ImageError("it is truncated");
     const bytes = Buffer.allocUnsafeSlow(length);
     if ((await readFully(this.#file, bytes, position)) < length) {

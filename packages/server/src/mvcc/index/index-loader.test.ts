@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { Prng } from "../../lib/prng.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "../key-meta.ts";
-import { type EarlierIndex, IndexLoader } from "./index-loader.ts";
+import { type BaseIndex, IndexLoader } from "./index-loader.ts";
 import { KeyIndex } from "./key-index.ts";
 import { visitLeases } from "./leaf-writer.ts";
 import type { LoadedIndex } from "./merge.ts";
@@ -18,8 +18,8 @@ class Feed {
   #entries: Uint8Array[] = [];
   readonly #pages: Uint8Array[] = [];
 
-  constructor(earlier?: EarlierIndex) {
-    this.loader = new IndexLoader(earlier);
+  constructor(base?: BaseIndex) {
+    this.loader = new IndexLoader(base);
   }
 
   /** Adds the key's newest version. */
@@ -34,10 +34,10 @@ class Feed {
     if (this.#entries.length === PAGE_ENTRIES) this.#endPage();
   }
 
-  async putTogether(): Promise<LoadedIndex> {
+  async mergePending(): Promise<LoadedIndex> {
     this.#endPage();
     for (const page of this.#pages.splice(0)) await this.loader.add(page, pause);
-    return this.loader.putTogether(pause);
+    return this.loader.mergePending(pause);
   }
 
   #endPage(): void {
@@ -97,9 +97,9 @@ test("a loaded index equals the original, regardless of how often it is merged",
   for (let main = 2; main < 20_000; main++) {
     const key = change(written, main, 3000, prng);
     feed.add(key, written.get(key)!);
-    if (prng.chance(0.0005)) await feed.putTogether();
+    if (prng.chance(0.0005)) await feed.mergePending();
   }
-  await assertSame(await feed.putTogether(), written);
+  await assertSame(await feed.mergePending(), written);
   assert.equal(feed.loader.lastMain, 19_999);
 });
 
@@ -107,7 +107,7 @@ for (const keys of [50, 3000, 100_000]) {
   test(`later versions of ${keys} keys are added to an index that already has some of them`, async () => {
     const prng = new Prng(keys);
     const written = new TreeIndex();
-    const earlier = new Feed();
+    const base = new Feed();
     const later = [];
     const revision = 20_000;
     // Simulates a scan in key order that ran concurrently with the changes.
@@ -118,13 +118,13 @@ for (const keys of [50, 3000, 100_000]) {
       const key = change(written, main, main > revision ? Math.ceil(keys / 8) : keys, prng);
       const { sub, created, version, lease } = written.get(key)!;
       const stored = Object.assign(new KeyIndex(), { main, sub, created, version, lease });
-      if (isEarlier(key, main)) earlier.add(key, stored);
+      if (isEarlier(key, main)) base.add(key, stored);
       later.push([key, stored] as const);
     }
-    const { leaves, size } = await earlier.putTogether();
+    const { leaves, size } = await base.mergePending();
     const feed = new Feed({ leaves, size, revision });
     for (const [key, stored] of later) feed.add(key, stored);
-    await assertSame(await feed.putTogether(), written);
+    await assertSame(await feed.mergePending(), written);
   });
 }
 
@@ -136,7 +136,7 @@ test("a loaded index can delete and create keys in leaves that were never read",
     feed.add(`k${main}`, written.get(`k${main}`)!);
   }
   const index = new TreeIndex();
-  await index.load((await feed.putTogether()).leaves, 0, pause);
+  await index.load((await feed.mergePending()).leaves, 0, pause);
   index.delete("k7");
   assert.equal(index.get("k7"), undefined);
   assert.equal(index.getOrCreate("k8").main, 8);
@@ -158,9 +158,9 @@ test("a history too long for a block is loaded and merged with later versions", 
   put("a", 2);
   for (let main = 3; main < 100_010; main++) put("b", main);
   put("c", 100_010);
-  await feed.putTogether();
+  await feed.mergePending();
   put("b", 100_011);
-  const { leaves } = await feed.putTogether();
+  const { leaves } = await feed.mergePending();
   const leased: string[] = [];
   for (const leaf of leaves) visitLeases(leaf, (_lease, key) => leased.push(key));
   assert.deepEqual(leased, ["a", "b", "c"]);

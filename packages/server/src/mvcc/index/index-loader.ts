@@ -5,7 +5,7 @@
  * rather than the history length.
  */
 import type { Pause } from "../../lib/key-order.ts";
-import { GatheredVersions } from "./gathered-versions.ts";
+import { VersionSorter } from "./gathered-versions.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 
 /** Versions are merged at this count, or at twice the key count if that is larger. */
@@ -13,10 +13,10 @@ const VERSIONS_MAX = 2 ** 20;
 /** Versions are also merged when their metadata reaches this size. */
 const BYTES_MAX = 2 ** 29;
 /** Merge steps between clock checks. Each step merges at most one leaf. */
-const SLICE = 128;
+const SLICE_STEPS = 128;
 
 /** An existing index to which later versions are added. */
-export interface EarlierIndex extends Pick<LoadedIndex, "leaves" | "size"> {
+export interface BaseIndex extends Pick<LoadedIndex, "leaves" | "size"> {
   /** The index has all versions up to this revision and possibly some later ones. */
   readonly revision: number;
 }
@@ -24,13 +24,13 @@ export interface EarlierIndex extends Pick<LoadedIndex, "leaves" | "size"> {
 export class IndexLoader {
   #merged: Pick<LoadedIndex, "leaves" | "size">;
   /** Versions that have not been merged yet. */
-  readonly #versions: GatheredVersions;
+  readonly #versions: VersionSorter;
   readonly #addVersion: AddVersion;
 
-  constructor(earlier?: EarlierIndex) {
-    this.#merged = earlier ?? { leaves: [], size: 0 };
-    this.#versions = new GatheredVersions(earlier?.revision ?? 0);
-    this.#addVersion = earlier === undefined ? addVersion : addLaterVersion;
+  constructor(base?: BaseIndex) {
+    this.#merged = base ?? { leaves: [], size: 0 };
+    this.#versions = new VersionSorter(base?.revision ?? 0);
+    this.#addVersion = base === undefined ? addVersion : addLaterVersion;
   }
 
   get isFull(): boolean {
@@ -48,11 +48,11 @@ export class IndexLoader {
     return this.#versions.add(page, pause);
   }
 
-  async putTogether(pause: Pause): Promise<LoadedIndex> {
+  async mergePending(pause: Pause): Promise<LoadedIndex> {
     const versions = await this.#versions.sorted(pause);
     const merge = new Merge(this.#merged.leaves, versions, this.#addVersion);
     for (let steps = 1; merge.step(); steps++) {
-      if (steps % SLICE === 0) await pause();
+      if (steps % SLICE_STEPS === 0) await pause();
     }
     this.#versions.clear();
     const merged = merge.finish();

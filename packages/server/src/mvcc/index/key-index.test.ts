@@ -79,12 +79,12 @@ test("a key's history matches a plain list under puts, deletes and compactions",
         } else if (op === "compact" && real.length > 0 && main - back > compacted) {
           compacted = main - back;
           const dropped: [number, number, boolean][] = [];
-          const isLeft = real.compact(compacted, (...revision) => dropped.push(revision));
+          const hasRevisions = real.compact(compacted, (...revision) => dropped.push(revision));
           assert.deepEqual(
             dropped,
             naive.compact(compacted).map((e) => [e.main, e.sub, e.version === 0]),
           );
-          if (!isLeft) {
+          if (!hasRevisions) {
             assert.deepEqual(naive.entries, []);
             real = new KeyIndex();
           }

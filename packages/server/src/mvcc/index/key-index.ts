@@ -46,7 +46,7 @@ export class KeyIndex {
   /** Lease of the newest version, 0n for none. */
   lease = 0n;
   /** An opaque handle to the newest version's cached record. Used only by `RecordCache`. */
-  recordPlace = 0;
+  cacheHandle = 0;
   #history: number[] | undefined = undefined;
 
   /** Number of revisions, including the newest; 0 before the first put. */
@@ -77,9 +77,9 @@ export class KeyIndex {
    * Appends a stored version. If it does not continue the history, a compaction has removed the versions in
    * between, and therefore all earlier ones too.
    */
-  follow({ main, sub, created, version }: KeyVersion): void {
+  appendStored({ main, sub, created, version }: KeyVersion): void {
     const isNext = version === 1 ? this.isDeleted : version === this.version + 1;
-    if (version > 0 && !(isNext && (version === 1 || created === this.created))) this.#forget();
+    if (version > 0 && !(isNext && (version === 1 || created === this.created))) this.#reset();
     this.#add(main, sub, created, version);
   }
 
@@ -173,7 +173,7 @@ export class KeyIndex {
    * which case the caller removes the key from the index.
    */
   compact(atRevision: number, drop: DropRevision): boolean {
-    const firstKept = this.#tellDropped(atRevision, drop);
+    const firstKept = this.#reportDropped(atRevision, drop);
     const older = this.#olderCount();
     if (firstKept > older) return false;
     if (firstKept > 0) {
@@ -184,12 +184,12 @@ export class KeyIndex {
 
   /** Reports the revisions that `compact` would drop. Returns the oldest surviving revision, if any. */
   previewCompaction(atRevision: number, drop: DropRevision): number | undefined {
-    const firstKept = this.#tellDropped(atRevision, drop);
+    const firstKept = this.#reportDropped(atRevision, drop);
     return firstKept < this.length ? this.mainAt(firstKept) : undefined;
   }
 
   /** Returns the position of the first revision that a compaction keeps. */
-  #tellDropped(atRevision: number, drop: DropRevision): number {
+  #reportDropped(atRevision: number, drop: DropRevision): number {
     const position = this.positionAt(atRevision);
     if (position < 0) return 0;
     const firstKept = this.#isOldTombstone(position, atRevision) ? position + 1 : position;
@@ -203,7 +203,7 @@ export class KeyIndex {
     return this.versionAt(position) === 0 && this.mainAt(position) < atRevision;
   }
 
-  #forget(): void {
+  #reset(): void {
     this.main = 0;
     this.sub = 0;
     this.#history = undefined;
@@ -220,7 +220,7 @@ export class KeyIndex {
   #add(main: number, sub: number, created: number, version: number): void {
     const isNewer = main > this.main || (main === this.main && sub > this.sub);
     assert(isNewer, `revision ${main}.${sub} is not above ${this.main}.${this.sub}`);
-    if (this.main !== 0) this.#retire();
+    if (this.main !== 0) this.#pushNewestToHistory();
     this.main = main;
     this.sub = sub;
     this.created = created;
@@ -228,7 +228,7 @@ export class KeyIndex {
   }
 
   /** Moves the newest revision into `history`. */
-  #retire(): void {
+  #pushNewestToHistory(): void {
     const entry = [this.main, this.sub, this.created, this.version];
     if (this.#history === undefined) {
       this.#history = entry;

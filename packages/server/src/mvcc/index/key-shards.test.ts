@@ -15,11 +15,11 @@ const patterns: Record<string, (n: number) => string> = {
 for (const [place, keyOf] of Object.entries(patterns)) {
   test(`20,000 keys that differ ${place} stay loaded`, () => {
     const shards = new KeyShards();
-    let surplus = 0;
+    let evicted = 0;
     for (let n = 0; n < KEYS; n++) {
       shards.add(keyOf(n), new KeyIndex());
-      if (shards.takeSurplus(keyOf(n)) !== undefined) surplus++;
+      if (shards.evictOldest(keyOf(n)) !== undefined) evicted++;
     }
-    assert.equal(surplus, 0);
+    assert.equal(evicted, 0);
   });
 }

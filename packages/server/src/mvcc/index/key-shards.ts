@@ -25,7 +25,7 @@ export class KeyShards {
   }
 
   /** If the shard of `key` is over capacity, evicts and returns its oldest entry. */
-  takeSurplus(key: string): readonly [string, KeyIndex] | undefined {
+  evictOldest(key: string): readonly [string, KeyIndex] | undefined {
     const shard = this.#shards[shardOf(key)]!;
     if (shard.size <= SHARD_KEYS_MAX) return undefined;
     for (const entry of shard) {

@@ -10,7 +10,7 @@ const CHUNK_BYTES = 1024 * 1024;
 const SHARED_UNITS_MAX = 64;
 
 /** A part of a chunk: `length` bytes starting at `start`. */
-export interface Area {
+export interface Region {
   readonly bytes: Buffer;
   /** A 32-bit view of the same chunk. The region starts at `start / 4`. */
   readonly words: Int32Array;
@@ -18,38 +18,38 @@ export interface Area {
   readonly length: number;
 }
 
-export class LeafMemory {
+export class LeafAllocator {
   /** Free lists, indexed by size in units. */
-  readonly #free: Area[][] = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => []);
+  readonly #free: Region[][] = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => []);
   /** The unallocated part of the newest chunk. */
-  #rest: Area | undefined = undefined;
+  #rest: Region | undefined = undefined;
 
   /** Returns an uninitialized region of at least `length` bytes. */
-  take(length: number): Area {
+  allocate(length: number): Region {
     const units = Math.ceil(length / UNIT_BYTES);
     if (units > SHARED_UNITS_MAX) return newChunk(units * UNIT_BYTES);
     const free = this.#free[units]!.pop();
     if (free !== undefined) return free;
-    const wanted = units * UNIT_BYTES;
+    const size = units * UNIT_BYTES;
     let rest = this.#rest;
-    if (rest === undefined || rest.length < wanted) {
-      if (rest !== undefined) this.give(rest);
+    if (rest === undefined || rest.length < size) {
+      if (rest !== undefined) this.release(rest);
       rest = newChunk(CHUNK_BYTES);
     }
     const { bytes, words, start } = rest;
-    const left = rest.length - wanted;
-    this.#rest = left === 0 ? undefined : { bytes, words, start: start + wanted, length: left };
-    return { bytes, words, start, length: wanted };
+    const remaining = rest.length - size;
+    this.#rest = remaining === 0 ? undefined : { bytes, words, start: start + size, length: remaining };
+    return { bytes, words, start, length: size };
   }
 
   /** Returns a region to its free list. It must not be used afterward. */
-  give(area: Area): void {
-    const units = area.length / UNIT_BYTES;
-    if (units <= SHARED_UNITS_MAX) this.#free[units]!.push(area);
+  release(region: Region): void {
+    const units = region.length / UNIT_BYTES;
+    if (units <= SHARED_UNITS_MAX) this.#free[units]!.push(region);
   }
 }
 
-function newChunk(length: number): Area {
+function newChunk(length: number): Region {
   const bytes = Buffer.allocUnsafeSlow(length);
   return { bytes, words: new Int32Array(bytes.buffer), start: 0, length };
 }

@@ -14,14 +14,14 @@ import type { KeySpan, StoredVersion } from "./packed-entry.ts";
 export type IndexLeaf = FrozenBlock | BlockContent;
 
 /** Blocks are copied to their own buffer once this many bytes have been written. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 export function firstKeyOf(leaf: IndexLeaf): string {
   return leaf instanceof FrozenBlock ? leaf.firstKey : leaf.keys[0]!;
 }
 
 export function contentOf(leaf: IndexLeaf): BlockContent {
-  return leaf instanceof FrozenBlock ? leaf.thaw() : leaf;
+  return leaf instanceof FrozenBlock ? leaf.decode() : leaf;
 }
 
 export function mayHaveLeases(leaf: IndexLeaf): boolean {
@@ -37,7 +37,7 @@ export function visitLeases(leaf: IndexLeaf, visit: (lease: bigint, key: string)
 }
 
 export class LeafWriter {
-  readonly #blocks = new BlockWriter(2 * PIECE_BYTES);
+  readonly #blocks = new BlockWriter(2 * CHUNK_BYTES);
   readonly #leaves: IndexLeaf[] = [];
   /** Number of live keys added. */
   live = 0;
@@ -48,20 +48,20 @@ export class LeafWriter {
     this.size++;
     this.live += keyIndex.isDeleted ? 0 : 1;
     if (keyIndex.length > REVISIONS_MAX) {
-      this.#move();
+      this.#flush();
       this.#leaves.push({ keys: [key], values: [keyIndex] });
       return;
     }
     this.#blocks.add(key, keyIndex);
-    if (this.#blocks.length >= PIECE_BYTES) this.#move();
+    if (this.#blocks.length >= CHUNK_BYTES) this.#flush();
   }
 
   /** Adds a key that has a single version. */
-  addOnly(key: KeySpan, version: StoredVersion): void {
+  addSingleVersion(key: KeySpan, version: StoredVersion): void {
     this.size++;
     this.live += version.version === 0 ? 0 : 1;
-    this.#blocks.addOnly(key, version);
-    if (this.#blocks.length >= PIECE_BYTES) this.#move();
+    this.#blocks.addSingleVersion(key, version);
+    if (this.#blocks.length >= CHUNK_BYTES) this.#flush();
   }
 
   /** Copies at most one block's worth of entries. */
@@ -69,7 +69,7 @@ export class LeafWriter {
     this.size += entries.size;
     this.live += entries.live;
     this.#blocks.addPacked(entries);
-    if (this.#blocks.length >= PIECE_BYTES) this.#move();
+    if (this.#blocks.length >= CHUNK_BYTES) this.#flush();
   }
 
   /** Adds a leaf without copying it, unless buffered entries precede it. */
@@ -86,15 +86,15 @@ export class LeafWriter {
   }
 
   finish(): readonly IndexLeaf[] {
-    this.#move();
+    this.#flush();
     return this.#leaves;
   }
 
-  #move(): void {
+  #flush(): void {
     const { bytes, blocks } = this.#blocks.take();
-    const piece = copyBytes(bytes);
+    const chunk = copyBytes(bytes);
     for (const block of blocks) {
-      this.#leaves.push(new FrozenBlock(piece.subarray(block.start, block.end), block));
+      this.#leaves.push(new FrozenBlock(chunk.subarray(block.start, block.end), block));
     }
   }
 }

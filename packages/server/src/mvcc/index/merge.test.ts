@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodePutMeta } from "../key-meta.ts";
-import { GatheredVersions } from "./gathered-versions.ts";
+import { VersionSorter } from "./gathered-versions.ts";
 import { contentOf } from "./leaf-writer.ts";
 import { addVersion, Merge } from "./merge.ts";
 
 const pause = (): Promise<void> => Promise.resolve();
 
 test("a long history is merged in many steps", async () => {
-  const versions = new GatheredVersions(0);
+  const versions = new VersionSorter(0);
   for (let version = 1; version <= 10_000; version++) {
     const put = { createRevision: 2, version, lease: 0n };
     const page = encodePutMeta({ main: 1 + version, sub: 0 }, put, 100, Buffer.from("key"));

@@ -3,7 +3,7 @@ import { KeyMetaReader } from "../key-meta.ts";
 import type { SortedVersions } from "./gathered-versions.ts";
 import { KeyIndex } from "./key-index.ts";
 import { type IndexLeaf, LeafWriter } from "./leaf-writer.ts";
-import { OldKeys } from "./old-keys.ts";
+import { BaseKeyCursor } from "./old-keys.ts";
 import type { KeySpan } from "./packed-entry.ts";
 
 /** Maximum versions of one key per step, so that a long history does not block the event loop. */
@@ -19,7 +19,7 @@ export interface LoadedIndex {
 }
 
 export class Merge {
-  readonly #old: OldKeys;
+  readonly #old: BaseKeyCursor;
   readonly #versions: VersionReader;
   readonly #addVersion: AddVersion;
   readonly #merged = new LeafWriter();
@@ -27,7 +27,7 @@ export class Merge {
   #unfinished: UnfinishedKey | undefined = undefined;
 
   constructor(old: readonly IndexLeaf[], versions: SortedVersions, addVersion: AddVersion) {
-    this.#old = new OldKeys(old, this.#merged);
+    this.#old = new BaseKeyCursor(old, this.#merged);
     this.#versions = new VersionReader(versions);
     this.#addVersion = addVersion;
   }
@@ -39,13 +39,13 @@ export class Merge {
       this.#addMore(this.#unfinished);
       return true;
     }
-    if (versions.isAtEnd) return this.#old.moveOn();
+    if (versions.isAtEnd) return this.#old.skipLeaf();
     const key = versions.key;
-    if (!this.#old.moveTo(key)) return true;
+    if (!this.#old.seek(key)) return true;
     const meta = versions.take();
     if (!this.#old.isAtKey && !versions.isSameKey) {
       // A new key with one version, the usual case, needs no object.
-      this.#merged.addOnly(key, meta);
+      this.#merged.addSingleVersion(key, meta);
       return true;
     }
     const keyIndex = this.#old.isAtKey ? this.#old.take() : new KeyIndex();
@@ -155,7 +155,7 @@ export function addVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
 export function addLaterVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   const { main, sub } = meta;
   if (main < keyIndex.main || (main === keyIndex.main && sub <= keyIndex.sub)) return;
-  keyIndex.follow(meta);
+  keyIndex.appendStored(meta);
   keyIndex.lease = meta.lease;
 }
 

@@ -8,7 +8,7 @@ import type { KeyIndex } from "./key-index.ts";
 import { contentOf, firstKeyOf, type IndexLeaf, type LeafWriter } from "./leaf-writer.ts";
 import { EntryReader, type KeySpan } from "./packed-entry.ts";
 
-export class OldKeys {
+export class BaseKeyCursor {
   readonly #leaves: readonly IndexLeaf[];
   /** Receives the keys that the cursor skips. */
   readonly #merged: LeafWriter;
@@ -16,11 +16,11 @@ export class OldKeys {
   #next = 0;
   /** The open leaf's entries, how many remain, and whether any of its keys may have a lease. */
   readonly #entries = new EntryReader();
-  #left = 0;
+  #remaining = 0;
   #hasLeases = false;
   /** Entries that have been skipped but not yet copied: start offset, count and live count. */
   #start = 0;
-  #passed = 0;
+  #skipped = 0;
   #live = 0;
   #isAtKey = false;
 
@@ -35,48 +35,48 @@ export class OldKeys {
   }
 
   /** Skips the keys below `key`, at most one leaf at a time. Returns false if there may be more to skip. */
-  moveTo(key: KeySpan): boolean {
+  seek(key: KeySpan): boolean {
     this.#isAtKey = false;
-    if (this.#left > 0) return this.#moveInLeaf(key);
+    if (this.#remaining > 0) return this.#seekInLeaf(key);
     const leaf = this.#leaves[this.#next];
     if (leaf === undefined) return true;
     const text = asBuffer(key.bytes).toString("latin1", key.start, key.end);
     if (this.#isNextBelow(text)) {
-      this.moveOn();
+      this.skipLeaf();
       return false;
     }
     if (leaf instanceof FrozenBlock) {
       this.#open(leaf);
-      return this.#moveInLeaf(key);
+      return this.#seekInLeaf(key);
     }
     this.#isAtKey = leaf.keys[0] === text;
     return true;
   }
 
   /** Skips the rest of a leaf. Returns false if no keys are left. */
-  moveOn(): boolean {
-    if (this.#left === 0) {
+  skipLeaf(): boolean {
+    if (this.#remaining === 0) {
       const leaf = this.#leaves[this.#next];
       if (leaf === undefined) return false;
       this.#next++;
       this.#merged.addLeaf(leaf);
       return true;
     }
-    while (this.#left > 0) {
+    while (this.#remaining > 0) {
       this.#entries.skipKey();
-      this.#passHistory();
+      this.#skipHistory();
     }
-    this.#copyPassed();
+    this.#copySkipped();
     return true;
   }
 
   /** Returns the history of the key that `seek` found, and omits that key from the output. */
   take(): KeyIndex {
-    if (this.#left === 0) return contentOf(this.#leaves[this.#next++]!).values[0]!;
+    if (this.#remaining === 0) return contentOf(this.#leaves[this.#next++]!).values[0]!;
     this.#entries.skipKey();
     const keyIndex = this.#entries.keyIndex();
     this.#start = this.#entries.at;
-    this.#left--;
+    this.#remaining--;
     return keyIndex;
   }
 
@@ -92,12 +92,12 @@ export class OldKeys {
     this.#next++;
     this.#entries.open(bytes, 0);
     this.#start = 0;
-    this.#left = size;
+    this.#remaining = size;
     this.#hasLeases = hasLeases;
   }
 
-  #moveInLeaf(key: KeySpan): boolean {
-    while (this.#left > 0) {
+  #seekInLeaf(key: KeySpan): boolean {
+    while (this.#remaining > 0) {
       const { at } = this.#entries;
       const order = compareNextKey(this.#entries, key);
       if (order >= 0) {
@@ -105,27 +105,27 @@ export class OldKeys {
         this.#isAtKey = order === 0;
         break;
       }
-      this.#passHistory();
+      this.#skipHistory();
     }
-    this.#copyPassed();
-    return this.#left > 0;
+    this.#copySkipped();
+    return this.#remaining > 0;
   }
 
-  #passHistory(): void {
+  #skipHistory(): void {
     this.#entries.skipHistory();
-    this.#left--;
-    this.#passed++;
+    this.#remaining--;
+    this.#skipped++;
     if (this.#entries.isLive) this.#live++;
   }
 
-  #copyPassed(): void {
+  #copySkipped(): void {
     const { bytes, at: end } = this.#entries;
-    if (this.#passed > 0) {
-      const facts = { size: this.#passed, live: this.#live, hasLeases: this.#hasLeases };
-      this.#merged.addPacked({ bytes, start: this.#start, end, ...facts });
+    if (this.#skipped > 0) {
+      const stats = { size: this.#skipped, live: this.#live, hasLeases: this.#hasLeases };
+      this.#merged.addPacked({ bytes, start: this.#start, end, ...stats });
     }
     this.#start = end;
-    this.#passed = 0;
+    this.#skipped = 0;
     this.#live = 0;
   }
 }
@@ -133,12 +133,12 @@ export class OldKeys {
 /** Reads the next entry's key and compares it with the given key. Negative if it is smaller, 0 if equal. */
 function compareNextKey(entries: EntryReader, { bytes, start, end }: KeySpan): number {
   const length = entries.number();
-  const own = entries.bytes;
+  const entryBytes = entries.bytes;
   const from = entries.at;
   entries.at += length;
   const common = Math.min(length, end - start);
   for (let at = 0; at < common; at++) {
-    const order = own[from + at]! - bytes[start + at]!;
+    const order = entryBytes[from + at]! - bytes[start + at]!;
     if (order !== 0) return order;
   }
   return length - (end - start);

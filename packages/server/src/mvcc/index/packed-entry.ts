@@ -41,19 +41,19 @@ export function writeEntry(bytes: Buffer, start: number, key: string, keyIndex: 
   at += bytes.write(key, at, "latin1");
   at = writeHead(bytes, at, revisions, keyIndex.lease);
   if (revisions === 1) return writeFirst(bytes, at, keyIndex);
-  let before = keyIndex.mainAt(0);
+  let previousMain = keyIndex.mainAt(0);
   at = writeFirst(bytes, at, {
-    main: before,
+    main: previousMain,
     sub: keyIndex.subAt(0),
     created: keyIndex.createdAt(0),
     version: keyIndex.versionAt(0),
   });
   for (let position = 1; position < revisions; position++) {
     const main = keyIndex.mainAt(position);
-    at = writeVarint(bytes, at, main - before);
-    const mark = keyIndex.versionAt(position) === 0 ? 1 : 0;
-    at = writeVarint(bytes, at, keyIndex.subAt(position) * 2 + mark);
-    before = main;
+    at = writeVarint(bytes, at, main - previousMain);
+    const flag = keyIndex.versionAt(position) === 0 ? 1 : 0;
+    at = writeVarint(bytes, at, keyIndex.subAt(position) * 2 + flag);
+    previousMain = main;
   }
   return at;
 }
@@ -66,7 +66,7 @@ export interface KeySpan {
 }
 
 /** Like `writeEntry`, for a key with a single version. */
-export function writeOnlyEntry(
+export function writeSingleVersionEntry(
   bytes: Buffer,
   start: number,
   key: KeySpan,
@@ -142,15 +142,15 @@ export class EntryReader {
 
   /** Returns true if the history that follows the key has the revision. */
   hasRevision(main: number, sub: number): boolean {
-    let left = this.#head(undefined);
+    let remaining = this.#head(undefined);
     let nextMain = this.number();
     let nextSub = this.number();
     this.number();
     this.number();
-    while (left > 0 && (nextMain < main || (nextMain === main && nextSub < sub))) {
+    while (remaining > 0 && (nextMain < main || (nextMain === main && nextSub < sub))) {
       nextMain += this.number();
       nextSub = Math.floor(this.number() / 2);
-      left--;
+      remaining--;
     }
     return nextMain === main && nextSub === sub;
   }
@@ -163,7 +163,7 @@ export class EntryReader {
     this.number();
     this.number();
     this.isLive = this.number() > 0;
-    for (let left = later; left > 0; left--) {
+    for (let remaining = later; remaining > 0; remaining--) {
       this.number();
       this.isLive = this.number() % 2 === 0;
     }
@@ -171,14 +171,14 @@ export class EntryReader {
 
   /** Returns the number of revisions after the first. */
   #head(keyIndex: KeyIndex | undefined): number {
-    const laterAndMark = this.number();
-    if (laterAndMark % 2 === 1) {
+    const laterAndFlag = this.number();
+    if (laterAndFlag % 2 === 1) {
       if (keyIndex !== undefined) {
         keyIndex.lease = BigInt.asIntN(64, getBigUint64(this.bytes, this.at));
       }
       this.at += LEASE_BYTES;
     }
-    return Math.floor(laterAndMark / 2);
+    return Math.floor(laterAndFlag / 2);
   }
 
   /** Preallocates the array, because growing one takes several times as long. */
@@ -194,9 +194,9 @@ export class EntryReader {
       older[at + 2] = created;
       older[at + 3] = version;
       main += this.number();
-      const subAndMark = this.number();
-      const isTombstone = subAndMark % 2 === 1;
-      sub = Math.floor(subAndMark / 2);
+      const subAndFlag = this.number();
+      const isTombstone = subAndFlag % 2 === 1;
+      sub = Math.floor(subAndFlag / 2);
       created = isTombstone ? 0 : version === 0 ? main : created;
       version = isTombstone ? 0 : version + 1;
     }

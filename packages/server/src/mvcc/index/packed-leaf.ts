@@ -10,14 +10,14 @@
  */
 import {
   BLOCK_KEYS_MAX,
-  type BlockFacts,
+  type BlockStats,
   type BlockWriter,
   type FrozenBlock,
   REVISIONS_MAX,
 } from "./frozen-block.ts";
 import { ImageError } from "./image-error.ts";
 import { KeyIndex } from "./key-index.ts";
-import type { Area, LeafMemory } from "./leaf-memory.ts";
+import type { Region, LeafAllocator } from "./leaf-memory.ts";
 import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";
 
 const TABLE_BYTES = 2 * 4 * BLOCK_KEYS_MAX;
@@ -39,9 +39,9 @@ export const PACKED_REVISIONS_MAX = 64;
 const reader = new EntryReader();
 let scratch = Buffer.allocUnsafeSlow(4096);
 
-export class PackedLeaf implements BlockFacts {
+export class PackedLeaf implements BlockStats {
   /** The inclusive lower bound of this leaf's keys. All keys of the previous leaf are below it. */
-  readonly bound: string;
+  readonly lowerBound: string;
   /** Number of keys. */
   size = 0;
   /** Number of live keys, excluding loaded ones. */
@@ -51,22 +51,22 @@ export class PackedLeaf implements BlockFacts {
   hasLeases = false;
   /** An upper bound on the revisions in the leaf, excluding those of loaded keys. */
   newest = 0;
-  readonly #memory: LeafMemory;
+  readonly #allocator: LeafAllocator;
   #frozen: FrozenBlock | undefined;
-  #area: Area;
+  #region: Region;
   /** Total size of the entries. */
   #used = 0;
   /** The loaded histories. Free slots are undefined. */
-  #histories: (KeyIndex | undefined)[] = NONE;
+  #histories: (KeyIndex | undefined)[] = NO_HISTORIES;
 
-  constructor(bound: string, memory: LeafMemory, area: Area = NO_AREA) {
-    this.bound = bound;
-    this.#memory = memory;
-    this.#area = area;
+  constructor(lowerBound: string, allocator: LeafAllocator, region: Region = NO_REGION) {
+    this.lowerBound = lowerBound;
+    this.#allocator = allocator;
+    this.#region = region;
   }
 
-  static of(bound: string, memory: LeafMemory, block: FrozenBlock, newest: number): PackedLeaf {
-    const leaf = new PackedLeaf(bound, memory);
+  static of(lowerBound: string, allocator: LeafAllocator, block: FrozenBlock, newest: number): PackedLeaf {
+    const leaf = new PackedLeaf(lowerBound, allocator);
     leaf.#frozen = block;
     leaf.size = block.size;
     leaf.live = block.live;
@@ -86,8 +86,8 @@ export class PackedLeaf implements BlockFacts {
 
   /** Returns the key's slot, or −1 − its insertion point if it is absent. */
   find(key: string): number {
-    this.#open();
-    const { bytes, words, start } = this.#area;
+    this.#unfreeze();
+    const { bytes, words, start } = this.#region;
     const table = start >>> 2;
     const entries = start + TABLE_BYTES;
     let low = 0;
@@ -121,8 +121,8 @@ export class PackedLeaf implements BlockFacts {
     return -1 - low;
   }
 
-  keyAt(place: number): string {
-    this.#seek(place);
+  keyAt(slot: number): string {
+    this.#seek(slot);
     return reader.key();
   }
 
@@ -139,87 +139,87 @@ export class PackedLeaf implements BlockFacts {
   }
 
   /** Returns a key's history. Changes to the object are lost unless the key is loaded. */
-  historyAt(place: number): KeyIndex {
-    const recordPlace = this.#area.words[this.#placeWord(place)]!;
-    if (recordPlace < 0) return this.#histories[-1 - recordPlace]!;
-    this.#seek(place);
+  historyAt(slot: number): KeyIndex {
+    const cacheHandle = this.#region.words[this.#handleWord(slot)]!;
+    if (cacheHandle < 0) return this.#histories[-1 - cacheHandle]!;
+    this.#seek(slot);
     reader.skipKey();
     const keyIndex = reader.keyIndex();
-    keyIndex.recordPlace = recordPlace;
+    keyIndex.cacheHandle = cacheHandle;
     return keyIndex;
   }
 
   /** True if the key in `slot` has the revision. */
-  hasRevision(place: number, main: number, sub: number): boolean {
-    if (this.isLoadedAt(place)) return this.historyAt(place).has(main, sub);
-    this.#seek(place);
+  hasRevision(slot: number, main: number, sub: number): boolean {
+    if (this.isLoadedAt(slot)) return this.historyAt(slot).has(main, sub);
+    this.#seek(slot);
     reader.skipKey();
     return reader.hasRevision(main, sub);
   }
 
-  isLoadedAt(place: number): boolean {
-    return this.#area.words[this.#placeWord(place)]! < 0;
+  isLoadedAt(slot: number): boolean {
+    return this.#region.words[this.#handleWord(slot)]! < 0;
   }
 
   /** Loads a key's history. The caller owns it until it calls `store`. */
-  load(place: number): KeyIndex {
-    const keyIndex = this.historyAt(place);
+  load(slot: number): KeyIndex {
+    const keyIndex = this.historyAt(slot);
     this.live -= keyIndex.isDeleted ? 0 : 1;
-    this.#keep(place, keyIndex);
+    this.#markLoaded(slot, keyIndex);
     if (keyIndex.length > PACKED_REVISIONS_MAX) {
-      const key = this.keyAt(place);
-      this.#replace(place, this.#lengthAt(place), pack(key, PLACEHOLDER));
+      const key = this.keyAt(slot);
+      this.#replace(slot, this.#lengthAt(slot), pack(key, PLACEHOLDER));
     }
     return keyIndex;
   }
 
   /** Packs a loaded key's history back into the leaf. */
-  store(place: number, key: string, keyIndex: KeyIndex): void {
+  store(slot: number, key: string, keyIndex: KeyIndex): void {
     const length = pack(key, keyIndex);
-    this.#replace(place, this.#lengthAt(place), length);
-    this.#forget(place);
-    this.#count(place, keyIndex);
+    this.#replace(slot, this.#lengthAt(slot), length);
+    this.#markUnloaded(slot);
+    this.#updateStats(slot, keyIndex);
   }
 
   /** Replaces the history of a key that is not loaded. `wasLive` is true if the key existed before. */
-  rewrite(place: number, key: string, keyIndex: KeyIndex, wasLive: boolean): void {
+  rewrite(slot: number, key: string, keyIndex: KeyIndex, wasLive: boolean): void {
     this.live -= wasLive ? 1 : 0;
-    this.#replace(place, this.#lengthAt(place), pack(key, keyIndex));
-    this.#count(place, keyIndex);
+    this.#replace(slot, this.#lengthAt(slot), pack(key, keyIndex));
+    this.#updateStats(slot, keyIndex);
   }
 
   /** Adds a key. The leaf must not be full. */
-  insert(place: number, key: string, keyIndex: KeyIndex): void {
+  insert(slot: number, key: string, keyIndex: KeyIndex): void {
     const length = pack(key, keyIndex);
     this.#reserve(length);
-    const { words, start } = this.#area;
+    const { words, start } = this.#region;
     const table = start >>> 2;
-    const offset = place === this.size ? this.#used : words[table + place]!;
-    for (let at = this.size; at > place; at--) {
+    const offset = slot === this.size ? this.#used : words[table + slot]!;
+    for (let at = this.size; at > slot; at--) {
       words[table + at] = words[table + at - 1]!;
       words[table + BLOCK_KEYS_MAX + at] = words[table + BLOCK_KEYS_MAX + at - 1]!;
     }
-    words[table + place] = offset;
+    words[table + slot] = offset;
     this.size++;
-    this.#replace(place, 0, length);
-    this.#count(place, keyIndex);
+    this.#replace(slot, 0, length);
+    this.#updateStats(slot, keyIndex);
   }
 
   /** Adds a key whose history stays loaded. The leaf must not be full. */
-  insertLoaded(place: number, key: string, keyIndex: KeyIndex): void {
-    this.insert(place, key, PLACEHOLDER);
+  insertLoaded(slot: number, key: string, keyIndex: KeyIndex): void {
+    this.insert(slot, key, PLACEHOLDER);
     this.live--;
-    this.#keep(place, keyIndex);
+    this.#markLoaded(slot, keyIndex);
   }
 
-  remove(place: number): void {
-    const { words, start } = this.#area;
-    if (this.isLoadedAt(place)) this.#forget(place);
-    else this.live -= this.#isLiveAt(place) ? 1 : 0;
-    this.#replace(place, this.#lengthAt(place), 0);
+  remove(slot: number): void {
+    const { words, start } = this.#region;
+    if (this.isLoadedAt(slot)) this.#markUnloaded(slot);
+    else this.live -= this.#isLiveAt(slot) ? 1 : 0;
+    this.#replace(slot, this.#lengthAt(slot), 0);
     const table = start >>> 2;
     this.size--;
-    for (let at = place; at < this.size; at++) {
+    for (let at = slot; at < this.size; at++) {
       words[table + at] = words[table + at + 1]!;
       words[table + BLOCK_KEYS_MAX + at] = words[table + BLOCK_KEYS_MAX + at + 1]!;
     }
@@ -228,13 +228,13 @@ export class PackedLeaf implements BlockFacts {
   /** Moves the upper half of the keys to a new leaf. */
   split(): PackedLeaf {
     const half = this.size >>> 1;
-    const right = new PackedLeaf(this.keyAt(half), this.#memory);
-    right.take(this, half);
-    for (let place = half; place < this.size; place++) {
-      if (this.isLoadedAt(place)) this.#forget(place);
+    const right = new PackedLeaf(this.keyAt(half), this.#allocator);
+    right.appendFrom(this, half);
+    for (let slot = half; slot < this.size; slot++) {
+      if (this.isLoadedAt(slot)) this.#markUnloaded(slot);
     }
     this.size = half;
-    this.#used = this.#area.words[(this.#area.start >>> 2) + half]!;
+    this.#used = this.#region.words[(this.#region.start >>> 2) + half]!;
     this.live -= right.live;
     this.#shrink();
     return right;
@@ -244,24 +244,24 @@ export class PackedLeaf implements BlockFacts {
    * Appends copies of another leaf's keys, starting at slot `first`. They must sort after all keys of this
    * leaf.
    */
-  take(other: PackedLeaf, first: number): void {
-    other.#open();
-    this.#open();
-    const { bytes, words, start } = other.#area;
+  appendFrom(other: PackedLeaf, first: number): void {
+    other.#unfreeze();
+    this.#unfreeze();
+    const { bytes, words, start } = other.#region;
     const table = start >>> 2;
     const from = first === other.size ? other.#used : words[table + first]!;
     this.#reserve(other.#used - from);
-    const own = this.#area;
-    const entries = own.start + TABLE_BYTES;
+    const target = this.#region;
+    const entries = target.start + TABLE_BYTES;
     const origin = start + TABLE_BYTES;
-    bytes.copy(own.bytes, entries + this.#used, origin + from, origin + other.#used);
-    for (let place = first; place < other.size; place++) {
-      const at = (own.start >>> 2) + this.size++;
-      const recordPlace = words[table + BLOCK_KEYS_MAX + place]!;
-      own.words[at] = words[table + place]! - from + this.#used;
-      own.words[at + BLOCK_KEYS_MAX] = recordPlace;
-      if (recordPlace < 0) this.#keep(this.size - 1, other.#histories[-1 - recordPlace]!);
-      else if (other.#isLiveAt(place)) this.live++;
+    bytes.copy(target.bytes, entries + this.#used, origin + from, origin + other.#used);
+    for (let slot = first; slot < other.size; slot++) {
+      const at = (target.start >>> 2) + this.size++;
+      const cacheHandle = words[table + BLOCK_KEYS_MAX + slot]!;
+      target.words[at] = words[table + slot]! - from + this.#used;
+      target.words[at + BLOCK_KEYS_MAX] = cacheHandle;
+      if (cacheHandle < 0) this.#markLoaded(this.size - 1, other.#histories[-1 - cacheHandle]!);
+      else if (other.#isLiveAt(slot)) this.live++;
     }
     this.#used += other.#used - from;
     this.hasLeases ||= other.hasLeases;
@@ -270,8 +270,8 @@ export class PackedLeaf implements BlockFacts {
 
   /** Releases the leaf's memory. The leaf must not be used afterward. */
   release(): void {
-    this.#memory.give(this.#area);
-    this.#area = NO_AREA;
+    this.#allocator.release(this.#region);
+    this.#region = NO_REGION;
   }
 
   /** Writes all keys starting at slot `first`. */
@@ -280,98 +280,98 @@ export class PackedLeaf implements BlockFacts {
       writer.addPacked(this.#frozen.packed);
       return;
     }
-    const { bytes, start } = this.#area;
+    const { bytes, start } = this.#region;
     if (this.loaded === 0 && first === 0 && this.size > 0) {
       const { size, live, hasLeases } = this;
       const entries = start + TABLE_BYTES;
       writer.addPacked({ bytes, start: entries, end: entries + this.#used, size, live, hasLeases });
       return;
     }
-    for (let place = first; place < this.size; place++) {
-      const keyIndex = this.historyAt(place);
+    for (let slot = first; slot < this.size; slot++) {
+      const keyIndex = this.historyAt(slot);
       if (keyIndex.length > REVISIONS_MAX) {
         throw new ImageError(`a key has ${keyIndex.length} revisions`);
       }
-      writer.add(this.keyAt(place), keyIndex);
+      writer.add(this.keyAt(slot), keyIndex);
     }
   }
 
   /** Builds the table of a frozen leaf. */
-  #open(): void {
+  #unfreeze(): void {
     const frozen = this.#frozen;
     if (frozen === undefined) return;
     this.#frozen = undefined;
     this.#used = 0;
     this.#reserve(frozen.bytes.length);
-    const { bytes, words, start } = this.#area;
+    const { bytes, words, start } = this.#region;
     const entries = start + TABLE_BYTES;
     frozen.bytes.copy(bytes, entries);
     this.#used = frozen.bytes.length;
     reader.open(bytes, entries);
-    for (let place = 0; place < this.size; place++) {
-      words[(start >>> 2) + place] = reader.at - entries;
-      words[this.#placeWord(place)] = 0;
+    for (let slot = 0; slot < this.size; slot++) {
+      words[(start >>> 2) + slot] = reader.at - entries;
+      words[this.#handleWord(slot)] = 0;
       reader.skipKey();
       reader.skipHistory();
     }
   }
 
-  #placeWord(place: number): number {
-    return (this.#area.start >>> 2) + BLOCK_KEYS_MAX + place;
+  #handleWord(slot: number): number {
+    return (this.#region.start >>> 2) + BLOCK_KEYS_MAX + slot;
   }
 
-  #seek(place: number): void {
-    const { bytes, words, start } = this.#area;
-    reader.open(bytes, start + TABLE_BYTES + words[(start >>> 2) + place]!);
+  #seek(slot: number): void {
+    const { bytes, words, start } = this.#region;
+    reader.open(bytes, start + TABLE_BYTES + words[(start >>> 2) + slot]!);
   }
 
-  #isLiveAt(place: number): boolean {
-    this.#seek(place);
+  #isLiveAt(slot: number): boolean {
+    this.#seek(slot);
     reader.skipKey();
     reader.skipHistory();
     return reader.isLive;
   }
 
-  #lengthAt(place: number): number {
-    const { words, start } = this.#area;
-    const at = (start >>> 2) + place;
-    return (place + 1 === this.size ? this.#used : words[at + 1]!) - words[at]!;
+  #lengthAt(slot: number): number {
+    const { words, start } = this.#region;
+    const at = (start >>> 2) + slot;
+    return (slot + 1 === this.size ? this.#used : words[at + 1]!) - words[at]!;
   }
 
-  #keep(place: number, keyIndex: KeyIndex): void {
+  #markLoaded(slot: number, keyIndex: KeyIndex): void {
     if (this.loaded === 0) this.#histories = [];
     const { length } = this.#histories;
     const at = this.loaded === length ? length : this.#histories.indexOf(undefined);
     this.#histories[at] = keyIndex;
-    this.#area.words[this.#placeWord(place)] = -1 - at;
+    this.#region.words[this.#handleWord(slot)] = -1 - at;
     this.loaded++;
   }
 
-  #forget(place: number): void {
-    this.#histories[-1 - this.#area.words[this.#placeWord(place)]!] = undefined;
+  #markUnloaded(slot: number): void {
+    this.#histories[-1 - this.#region.words[this.#handleWord(slot)]!] = undefined;
     this.loaded--;
-    if (this.loaded === 0) this.#histories = NONE;
+    if (this.loaded === 0) this.#histories = NO_HISTORIES;
   }
 
   /** Updates the table and counters for an entry that was just written. */
-  #count(place: number, keyIndex: KeyIndex): void {
-    this.#area.words[this.#placeWord(place)] = keyIndex.recordPlace;
+  #updateStats(slot: number, keyIndex: KeyIndex): void {
+    this.#region.words[this.#handleWord(slot)] = keyIndex.cacheHandle;
     this.live += keyIndex.isDeleted ? 0 : 1;
     this.hasLeases ||= keyIndex.lease !== 0n;
     if (keyIndex.main > this.newest) this.newest = keyIndex.main;
   }
 
   /** Replaces `old` bytes at the start of the entry with `length` bytes from the scratch buffer. */
-  #replace(place: number, old: number, length: number): void {
+  #replace(slot: number, old: number, length: number): void {
     this.#reserve(length - old);
-    const { bytes, words, start } = this.#area;
+    const { bytes, words, start } = this.#region;
     const table = start >>> 2;
-    const offset = words[table + place]!;
+    const offset = words[table + slot]!;
     const at = start + TABLE_BYTES + offset;
     if (length !== old) {
       const end = start + TABLE_BYTES + this.#used;
       if (at + old < end) bytes.copyWithin(at + length, at + old, end);
-      for (let next = place + 1; next < this.size; next++) {
+      for (let next = slot + 1; next < this.size; next++) {
         words[table + next] = words[table + next]! + length - old;
       }
       this.#used += length - old;
@@ -382,28 +382,28 @@ export class PackedLeaf implements BlockFacts {
   /** Ensures capacity for `count` more bytes of entries. */
   #reserve(count: number): void {
     const needed = TABLE_BYTES + this.#used + count;
-    if (needed > this.#area.length) this.#move(needed);
+    if (needed > this.#region.length) this.#reallocate(needed);
   }
 
   /** Releases the memory freed by a split. */
   #shrink(): void {
-    this.#move(TABLE_BYTES + this.#used);
+    this.#reallocate(TABLE_BYTES + this.#used);
   }
 
-  #move(needed: number): void {
-    const old = this.#area;
-    const area = this.#memory.take(needed);
-    if (old !== NO_AREA) {
-      old.bytes.copy(area.bytes, area.start, old.start, old.start + TABLE_BYTES + this.#used);
-      this.#memory.give(old);
+  #reallocate(needed: number): void {
+    const old = this.#region;
+    const region = this.#allocator.allocate(needed);
+    if (old !== NO_REGION) {
+      old.bytes.copy(region.bytes, region.start, old.start, old.start + TABLE_BYTES + this.#used);
+      this.#allocator.release(old);
     }
-    this.#area = area;
+    this.#region = region;
   }
 }
 
 /** Shared by all leaves without loaded keys. */
-const NONE: (KeyIndex | undefined)[] = [];
-const NO_AREA: Area = { bytes: Buffer.alloc(0), words: new Int32Array(0), start: 0, length: 0 };
+const NO_HISTORIES: (KeyIndex | undefined)[] = [];
+const NO_REGION: Region = { bytes: Buffer.alloc(0), words: new Int32Array(0), start: 0, length: 0 };
 
 /** The dummy history stored in the entries of loaded keys. */
 const PLACEHOLDER = new KeyIndex();

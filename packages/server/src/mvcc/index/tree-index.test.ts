@@ -16,7 +16,7 @@ function describe(key: string, keyIndex: KeyIndex): string {
       keyIndex.versionAt(at),
     ].join(),
   );
-  return `${key} #${keyIndex.lease} @${keyIndex.recordPlace} ${revisions.join(" ")}`;
+  return `${key} #${keyIndex.lease} @${keyIndex.cacheHandle} ${revisions.join(" ")}`;
 }
 
 function contents(index: TreeIndex, start = "", end?: string): string[] {
@@ -26,7 +26,7 @@ function contents(index: TreeIndex, start = "", end?: string): string[] {
 }
 
 /** An index and a plain map that receive the same changes. */
-class Pair {
+class IndexWithModel {
   index = new TreeIndex();
   readonly model = new Map<string, KeyIndex>();
   readonly #prng: Prng;
@@ -54,7 +54,7 @@ class Pair {
       if (isDeleted && !keyIndex.isDeleted) keyIndex.tombstone(main, 3);
       else for (let sub = 0; sub < puts; sub++) keyIndex.put(main, sub);
       keyIndex.lease = lease;
-      keyIndex.recordPlace = main;
+      keyIndex.cacheHandle = main;
       return !isCompacted || keyIndex.compact(main + 1, () => undefined);
     };
     const isKept = change(this.index.getOrCreate(key));
@@ -66,7 +66,7 @@ class Pair {
   deleteRange(start: string, end: string): void {
     const main = ++this.main;
     for (let next: string | undefined = start; next !== undefined; ) {
-      next = this.index.changeSlice(next, end, 50, (key, keyIndex) => {
+      next = this.index.updateSlice(next, end, 50, (key, keyIndex) => {
         keyIndex.tombstone(main, 1);
         const known = this.model.get(key)!;
         assert.equal(known.isDeleted, false);
@@ -83,13 +83,13 @@ class Pair {
   compact(): void {
     for (const [key, known] of [...this.model]) {
       const mains = Array.from({ length: known.length }, (_none, at) => known.mainAt(at));
-      let isLeft = true;
-      this.index.change(key, (_key, keyIndex) => {
-        isLeft = keyIndex.compact(this.main, () => undefined);
+      let hasRevisions = true;
+      this.index.update(key, (_key, keyIndex) => {
+        hasRevisions = keyIndex.compact(this.main, () => undefined);
       });
       assert.equal(
         known.compact(this.main, () => undefined),
-        isLeft,
+        hasRevisions,
       );
       for (const main of mains) {
         for (const sub of [0, 1, 3, 69]) {
@@ -97,7 +97,7 @@ class Pair {
         }
       }
       assert.equal(describe(key, this.index.peek(key)!), describe(key, known));
-      if (!isLeft) this.remove(key);
+      if (!hasRevisions) this.remove(key);
     }
   }
 
@@ -151,7 +151,7 @@ async function reloaded(index: TreeIndex, newest: number): Promise<TreeIndex> {
 
 test("the index matches a map of histories, whether they are packed or loaded", async () => {
   for (const seed of [1, 2]) {
-    const pair = new Pair(seed);
+    const pair = new IndexWithModel(seed);
     for (let round = 0; round < 4; round++) {
       for (let step = 0; step < 1200; step++) pair.change();
       const [start, end] = [pair.key(), pair.key()].sort() as [string, string];
@@ -167,7 +167,7 @@ test("the index matches a map of histories, whether they are packed or loaded", 
       if (round % 3 === 2) {
         pair.index = await reloaded(pair.index, pair.main);
         // Cache handles do not survive a restart.
-        for (const keyIndex of pair.model.values()) keyIndex.recordPlace = 0;
+        for (const keyIndex of pair.model.values()) keyIndex.cacheHandle = 0;
         assert.equal(pair.countLive("", "\u00ff"), pair.countLive("", "\u00fe"));
       }
     }
@@ -188,7 +188,7 @@ test("an index written during concurrent changes contains at least its initial c
   }
   const { bytes, blocks } = writer.take();
   const keys = blocks.flatMap(
-    (block) => new FrozenBlock(bytes.subarray(block.start, block.end), block).thaw().keys,
+    (block) => new FrozenBlock(bytes.subarray(block.start, block.end), block).decode().keys,
   );
   assert.deepEqual(keys, [...new Set(keys)].sort());
   assert.equal(keys.filter((key) => !key.endsWith("+")).length, 1000);

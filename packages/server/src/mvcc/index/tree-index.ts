@@ -16,7 +16,7 @@ import type { Pause } from "../../lib/key-order.ts";
 import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyShards } from "./key-shards.ts";
-import { LeafMemory } from "./leaf-memory.ts";
+import { LeafAllocator } from "./leaf-memory.ts";
 import { firstKeyOf, type IndexLeaf } from "./leaf-writer.ts";
 import { EntryReader } from "./packed-entry.ts";
 import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.ts";
@@ -25,39 +25,39 @@ import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.t
 const SLICE_LEAVES = 256;
 /** A leaf with at most this many keys may be merged with the next one. */
 const SMALL_LEAF_KEYS = 16;
-const JOINED_KEYS_MAX = 32;
+const MERGED_KEYS_MAX = 32;
 
 type Visit = (key: string, keyIndex: KeyIndex) => boolean;
-type Change = (key: string, keyIndex: KeyIndex) => void;
+type UpdateHistory = (key: string, keyIndex: KeyIndex) => void;
 
 export class TreeIndex {
-  readonly #memory = new LeafMemory();
+  readonly #allocator = new LeafAllocator();
   /** Keyed by lower bound. The first leaf has the bound "" and always exists. */
   readonly #leaves = new BPlusTree<PackedLeaf>();
   readonly #loaded = new KeyShards();
   #size = 0;
   /** A key created by the last call that has not been inserted into its leaf yet. */
-  #created: Created | undefined = undefined;
+  #created: CreatedKey | undefined = undefined;
   /** Number of visits in progress. Leaves must not change during a visit. */
   #visits = 0;
 
   constructor() {
-    this.#leaves.set("", new PackedLeaf("", this.#memory));
+    this.#leaves.set("", new PackedLeaf("", this.#allocator));
   }
 
   /** Number of keys, including deleted keys that still have history. */
   get size(): number {
-    this.#settle();
+    this.#insertCreated();
     return this.#size;
   }
 
   get(key: string): KeyIndex | undefined {
-    this.#settle();
+    this.#insertCreated();
     const loaded = this.#loaded.get(key);
     if (loaded !== undefined) return loaded;
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    return place < 0 ? undefined : this.#load(leaf, place, key);
+    const slot = leaf.find(key);
+    return slot < 0 ? undefined : this.#load(leaf, slot, key);
   }
 
   /**
@@ -65,22 +65,22 @@ export class TreeIndex {
    * for one-off scans of many keys, which would otherwise evict the histories in use.
    */
   peek(key: string): KeyIndex | undefined {
-    this.#settle();
+    this.#insertCreated();
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    return place < 0 ? undefined : leaf.historyAt(place);
+    const slot = leaf.find(key);
+    return slot < 0 ? undefined : leaf.historyAt(slot);
   }
 
   /** The caller must add a revision to a new key before the next call. */
   getOrCreate(key: string): KeyIndex {
-    this.#settle();
+    this.#insertCreated();
     const loaded = this.#loaded.get(key);
     if (loaded !== undefined) return loaded;
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    if (place >= 0) return this.#load(leaf, place, key);
+    const slot = leaf.find(key);
+    if (slot >= 0) return this.#load(leaf, slot, key);
     const keyIndex = new KeyIndex();
-    this.#created = { key, keyIndex, leaf, place: -1 - place };
+    this.#created = { key, keyIndex, leaf, slot: -1 - slot };
     return keyIndex;
   }
 
@@ -91,15 +91,15 @@ export class TreeIndex {
   async load(leaves: readonly IndexLeaf[], newest: number, pause: Pause): Promise<void> {
     assert(this.#size === 0, "the index is already loaded");
     for (const [at, content] of leaves.entries()) {
-      const bound = at === 0 ? "" : firstKeyOf(content);
+      const lowerBound = at === 0 ? "" : firstKeyOf(content);
       if (content instanceof FrozenBlock) {
-        this.#leaves.set(bound, PackedLeaf.of(bound, this.#memory, content, newest));
+        this.#leaves.set(lowerBound, PackedLeaf.of(lowerBound, this.#allocator, content, newest));
         this.#size += content.size;
       } else {
-        const leaf = new PackedLeaf(bound, this.#memory);
+        const leaf = new PackedLeaf(lowerBound, this.#allocator);
         leaf.insertLoaded(0, content.keys[0]!, content.values[0]!);
         this.#loaded.add(content.keys[0]!, content.values[0]!);
-        this.#leaves.set(bound, leaf);
+        this.#leaves.set(lowerBound, leaf);
         this.#size++;
       }
       if (at % SLICE_LEAVES === 0) await pause();
@@ -107,19 +107,19 @@ export class TreeIndex {
   }
 
   delete(key: string): void {
-    this.#settle();
+    this.#insertCreated();
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    if (place < 0) return;
+    const slot = leaf.find(key);
+    if (slot < 0) return;
     this.#loaded.delete(key);
-    leaf.remove(place);
+    leaf.remove(slot);
     this.#size--;
     const { size } = leaf;
-    if (size === 0 && leaf.bound !== "") {
-      this.#leaves.delete(leaf.bound);
+    if (size === 0 && leaf.lowerBound !== "") {
+      this.#leaves.delete(leaf.lowerBound);
       leaf.release();
     } else if (size <= SMALL_LEAF_KEYS && (size & (size - 1)) === 0) {
-      this.#joinWithNext(leaf);
+      this.#mergeWithNext(leaf);
     }
   }
 
@@ -131,21 +131,21 @@ export class TreeIndex {
     key: string,
     end: string | undefined,
     visit: Visit,
-    passes?: (keys: KeyGroup) => boolean,
+    trySkip?: (keys: KeyGroup) => boolean,
   ): void {
-    this.#settle();
+    this.#insertCreated();
     this.#visits++;
     try {
       let leaf: PackedLeaf | undefined = this.#leafOf(key);
       let start = key;
       while (leaf !== undefined && (end === undefined || start < end)) {
-        const next: PackedLeaf | undefined = this.#leaves.higher(leaf.bound);
-        const isWhole =
-          start <= leaf.bound && (end === undefined || (next !== undefined && next.bound <= end));
-        const isPassed = isWhole && leaf.size > 0 && passes?.(leaf.group) === true;
-        if (!isPassed && !this.#visitLeaf(leaf, start, end, visit)) return;
+        const next: PackedLeaf | undefined = this.#leaves.higher(leaf.lowerBound);
+        const isInRange =
+          start <= leaf.lowerBound && (end === undefined || (next !== undefined && next.lowerBound <= end));
+        const isSkipped = isInRange && leaf.size > 0 && trySkip?.(leaf.group) === true;
+        if (!isSkipped && !this.#visitLeaf(leaf, start, end, visit)) return;
         leaf = next;
-        start = next?.bound ?? start;
+        start = next?.lowerBound ?? start;
       }
     } finally {
       this.#visits--;
@@ -162,66 +162,66 @@ export class TreeIndex {
     end: string | undefined,
     limit: number,
     visit: (key: string, keyIndex: KeyIndex) => void,
-    passes?: (keys: KeyGroup) => boolean,
+    trySkip?: (keys: KeyGroup) => boolean,
   ): string | undefined {
-    let left = limit;
+    let remaining = limit;
     let next: string | undefined;
     const visitKey = (found: string, keyIndex: KeyIndex): boolean => {
-      if (left <= 0) {
+      if (remaining <= 0) {
         next = found;
         return false;
       }
-      left -= keyIndex.weight;
+      remaining -= keyIndex.weight;
       visit(found, keyIndex);
       return true;
     };
     // A slice can only end at a key, so the group in which it ends must be visited.
-    this.visit(key, end, visitKey, passes && ((keys) => left-- > 0 && passes(keys)));
+    this.visit(key, end, visitKey, trySkip && ((keys) => remaining-- > 0 && trySkip(keys)));
     return next;
   }
 
   /** True if the key has the revision. Like `peek`, it does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
-    this.#settle();
+    this.#insertCreated();
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    return place >= 0 && leaf.hasRevision(place, main, sub);
+    const slot = leaf.find(key);
+    return slot >= 0 && leaf.hasRevision(slot, main, sub);
   }
 
   /** Calls `update` to modify a key's history, which it must not retain. See `peek` for when to use this. */
-  change(key: string, change: Change): void {
-    this.#settle();
+  update(key: string, update: UpdateHistory): void {
+    this.#insertCreated();
     const leaf = this.#leafOf(key);
-    const place = leaf.find(key);
-    if (place >= 0) this.#changeAt(leaf, place, key, leaf.historyAt(place), change);
+    const slot = leaf.find(key);
+    if (slot >= 0) this.#updateAt(leaf, slot, key, leaf.historyAt(slot), update);
   }
 
   /**
    * Like `visitSlice`, but for live keys. `update` may add one revision to each history and must not retain
    * it. Histories stay packed, which is much faster than loading each key.
    */
-  changeSlice(
+  updateSlice(
     key: string,
     end: string | undefined,
     limit: number,
-    change: Change,
+    update: UpdateHistory,
   ): string | undefined {
-    this.#settle();
-    let left = limit;
+    this.#insertCreated();
+    let remaining = limit;
     let start = key;
     let leaf: PackedLeaf | undefined = this.#leafOf(key);
     while (leaf !== undefined) {
       const first = leaf.find(start);
-      for (let place = first < 0 ? -1 - first : first; place < leaf.size; place++) {
-        const found = leaf.keyAt(place);
+      for (let slot = first < 0 ? -1 - first : first; slot < leaf.size; slot++) {
+        const found = leaf.keyAt(slot);
         if (end !== undefined && found >= end) return undefined;
-        if (left <= 0) return found;
-        const keyIndex = leaf.historyAt(place);
-        left -= keyIndex.weight;
-        if (!keyIndex.isDeleted) this.#changeAt(leaf, place, found, keyIndex, change);
+        if (remaining <= 0) return found;
+        const keyIndex = leaf.historyAt(slot);
+        remaining -= keyIndex.weight;
+        if (!keyIndex.isDeleted) this.#updateAt(leaf, slot, found, keyIndex, update);
       }
-      leaf = this.#leaves.higher(leaf.bound);
-      start = leaf?.bound ?? start;
+      leaf = this.#leaves.higher(leaf.lowerBound);
+      start = leaf?.lowerBound ?? start;
     }
     return undefined;
   }
@@ -231,19 +231,19 @@ export class TreeIndex {
    * end. The index may change between calls.
    */
   writeLeaf(start: string, writer: BlockWriter): string | undefined {
-    this.#settle();
+    this.#insertCreated();
     const leaf = this.#leafOf(start);
-    const place = start <= leaf.bound ? 0 : leaf.find(start);
-    leaf.writeTo(writer, place < 0 ? -1 - place : place);
-    return this.#leaves.higher(leaf.bound)?.bound;
+    const slot = start <= leaf.lowerBound ? 0 : leaf.find(start);
+    leaf.writeTo(writer, slot < 0 ? -1 - slot : slot);
+    return this.#leaves.higher(leaf.lowerBound)?.lowerBound;
   }
 
   #leafOf(key: string): PackedLeaf {
     return this.#leaves.floor(key)!;
   }
 
-  #load(leaf: PackedLeaf, place: number, key: string): KeyIndex {
-    const keyIndex = leaf.load(place);
+  #load(leaf: PackedLeaf, slot: number, key: string): KeyIndex {
+    const keyIndex = leaf.load(slot);
     this.#loaded.add(key, keyIndex);
     if (this.#visits === 0) this.#unloadFor(key);
     return keyIndex;
@@ -251,10 +251,10 @@ export class TreeIndex {
 
   /** Evicts and packs up to two histories to make space for that of `key`. */
   #unloadFor(key: string): void {
-    for (let left = 2; left > 0; left--) {
-      const surplus = this.#loaded.takeSurplus(key);
-      if (surplus === undefined) return;
-      const [old, keyIndex] = surplus;
+    for (let remaining = 2; remaining > 0; remaining--) {
+      const evicted = this.#loaded.evictOldest(key);
+      if (evicted === undefined) return;
+      const [old, keyIndex] = evicted;
       if (keyIndex.length > PACKED_REVISIONS_MAX) {
         this.#loaded.add(old, keyIndex);
       } else {
@@ -265,63 +265,63 @@ export class TreeIndex {
   }
 
   /** Inserts the most recently created key into its leaf. */
-  #settle(): void {
+  #insertCreated(): void {
     const created = this.#created;
     if (created === undefined) return;
     this.#created = undefined;
     const { key, keyIndex } = created;
     if (keyIndex.length === 0) return;
-    let { leaf, place } = created;
+    let { leaf, slot } = created;
     this.#size++;
-    if (leaf.isFull && place === leaf.size) {
-      leaf = new PackedLeaf(key, this.#memory);
+    if (leaf.isFull && slot === leaf.size) {
+      leaf = new PackedLeaf(key, this.#allocator);
       this.#leaves.set(key, leaf);
-      place = 0;
+      slot = 0;
     } else if (leaf.isFull) {
       const right = leaf.split();
-      this.#leaves.set(right.bound, right);
-      if (place > leaf.size) {
-        place -= leaf.size;
+      this.#leaves.set(right.lowerBound, right);
+      if (slot > leaf.size) {
+        slot -= leaf.size;
         leaf = right;
       }
     }
-    leaf.insert(place, key, keyIndex);
+    leaf.insert(slot, key, keyIndex);
   }
 
-  #joinWithNext(leaf: PackedLeaf): void {
-    const next = this.#leaves.higher(leaf.bound);
-    if (next === undefined || leaf.size + next.size > JOINED_KEYS_MAX) return;
-    leaf.take(next, 0);
-    this.#leaves.delete(next.bound);
+  #mergeWithNext(leaf: PackedLeaf): void {
+    const next = this.#leaves.higher(leaf.lowerBound);
+    if (next === undefined || leaf.size + next.size > MERGED_KEYS_MAX) return;
+    leaf.appendFrom(next, 0);
+    this.#leaves.delete(next.lowerBound);
     next.release();
   }
 
   /** `update` may add one revision. */
-  #changeAt(
+  #updateAt(
     leaf: PackedLeaf,
-    place: number,
+    slot: number,
     key: string,
     keyIndex: KeyIndex,
-    change: Change,
+    update: UpdateHistory,
   ): void {
-    if (leaf.isLoadedAt(place)) {
-      change(key, keyIndex);
+    if (leaf.isLoadedAt(slot)) {
+      update(key, keyIndex);
     } else if (keyIndex.length >= PACKED_REVISIONS_MAX) {
-      change(key, this.#load(leaf, place, key));
+      update(key, this.#load(leaf, slot, key));
     } else {
       const wasLive = !keyIndex.isDeleted;
-      change(key, keyIndex);
-      leaf.rewrite(place, key, keyIndex, wasLive);
+      update(key, keyIndex);
+      leaf.rewrite(slot, key, keyIndex, wasLive);
     }
   }
 
   #visitLeaf(leaf: PackedLeaf, start: string, end: string | undefined, visit: Visit): boolean {
     if (leaf.frozen !== undefined) return this.#visitFrozen(leaf.frozen, start, end, visit);
-    const first = start <= leaf.bound ? 0 : leaf.find(start);
-    for (let place = first < 0 ? -1 - first : first; place < leaf.size; place++) {
-      const key = leaf.keyAt(place);
+    const first = start <= leaf.lowerBound ? 0 : leaf.find(start);
+    for (let slot = first < 0 ? -1 - first : first; slot < leaf.size; slot++) {
+      const key = leaf.keyAt(slot);
       if (end !== undefined && key >= end) return false;
-      let keyIndex = leaf.historyAt(place);
+      let keyIndex = leaf.historyAt(slot);
       if (keyIndex.length > PACKED_REVISIONS_MAX) keyIndex = this.get(key)!;
       if (!visit(key, keyIndex)) return false;
     }
@@ -337,7 +337,7 @@ export class TreeIndex {
   ): boolean {
     const reader = new EntryReader();
     reader.open(bytes, 0);
-    for (let left = size; left > 0; left--) {
+    for (let remaining = size; remaining > 0; remaining--) {
       const key = reader.key();
       if (end !== undefined && key >= end) return false;
       if (key < start) {
@@ -352,9 +352,9 @@ export class TreeIndex {
   }
 }
 
-interface Created {
+interface CreatedKey {
   readonly key: string;
   readonly keyIndex: KeyIndex;
   readonly leaf: PackedLeaf;
-  readonly place: number;
+  readonly slot: number;
 }

@@ -12,7 +12,7 @@ import { type Engine, ListBatch } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import type { IndexImages } from "../image.ts";
+import type { IndexImageOptions } from "../image.ts";
 import { toKeyRange } from "../key-range.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store, type StoreOptions } from "../store.ts";
@@ -23,7 +23,7 @@ export const DIRECTORY = "/store";
  * Returns a clock on which every time slice expires immediately, so that background work yields at every
  * step.
  */
-export function hastyClock(): Clock {
+export function alwaysYieldClock(): Clock {
   let nowMs = 0;
   return { ...nodeClock, monotonicMs: () => (nowMs += 10) };
 }
@@ -114,7 +114,7 @@ export class TestStore {
    * Flips a bit in the stored value of each revision, then restarts to drop the cached values. The records
    * must have been checkpointed.
    */
-  async damage(...revisions: readonly number[]): Promise<void> {
+  async corrupt(...revisions: readonly number[]): Promise<void> {
     const batch = new ListBatch();
     const range = { gte: Uint8Array.of(buckets.keyValue), lt: Uint8Array.of(buckets.keyValue + 1) };
     for await (const blocks of entryBatches(this.#engine.iterate(range))) {
@@ -132,7 +132,7 @@ export class TestStore {
   }
 
   /** Corrupts the metadata page that starts at the revision, without the running store noticing. */
-  async damagePage(revision: number): Promise<void> {
+  async corruptPage(revision: number): Promise<void> {
     const key = Buffer.concat([Uint8Array.of(buckets.keyMeta), encodeRevision(revision, 0)]);
     const page = Buffer.from(this.#engine.get(key)!);
     page.fill(7, 3, 9);
@@ -198,16 +198,16 @@ export class TestStore {
     });
   }
 
-  #images(): IndexImages {
-    const note = (msg: string): void => {
+  #images(): IndexImageOptions {
+    const record = (msg: string): void => {
       this.logged.push(msg);
     };
     const log: Log = {
-      debug: note,
-      info: note,
-      warn: note,
-      error: note,
-      fatal: note,
+      debug: record,
+      info: record,
+      warn: record,
+      error: record,
+      fatal: record,
       enabled: () => true,
     };
     const disk = (): FileSystem => this.faults(this.fs);
@@ -223,7 +223,7 @@ export class TestStore {
 }
 
 /** Dumps the index, revision by revision, and all state derived from it. */
-export function everything(t: TestStore): string[] {
+export function dumpState(t: TestStore): string[] {
   const { currentRevision, compactRevision, keysTotal } = t.store;
   const found = [`at ${currentRevision}, compacted to ${compactRevision}, ${keysTotal} keys`];
   t.store.state.index.visit("", undefined, (key, keyIndex) => {

@@ -50,17 +50,17 @@ export class TestWatch {
   }
 
   /** Wraps an existing store, such as one that has been reopened. */
-  static over(t: TestStore, options: TestWatchOptions = {}): TestWatch {
+  static wrap(t: TestStore, options: TestWatchOptions = {}): TestWatch {
     return new TestWatch(t, options, options.clock ?? nodeClock);
   }
 
-  client(room: number = Number.POSITIVE_INFINITY): TestClient {
-    return new TestClient(this.watchable, room);
+  client(capacity: number = Number.POSITIVE_INFINITY): TestClient {
+    return new TestClient(this.watchable, capacity);
   }
 
   /** Runs background work until all watchers are synced or blocked. */
   async settle(): Promise<void> {
-    for (let turns = 0; turns < 200; turns++) {
+    for (let iterations = 0; iterations < 200; iterations++) {
       await new Promise<void>((resolve) => {
         nodeClock.defer(resolve);
       });
@@ -73,15 +73,15 @@ export class TestClient {
   readonly stream: WatchStream;
   readonly responses: WatchResponse[] = [];
   /** Number of responses that the client accepts before it is full. */
-  room: number;
+  capacity: number;
 
-  constructor(watchable: WatchableStore, room: number) {
-    this.room = room;
+  constructor(watchable: WatchableStore, capacity: number) {
+    this.capacity = capacity;
     this.stream = watchable.openStream({
       send: (response, encoded) => {
-        this.#take(response, encoded);
-        this.room--;
-        return this.room > 0;
+        this.#receive(response, encoded);
+        this.capacity--;
+        return this.capacity > 0;
       },
     });
   }
@@ -92,8 +92,8 @@ export class TestClient {
   }
 
   /** Simulates reading all received responses, so that `capacity` more can be sent. */
-  drain(room: number = Number.POSITIVE_INFINITY): void {
-    this.room = room;
+  drain(capacity: number = Number.POSITIVE_INFINITY): void {
+    this.capacity = capacity;
     this.stream.resume();
   }
 
@@ -109,7 +109,7 @@ export class TestClient {
     return this.events(watchId).map(describeEvent);
   }
 
-  #take(response: WatchResponse, encoded: Uint8Array | undefined): void {
+  #receive(response: WatchResponse, encoded: Uint8Array | undefined): void {
     const copy = WatchResponse.create({ ...response, events: response.events });
     if (encoded !== undefined) {
       assert.deepEqual(

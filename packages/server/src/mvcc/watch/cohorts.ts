@@ -19,18 +19,18 @@ export class Cohorts {
 
   add(watcher: Watcher): void {
     this.nextRevision = Math.min(this.nextRevision, watcher.nextRevision);
-    const ofRange = this.#byRange.get(watcher);
-    const cohort = ofRange?.find(({ watchers }) => standAlike(watchers[0]!, watcher));
+    const rangeCohorts = this.#byRange.get(watcher);
+    const cohort = rangeCohorts?.find(({ watchers }) => isSameCohort(watchers[0]!, watcher));
     if (cohort !== undefined) {
       cohort.watchers.push(watcher);
       return;
     }
     const added: Cohort = { watchers: [watcher], changes: [] };
     this.all.push(added);
-    if (ofRange === undefined) {
+    if (rangeCohorts === undefined) {
       this.#byRange.set(watcher, [added]);
     } else {
-      ofRange.push(added);
+      rangeCohorts.push(added);
     }
   }
 
@@ -50,7 +50,7 @@ export class Cohorts {
 }
 
 /** True if two watchers of the same range receive the same events. */
-function standAlike(a: Watcher, b: Watcher): boolean {
+function isSameCohort(a: Watcher, b: Watcher): boolean {
   return (
     a.nextRevision === b.nextRevision &&
     a.withPrevious === b.withPrevious &&

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hastyClock, TestStore } from "../testing/test-store.ts";
+import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
 
-async function turns(count: number): Promise<void> {
+async function runEventLoop(count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -17,7 +17,7 @@ test("a compaction waits for a read in progress", async () => {
     t.put(`k${i % 5}`, String(i));
   }
   const batches = readHistory(t.store.state, range, 100, {
-    clock: hastyClock(),
+    clock: alwaysYieldClock(),
     withPrevious: false,
   });
   const mains: number[] = [];
@@ -28,7 +28,7 @@ test("a compaction waits for a read in progress", async () => {
   const compacted = t.store.compact(1201).then(() => {
     isCompacted = true;
   });
-  await turns(30);
+  await runEventLoop(30);
   assert.equal(isCompacted, false);
   for await (const { changes } of batches) {
     mains.push(...changes.map(({ main }) => main));
@@ -49,7 +49,7 @@ test("recent changes are found while groups of older keys are skipped", async ()
   for (const key of ["k77", "k2999", "l"]) t.put(key, "newer");
   const keysFrom = async (from: number): Promise<string[]> => {
     const keys: string[] = [];
-    const how = { clock: hastyClock(), withPrevious: false };
+    const how = { clock: alwaysYieldClock(), withPrevious: false };
     for await (const { changes } of readHistory(t.store.state, range, from, how)) {
       keys.push(...changes.map(({ key }) => key));
     }

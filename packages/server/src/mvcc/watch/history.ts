@@ -11,7 +11,7 @@ import { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
-import { TurnSlicer } from "../turn.ts";
+import { TimeSlicer } from "../turn.ts";
 
 const SLICE_KEYS = 1000;
 const CHANGES_MAX = 50_000;
@@ -32,7 +32,7 @@ export interface HistoryBatch {
 }
 
 /** A change that was found in the index. */
-interface Found {
+interface IndexedChange {
   readonly key: string;
   readonly main: number;
   readonly sub: number;
@@ -53,10 +53,10 @@ export async function* readHistory(
 ): AsyncGenerator<HistoryBatch> {
   state.pins.pin(fromRevision);
   try {
-    const slicer = new TurnSlicer(clock);
-    const walk = new Walk(fromRevision, state.currentRevision);
-    await walkIndex(state, range, walk, slicer);
-    const found = walk.sorted();
+    const slicer = new TimeSlicer(clock);
+    const scan = new ChangeScan(fromRevision, state.currentRevision);
+    await scanIndex(state, range, scan, slicer);
+    const found = scan.sorted();
     let start = 0;
     while (start < found.length) {
       const end = batchEnd(found, start);
@@ -65,17 +65,17 @@ export async function* readHistory(
       start = end;
       await slicer.pause();
     }
-    yield { changes: [], throughRevision: walk.throughRevision };
+    yield { changes: [], throughRevision: scan.throughRevision };
   } finally {
     state.pins.unpin(fromRevision);
   }
 }
 
 /** Collects the changes from `#from` to `throughRevision`, lowering the latter if there are too many. */
-class Walk {
+class ChangeScan {
   throughRevision: number;
   readonly #from: number;
-  #found: Found[] = [];
+  #found: IndexedChange[] = [];
   #lengthMax = 2 * CHANGES_MAX;
 
   constructor(from: number, throughRevision: number) {
@@ -84,7 +84,7 @@ class Walk {
   }
 
   /** True if the group has no changes to collect. */
-  passes({ newest }: KeyGroup): boolean {
+  trySkip({ newest }: KeyGroup): boolean {
     return newest < this.#from;
   }
 
@@ -110,35 +110,35 @@ class Walk {
     }
   }
 
-  sorted(): Found[] {
+  sorted(): IndexedChange[] {
     return this.#found.sort((a, b) => a.main - b.main || a.sub - b.sub);
   }
 }
 
-async function walkIndex(
+async function scanIndex(
   state: StoreState,
   range: HistoryRange,
-  walk: Walk,
-  slicer: TurnSlicer,
+  scan: ChangeScan,
+  slicer: TimeSlicer,
 ): Promise<void> {
   if (range.isPoint) {
     const keyIndex = state.index.get(range.start);
-    if (keyIndex !== undefined) walk.visit(range.start, keyIndex);
+    if (keyIndex !== undefined) scan.visit(range.start, keyIndex);
     return;
   }
   const { index } = state;
-  const visit = (key: string, keyIndex: KeyIndex): void => walk.visit(key, keyIndex);
-  const passes = (keys: KeyGroup): boolean => walk.passes(keys);
+  const visit = (key: string, keyIndex: KeyIndex): void => scan.visit(key, keyIndex);
+  const trySkip = (keys: KeyGroup): boolean => scan.trySkip(keys);
   let next: string | undefined = range.start;
   while (next !== undefined) {
-    next = index.visitSlice(next, range.end, SLICE_KEYS, visit, passes);
-    walk.trim();
+    next = index.visitSlice(next, range.end, SLICE_KEYS, visit, trySkip);
+    scan.trim();
     await slicer.pause();
   }
 }
 
 /** Returns the end of the batch that starts at `start`, rounded up to a whole revision. */
-function batchEnd(found: readonly Found[], start: number): number {
+function batchEnd(found: readonly IndexedChange[], start: number): number {
   let end = Math.min(start + BATCH_CHANGES, found.length);
   while (end < found.length && found[end]!.main === found[end - 1]!.main) {
     end++;
@@ -148,32 +148,32 @@ function batchEnd(found: readonly Found[], start: number): number {
 
 async function readChanges(
   state: StoreState,
-  found: readonly Found[],
+  found: readonly IndexedChange[],
   withPrevious: boolean,
 ): Promise<Change[]> {
   const puts = found.filter(({ version }) => version > 0);
-  const wanted: { main: number; sub: number }[] = puts.map(({ main, sub }) => ({ main, sub }));
+  const toRead: { main: number; sub: number }[] = puts.map(({ main, sub }) => ({ main, sub }));
   const previous = withPrevious ? found.map((change) => previousOf(state, change)) : [];
   for (const revision of previous) {
-    if (revision !== undefined) wanted.push(revision);
+    if (revision !== undefined) toRead.push(revision);
   }
   const records = await state.readRecords(
-    wanted.map(({ main }) => main),
-    wanted.map(({ sub }) => sub),
+    toRead.map(({ main }) => main),
+    toRead.map(({ sub }) => sub),
   );
   let nextPut = 0;
   let nextPrevious = puts.length;
   return found.map(({ key, main, sub, version }, i) => {
     const record = version > 0 ? records[nextPut++] : undefined;
-    const isDamaged = version > 0 && record === undefined;
-    const change = new Change(key, main, sub, isDamaged ? EMPTY : record, version === 1);
-    if (isDamaged) change.damage = state.damaged.met({ key, main, sub });
+    const isCorrupt = version > 0 && record === undefined;
+    const change = new Change(key, main, sub, isCorrupt ? EMPTY : record, version === 1);
+    if (isCorrupt) change.corruption = state.corruptRecords.report({ key, main, sub });
     const before = previous[i];
     if (withPrevious) {
       const previousRecord = before === undefined ? undefined : records[nextPrevious++];
       change.setPrevious(previousRecord);
       if (before !== undefined && previousRecord === undefined) {
-        change.previousDamage = state.damaged.met({ key, ...before });
+        change.previousCorruption = state.corruptRecords.report({ key, ...before });
       }
     }
     return change;
@@ -183,7 +183,7 @@ async function readChanges(
 /** Returns the version before a change, unless it is compacted. */
 function previousOf(
   state: StoreState,
-  { key, main, version }: Found,
+  { key, main, version }: IndexedChange,
 ): { main: number; sub: number } | undefined {
   const keyIndex = state.index.get(key);
   if (version === 1 || keyIndex === undefined || main - 1 < state.compactRevision) return undefined;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { hastyClock } from "../testing/test-store.ts";
+import { alwaysYieldClock } from "../testing/test-store.ts";
 import { type TestClient, TestWatch } from "../testing/test-watch.ts";
 
 async function open(responseMs: number): Promise<{ w: TestWatch; clock: ManualClock }> {
@@ -106,7 +106,7 @@ test("a progress notification is sent despite continuous changes and too many wa
   w.t.put("a", "waits for the end of the rest");
   client.stream.requestProgress();
   clock.advance(100);
-  for (let turn = 0; turn < 20; turn++) {
+  for (let iteration = 0; iteration < 20; iteration++) {
     w.t.put("a", "and on");
     await new Promise<void>((resolve) => {
       clock.defer(resolve);
@@ -116,9 +116,9 @@ test("a progress notification is sent despite continuous changes and too many wa
   assert.ok(at > 0);
   const { revision } = client.responses[at]!.header!;
   const before = client.responses.slice(0, at).flatMap(({ events }) => events);
-  const behind = client.responses.slice(at).flatMap(({ events }) => events);
+  const lagging = client.responses.slice(at).flatMap(({ events }) => events);
   assert.equal(before.filter(({ kv }) => kv!.modRevision === revision).length, 600);
-  assert.ok(behind.every(({ kv }) => kv!.modRevision > revision));
+  assert.ok(lagging.every(({ kv }) => kv!.modRevision > revision));
 });
 
 test("a stream that is full when throttling ends resumes only once it has capacity", async () => {
@@ -191,7 +191,7 @@ test("a revision with thousands of watchers is delivered once to each, over seve
 });
 
 test("the watchers of a closed stream are removed in slices and receive nothing meanwhile", async () => {
-  const w = await TestWatch.open({ clock: hastyClock() });
+  const w = await TestWatch.open({ clock: alwaysYieldClock() });
   const client = w.client();
   const other = w.client();
   for (let i = 0; i < 500; i++) {

@@ -10,21 +10,21 @@ import type { Clock } from "../../env/env.ts";
 
 const RESPONSE_MS = 0.05;
 /** A smaller debt is not worth a timer. */
-const OWED_MS_MIN = 1;
+const DEBT_MS_MIN = 1;
 /** The maximum throttling delay. */
-const OWED_MS_MAX = 100;
+const DEBT_MS_MAX = 100;
 
-export interface Resting {
+export interface Throttled {
   /** Called when throttling ends. */
   wake(): void;
 }
 
-export class Pace {
+export class WatchThrottle {
   readonly #clock: Clock;
   readonly #responseMs: number;
-  #resting: Resting[] = [];
-  #isTimed = false;
-  #owedMs = 0;
+  #throttled: Throttled[] = [];
+  #isTimerSet = false;
+  #debtMs = 0;
   #nowMs: number;
 
   constructor(clock: Clock, responseMs: number = RESPONSE_MS) {
@@ -39,40 +39,40 @@ export class Pace {
   }
 
   /** Reads the clock and reduces the debt. Call this before delivering changes. */
-  look(): void {
+  updateTime(): void {
     const nowMs = this.#clock.monotonicMs();
-    this.#owedMs = Math.max(0, this.#owedMs - (nowMs - this.#nowMs));
+    this.#debtMs = Math.max(0, this.#debtMs - (nowMs - this.#nowMs));
     this.#nowMs = nowMs;
   }
 
   /** Call this for each response sent. */
   charge(): void {
-    this.#owedMs = Math.min(this.#owedMs + this.#responseMs, OWED_MS_MAX);
+    this.#debtMs = Math.min(this.#debtMs + this.#responseMs, DEBT_MS_MAX);
   }
 
   /** True if a stream that was last served at `servedAtMs` must be throttled. */
-  mustRest(servedAtMs: number): boolean {
-    return this.#owedMs > OWED_MS_MIN && this.#nowMs - servedAtMs < OWED_MS_MAX;
+  shouldThrottle(servedAtMs: number): boolean {
+    return this.#debtMs > DEBT_MS_MIN && this.#nowMs - servedAtMs < DEBT_MS_MAX;
   }
 
   /**
    * Call this once each time a stream becomes throttled. All streams wake together, so that their watchers
    * are at the same revision and share encoded events.
    */
-  rest(stream: Resting): void {
-    this.#resting.push(stream);
-    if (!this.#isTimed) {
-      this.#isTimed = true;
-      this.#clock.setTimer(this.#owedMs, () => {
+  enqueue(stream: Throttled): void {
+    this.#throttled.push(stream);
+    if (!this.#isTimerSet) {
+      this.#isTimerSet = true;
+      this.#clock.setTimer(this.#debtMs, () => {
         this.#wake();
       });
     }
   }
 
   #wake(): void {
-    this.#isTimed = false;
-    const woken = this.#resting;
-    this.#resting = [];
+    this.#isTimerSet = false;
+    const woken = this.#throttled;
+    this.#throttled = [];
     for (const stream of woken) {
       stream.wake();
     }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../env/env.ts";
-import { TurnSlicer } from "../turn.ts";
+import { TimeSlicer } from "../turn.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Watchers removed between clock checks. */
@@ -9,7 +9,7 @@ const STEP = 64;
 export class Reaper {
   readonly #clock: Clock;
   readonly #remove: (watcher: Watcher) => void;
-  readonly #waiting: Iterator<Watcher>[] = [];
+  readonly #pending: Iterator<Watcher>[] = [];
   #isRunning = false;
 
   constructor(clock: Clock, remove: (watcher: Watcher) => void) {
@@ -18,12 +18,12 @@ export class Reaper {
   }
 
   /** Starts removing in the next event-loop iteration. The underlying collection must not grow afterward. */
-  take(watchers: Iterator<Watcher>): void {
-    this.#waiting.push(watchers);
-    this.#continueLater();
+  add(watchers: Iterator<Watcher>): void {
+    this.#pending.push(watchers);
+    this.#schedule();
   }
 
-  #continueLater(): void {
+  #schedule(): void {
     if (!this.#isRunning) {
       this.#isRunning = true;
       this.#clock.defer(() => {
@@ -34,12 +34,12 @@ export class Reaper {
   }
 
   #slice(): void {
-    const slicer = new TurnSlicer(this.#clock);
-    while (this.#waiting.length > 0) {
-      if (!this.#step(this.#waiting.at(-1)!)) this.#waiting.pop();
-      if (slicer.isOver) break;
+    const slicer = new TimeSlicer(this.#clock);
+    while (this.#pending.length > 0) {
+      if (!this.#step(this.#pending.at(-1)!)) this.#pending.pop();
+      if (slicer.shouldYield) break;
     }
-    if (this.#waiting.length > 0) this.#continueLater();
+    if (this.#pending.length > 0) this.#schedule();
   }
 
   /** Returns false when the iterator is exhausted. */

@@ -12,7 +12,7 @@ import fc from "fast-check";
 import type { Clock } from "../../env/env.ts";
 import { toKeyRange } from "../key-range.ts";
 import { MvccModel } from "../testing/mvcc-model.ts";
-import { hastyClock, TestStore } from "../testing/test-store.ts";
+import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 import { describeEvent, type TestClient, TestWatch } from "../testing/test-watch.ts";
 
 const keyArb = fc.constantFrom("a", "b", "c", "d");
@@ -32,7 +32,7 @@ type Step =
       filter: number;
     }
   | { op: "cancel"; client: number; id: number }
-  | { op: "drain"; client: number; room: number }
+  | { op: "drain"; client: number; capacity: number }
   | { op: "progress"; client: number }
   | { op: "turns"; count: number };
 
@@ -79,7 +79,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({
       op: fc.constant("drain" as const),
       client: clientArb,
-      room: fc.integer({ min: 1, max: 5 }),
+      capacity: fc.integer({ min: 1, max: 5 }),
     }),
   },
   { weight: 1, arbitrary: fc.record({ op: fc.constant("progress" as const), client: clientArb }) },
@@ -102,7 +102,7 @@ interface WatcherRecord {
   readonly filter: number;
   /** The client's response count when the watcher was created and when it was canceled. */
   readonly createdAt: number;
-  cancelledAt: number | undefined;
+  canceledAt: number | undefined;
 }
 
 class Rig {
@@ -112,7 +112,7 @@ class Rig {
   readonly #leader: TestStore;
   readonly #clients: TestClient[];
   readonly #watchers: WatcherRecord[] = [];
-  #isCutOff = false;
+  #isPartitioned = false;
   #isRestored = false;
 
   constructor(w: TestWatch, leader: TestStore) {
@@ -143,31 +143,31 @@ class Rig {
         this.#cancel(step.client, step.id);
         return;
       case "drain":
-        this.#clients[step.client]!.drain(step.room);
+        this.#clients[step.client]!.drain(step.capacity);
         return;
       case "progress":
         this.#clients[step.client]!.stream.requestProgress();
         return;
       case "turns":
-        await this.turns(step.count);
+        await this.iterations(step.count);
     }
   }
 
   cutOff(): void {
-    this.#isCutOff = true;
+    this.#isPartitioned = true;
   }
 
   async restore(): Promise<void> {
     await this.#leader.checkpoint();
-    await this.turns(20);
+    await this.iterations(20);
     await this.#leader.checkpoint();
     await this.#w.t.store.restore(this.#leader.backend);
-    this.#isCutOff = false;
+    this.#isPartitioned = false;
     this.#isRestored = true;
     assert.equal(this.#w.t.store.currentRevision, this.model.revision);
   }
 
-  async turns(count: number): Promise<void> {
+  async iterations(count: number): Promise<void> {
     for (let i = 0; i < count; i++) {
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -177,7 +177,7 @@ class Rig {
     for (const client of this.#clients) {
       client.drain();
     }
-    await this.turns(60);
+    await this.iterations(60);
     assert.deepEqual([...this.#w.t.errors, ...this.#leader.errors], []);
     assert.equal(this.#w.watchable.counts.slowWatchers, 0);
     for (const watcher of this.#watchers) {
@@ -190,7 +190,7 @@ class Rig {
 
   #stores(): TestStore[] {
     if (this.#isRestored) return [this.#w.t];
-    return this.#isCutOff ? [this.#leader] : [this.#w.t, this.#leader];
+    return this.#isPartitioned ? [this.#leader] : [this.#w.t, this.#leader];
   }
 
   #write(writes: Parameters<MvccModel["write"]>[0]): void {
@@ -239,7 +239,7 @@ class Rig {
       prevKv,
       filter,
       createdAt,
-      cancelledAt: undefined,
+      canceledAt: undefined,
     });
   }
 
@@ -247,7 +247,7 @@ class Rig {
     const client = this.#clients[clientAt]!;
     const watcher = this.#watchers.find((each) => each.client === client && each.id === id);
     if (client.stream.cancel(id) && watcher !== undefined) {
-      watcher.cancelledAt = client.responses.length;
+      watcher.canceledAt = client.responses.length;
     }
   }
 
@@ -263,10 +263,10 @@ class Rig {
     const last = responses.at(-1);
     const isCompacted = last?.canceled === true;
     const events = responses.flatMap((response) => response.events);
-    checkWhole(responses);
+    checkWholeRevisions(responses);
     const expected = this.#expected(watcher);
-    const isCut = isCompacted || watcher.cancelledAt !== undefined;
-    const wanted = isCut ? expected.slice(0, events.length) : expected;
+    const isTruncated = isCompacted || watcher.canceledAt !== undefined;
+    const wanted = isTruncated ? expected.slice(0, events.length) : expected;
     const actual = events.map((event, i) => {
       const text = describeEvent(event);
       const main = event.kv!.modRevision;
@@ -279,8 +279,8 @@ class Rig {
       assert.ok(last.compactRevision <= this.model.compactRevision);
       assert.ok(watcher.from < last.compactRevision, "nothing that it needs was compacted");
     }
-    if (watcher.cancelledAt !== undefined) {
-      const late = watcher.client.responses.slice(watcher.cancelledAt);
+    if (watcher.canceledAt !== undefined) {
+      const late = watcher.client.responses.slice(watcher.canceledAt);
       assert.ok(late.every(({ watchId }) => watchId !== watcher.id));
     }
   }
@@ -293,7 +293,7 @@ class Rig {
         (watcher) =>
           watcher.client === client &&
           watcher.createdAt <= at &&
-          (watcher.cancelledAt === undefined || watcher.cancelledAt > at) &&
+          (watcher.canceledAt === undefined || watcher.canceledAt > at) &&
           !before.some((response) => response.canceled && response.watchId === watcher.id),
       );
       for (const watcher of alive) {
@@ -313,22 +313,22 @@ function mainOf(text: string): number {
 }
 
 /** A clock that advances on every read, and whose timers fire in the next event-loop iteration. */
-function restlessClock(): Clock {
-  const clock = hastyClock();
+function fastClock(): Clock {
+  const clock = alwaysYieldClock();
   return {
     ...clock,
     setTimer(_delayMs, callback) {
-      let isCancelled = false;
+      let isCanceled = false;
       clock.defer(() => {
-        if (!isCancelled) callback();
+        if (!isCanceled) callback();
       });
-      return { cancel: () => void (isCancelled = true) };
+      return { cancel: () => void (isCanceled = true) };
     },
   };
 }
 
 /** Checks that revisions increase and that none is split across responses. */
-function checkWhole(responses: readonly WatchResponse[]): void {
+function checkWholeRevisions(responses: readonly WatchResponse[]): void {
   let last = 0;
   for (const { events } of responses) {
     const mains = events.map(({ kv }) => kv!.modRevision);
@@ -347,7 +347,7 @@ test("watchers receive all events in order or are canceled", async () => {
       fc.tuple(stepsArb, stepsArb, stepsArb),
       async (windowBytesMax, responseMs, [before, cutOff, after]) => {
         const rig = new Rig(
-          await TestWatch.open({ windowBytesMax, responseMs, clock: restlessClock() }),
+          await TestWatch.open({ windowBytesMax, responseMs, clock: fastClock() }),
           await TestStore.open(),
         );
         for (const step of before) {

@@ -18,7 +18,7 @@ const WATCH_ID_TAG = 0x10;
 const FRAGMENT_TAG = 0x38;
 const EVENTS_TAG = 0x5a;
 /** Upper bounds on the size of one field's tag and length, and on the total size of the scalar fields. */
-const PART_OVERHEAD_BYTES = 6;
+const FIELD_OVERHEAD_BYTES = 6;
 const FIELDS_BYTES_MAX = 16;
 /** Limit on the encoded responses cached for sharing. */
 const SHARED_BYTES_MAX = 1024 * 1024;
@@ -58,7 +58,7 @@ export class EventsResponse implements WatchResponse {
  * Caches encoded responses by watch ID, for the low IDs that streams assign. It uses an array, because a Map
  * with heavy churn retains its old tables (see `FifoQueue`).
  */
-class SharedBytes {
+class ResponseCache {
   readonly #byId: (Uint8Array | undefined)[] = [];
   readonly #ids: number[] = [];
   #count = 0;
@@ -91,7 +91,7 @@ export class ResponseEncoder {
   #last: EventsResponse | undefined = undefined;
   #lastHeader: ResponseHeader | undefined = undefined;
   #lastEvents: Uint8Array = Buffer.alloc(0);
-  readonly #lastBytes = new SharedBytes();
+  readonly #lastBytes = new ResponseCache();
   #sharedBytes = 0;
 
   constructor(headerFields: () => HeaderFields) {
@@ -142,9 +142,9 @@ export class ResponseEncoder {
 
   #encode(response: EventsResponse): Uint8Array {
     const events = this.#lastEvents;
-    const headBytesMax = this.#headerBytes.length + PART_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
+    const headBytesMax = this.#headerBytes.length + FIELD_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
     const bytes = Buffer.allocUnsafe(headBytesMax + events.length);
-    let at = writePart(bytes, 0, HEADER_TAG, this.#headerBytes);
+    let at = writeField(bytes, 0, HEADER_TAG, this.#headerBytes);
     if (response.watchId !== 0) {
       bytes[at++] = WATCH_ID_TAG;
       at = writeInt64(bytes, at, response.watchId);
@@ -160,7 +160,7 @@ export class ResponseEncoder {
 
 /** Returns an upper bound on a change's size in a response. */
 export function eventBytes(change: Change, withPrevious: boolean): number {
-  return change.eventBytes(withPrevious) + PART_OVERHEAD_BYTES;
+  return change.eventBytes(withPrevious) + FIELD_OVERHEAD_BYTES;
 }
 
 function encodeEvents({ changes, withPrevious }: EventsResponse): Uint8Array {
@@ -175,7 +175,7 @@ function encodeEvents({ changes, withPrevious }: EventsResponse): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-function writePart(bytes: Uint8Array, start: number, tag: number, content: Uint8Array): number {
+function writeField(bytes: Uint8Array, start: number, tag: number, content: Uint8Array): number {
   bytes[start] = tag;
   const at = writeVarint(bytes, start + 1, content.length);
   bytes.set(content, at);

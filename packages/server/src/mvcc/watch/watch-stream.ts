@@ -9,17 +9,17 @@ import {
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Due } from "../../lib/due-queue.ts";
-import { Line } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/line.ts";
 import type { Change } from "../change.ts";
-import type { DamagedRecordError } from "../damaged-records.ts";
-import type { Resting } from "./pace.ts";
+import type { CorruptRecordError } from "../damaged-records.ts";
+import type { Throttled } from "./pace.ts";
 import type { WatchableStore } from "./watchable-store.ts";
 import { EventsResponse, eventBytes } from "./watch-response.ts";
 import { Watcher, type WatcherFilters, type WatcherSpec } from "./watcher.ts";
 
 const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
-const NOTICES_PER_TURN = 500;
+const NOTIFY_BATCH = 500;
 const WATCH_EVENTS_OVERHEAD_BYTES = 64;
 
 /** Receives the responses of one watch stream. */
@@ -36,24 +36,24 @@ export class WatchCreateError extends Error {
   override readonly name = "WatchCreateError";
 }
 
-export class WatchStream implements Resting {
+export class WatchStream implements Throttled {
   /** The watchers that are waiting for `resume`. */
-  readonly blocked: Line<Watcher> = new Line();
+  readonly blocked: FifoQueue<Watcher> = new FifoQueue();
   /** When the next periodic progress notifications are due. Managed by the store. */
   progressDue: Due<WatchStream> | undefined = undefined;
   /** Number of unsynced watchers. Updated by `Watcher.moveTo`. */
-  behind = 0;
+  unsyncedCount = 0;
   readonly #store: WatchableStore;
   readonly #sink: WatchSink;
   readonly #watchers = new Map<number, Watcher>();
   #nextId = 0;
   #isPaused = false;
-  #isResting = false;
+  #isThrottled = false;
   #isClosed = false;
   /** The last revision passed to `canSendLive`. */
-  #askedRevision = 0;
+  #checkedRevision = 0;
   #servedAtMs = Number.NEGATIVE_INFINITY;
-  #isProgressWanted = false;
+  #isProgressRequested = false;
   #progressWatchers = 0;
 
   constructor(store: WatchableStore, sink: WatchSink) {
@@ -88,7 +88,7 @@ export class WatchStream implements Resting {
     if (this.#isClosed || (spec.end !== undefined && spec.start >= spec.end)) {
       throw new WatchCreateError("mvcc: watcher range is empty");
     }
-    const id = this.#takeId(request.watchId);
+    const id = this.#allocateId(request.watchId);
     onCreated(id);
     const watcher = new Watcher(this, id, spec);
     this.#watchers.set(id, watcher);
@@ -101,9 +101,9 @@ export class WatchStream implements Resting {
   cancel(watchId: number): boolean {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined || this.#isClosed) return false;
-    this.#forget(watcher);
+    this.#remove(watcher);
     // Deferred, so that the caller's cancel response precedes a pending progress notification.
-    if (this.#isProgressWanted) {
+    if (this.#isProgressRequested) {
       this.#store.defer(() => {
         this.trySendProgress();
       });
@@ -117,7 +117,7 @@ export class WatchStream implements Resting {
    * is sent if the stream has no watchers or one of them starts at a future revision.
    */
   requestProgress(): void {
-    this.#isProgressWanted = true;
+    this.#isProgressRequested = true;
     this.trySendProgress();
   }
 
@@ -125,14 +125,14 @@ export class WatchStream implements Resting {
   resume(): void {
     if (this.#isPaused) {
       this.#isPaused = false;
-      this.#goOn();
+      this.#unblockIfReady();
     }
   }
 
   /** Called by `WatchThrottle` when throttling ends. */
   wake(): void {
-    this.#isResting = false;
-    this.#goOn();
+    this.#isThrottled = false;
+    this.#unblockIfReady();
   }
 
   /**
@@ -140,17 +140,17 @@ export class WatchStream implements Resting {
    * revision and never while a progress request is pending: with many watchers some would always be unsynced,
    * and the notification would never be sent.
    */
-  takesLive(revision: number): boolean {
-    const { pace } = this.#store;
-    if (revision > this.#askedRevision) {
-      this.#askedRevision = revision;
-      const mayRest = !this.#isResting && !this.#isProgressWanted;
-      if (mayRest && pace.mustRest(this.#servedAtMs)) {
-        this.#isResting = true;
-        pace.rest(this);
+  canSendLive(revision: number): boolean {
+    const { throttle } = this.#store;
+    if (revision > this.#checkedRevision) {
+      this.#checkedRevision = revision;
+      const mayThrottle = !this.#isThrottled && !this.#isProgressRequested;
+      if (mayThrottle && throttle.shouldThrottle(this.#servedAtMs)) {
+        this.#isThrottled = true;
+        throttle.enqueue(this);
       }
     }
-    return !this.#isPaused && !this.#isResting;
+    return !this.#isPaused && !this.#isThrottled;
   }
 
   /** Removes all watchers and stops sending. Idempotent. */
@@ -172,30 +172,30 @@ export class WatchStream implements Resting {
     while (watcher.fragment && start < changes.length) {
       const end = fragmentEnd(changes, start, watcher.withPrevious, fragmentBytes);
       if (start === 0 && end === changes.length) break;
-      this.#sendPart(watcher, revision, changes.slice(start, end), end < changes.length);
+      this.#sendFragment(watcher, revision, changes.slice(start, end), end < changes.length);
       start = end;
     }
-    if (start === 0) this.#sendPart(watcher, revision, changes, false);
+    if (start === 0) this.#sendFragment(watcher, revision, changes, false);
   }
 
   /** Called by the store to cancel a watcher whose next revision is compacted. The stream must not be paused. */
   sendCompacted(watcher: Watcher, compactRevision: number): void {
-    this.#sendEnd(watcher, { compactRevision });
+    this.#sendCancel(watcher, { compactRevision });
   }
 
   /** Called by the store to cancel a watcher whose next change is corrupt. The stream must not be paused. */
-  sendDamaged(watcher: Watcher, damage: DamagedRecordError): void {
-    this.#sendEnd(watcher, { cancelReason: damage.toRpcString() });
+  sendCorrupt(watcher: Watcher, error: CorruptRecordError): void {
+    this.#sendCancel(watcher, { cancelReason: error.toRpcString() });
   }
 
   /** Responds to a pending progress request if all watchers are synced. */
   trySendProgress(): void {
-    const canSend = this.behind === 0 && !this.#isPaused && !this.#isClosed;
-    if (!this.#isProgressWanted || !canSend) return;
+    const canSend = this.unsyncedCount === 0 && !this.#isPaused && !this.#isClosed;
+    if (!this.#isProgressRequested || !canSend) return;
     const revision = this.#store.currentRevision;
-    this.#isProgressWanted = false;
+    this.#isProgressRequested = false;
     if (this.#watchers.size > 0 && this.#isAllStarted(revision)) {
-      this.#sendNotice(PROGRESS_WATCH_ID, revision);
+      this.#sendProgress(PROGRESS_WATCH_ID, revision);
     }
   }
 
@@ -204,7 +204,7 @@ export class WatchStream implements Resting {
    * the last one. With many watchers this spans several event-loop iterations.
    */
   notifyProgress(watchers: Iterator<Watcher> = this.#watchers.values()): void {
-    for (let i = 0; i < NOTICES_PER_TURN; i++) {
+    for (let i = 0; i < NOTIFY_BATCH; i++) {
       const next = watchers.next();
       if (next.done === true || this.#isClosed) return;
       if (next.value.progressNotify) this.#notifyIdle(next.value);
@@ -217,41 +217,41 @@ export class WatchStream implements Resting {
   #notifyIdle(watcher: Watcher): void {
     const revision = this.#store.currentRevision;
     const isDue = !watcher.wasActive && watcher.state === "synced" && !this.#isPaused;
-    if (isDue && revision >= watcher.startRevision) this.#sendNotice(watcher.id, revision);
+    if (isDue && revision >= watcher.startRevision) this.#sendProgress(watcher.id, revision);
     watcher.wasActive = false;
   }
 
-  #sendEnd(watcher: Watcher, reason: Partial<WatchResponse>): void {
+  #sendCancel(watcher: Watcher, reason: Partial<WatchResponse>): void {
     const header = { ...this.#store.encoder.header(0) };
     this.#send(WatchResponse.create({ header, watchId: watcher.id, canceled: true, ...reason }));
-    this.#forget(watcher);
+    this.#remove(watcher);
     this.trySendProgress();
   }
 
-  #goOn(): void {
-    if (!this.#isPaused && !this.#isResting && !this.#isClosed) {
+  #unblockIfReady(): void {
+    if (!this.#isPaused && !this.#isThrottled && !this.#isClosed) {
       this.#store.unblock(this.blocked);
       this.trySendProgress();
     }
   }
 
-  #takeId(wanted: number): number {
-    if (wanted === 0) {
+  #allocateId(requested: number): number {
+    if (requested === 0) {
       while (this.#watchers.has(this.#nextId)) {
         this.#nextId++;
       }
       return this.#nextId++;
     }
-    if (!Number.isSafeInteger(wanted)) {
+    if (!Number.isSafeInteger(requested)) {
       throw new WatchCreateError("kvorum: a watch ID must be between -2^53 and 2^53");
     }
-    if (this.#watchers.has(wanted)) {
+    if (this.#watchers.has(requested)) {
       throw new WatchCreateError("mvcc: duplicate watch ID provided on the WatchStream");
     }
-    return wanted;
+    return requested;
   }
 
-  #forget(watcher: Watcher): void {
+  #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
     this.#progressWatchers -= Number(watcher.progressNotify);
     this.#store.removeWatcher(watcher);
@@ -264,22 +264,22 @@ export class WatchStream implements Resting {
     return true;
   }
 
-  #sendPart(
+  #sendFragment(
     watcher: Watcher,
     revision: number,
     changes: readonly Change[],
     fragment: boolean,
   ): void {
-    const { encoder, pace } = this.#store;
-    pace.charge();
+    const { encoder, throttle } = this.#store;
+    throttle.charge();
     this.#store.eventsTotal += changes.length;
-    this.#servedAtMs = pace.nowMs;
+    this.#servedAtMs = throttle.nowMs;
     const header = encoder.header(revision);
     const response = new EventsResponse(header, watcher, changes, fragment);
     this.#send(response, encoder.encode(response));
   }
 
-  #sendNotice(watchId: number, revision: number): void {
+  #sendProgress(watchId: number, revision: number): void {
     const header = { ...this.#store.encoder.header(revision) };
     this.#send(WatchResponse.create({ header, watchId }));
   }

@@ -5,15 +5,15 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
-import { Line } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/line.ts";
 import type { Change } from "../change.ts";
-import { DamagedRecordError } from "../damaged-records.ts";
+import { CorruptRecordError } from "../damaged-records.ts";
 import type { Store } from "../store.ts";
-import { nextTurn, TurnSlicer } from "../turn.ts";
+import { yieldToEventLoop, TimeSlicer } from "../turn.ts";
 import type { ChangeWindow } from "./change-window.ts";
 import { Cohorts } from "./cohorts.ts";
 import { readHistory } from "./history.ts";
-import type { Pace } from "./pace.ts";
+import type { WatchThrottle } from "./pace.ts";
 import { eventBytes } from "./watch-response.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -30,7 +30,7 @@ export interface WatchSyncOptions {
   readonly store: Store;
   readonly window: ChangeWindow;
   readonly clock: Clock;
-  readonly pace: Pace;
+  readonly throttle: WatchThrottle;
   readonly onFatal: (error: Error) => void;
   /** Called when a watcher has caught up to the store's revision and has left the sync loop. */
   readonly onSynced: (watcher: Watcher) => void;
@@ -38,7 +38,7 @@ export interface WatchSyncOptions {
 
 export class WatchSync {
   readonly #options: WatchSyncOptions;
-  readonly #unsynced = new Line<Watcher>();
+  readonly #unsynced = new FifoQueue<Watcher>();
   #isRunning = false;
 
   constructor(options: WatchSyncOptions) {
@@ -69,8 +69,8 @@ export class WatchSync {
     for (const change of changes) {
       if (change.isCreate || change.main - 1 < store.compactRevision) {
         change.setPrevious(undefined);
-        change.previousDamage = undefined;
-      } else if (!change.knowsPrevious) {
+        change.previousCorruption = undefined;
+      } else if (!change.isPreviousLoaded) {
         this.#findPrevious(change);
       }
     }
@@ -80,9 +80,9 @@ export class WatchSync {
     try {
       change.setPrevious(this.#options.store.recordAt(change.key, change.main - 1));
     } catch (error) {
-      if (!(error instanceof DamagedRecordError)) throw error;
+      if (!(error instanceof CorruptRecordError)) throw error;
       change.setPrevious(undefined);
-      change.previousDamage = error;
+      change.previousCorruption = error;
     }
   }
 
@@ -90,7 +90,7 @@ export class WatchSync {
     try {
       while (this.#unsynced.size > 0 && !this.#options.store.isClosed) {
         await this.#round();
-        await nextTurn(this.#options.clock);
+        await yieldToEventLoop(this.#options.clock);
       }
     } catch (error) {
       if (!this.#options.store.isClosed) this.#options.onFatal(toError(error));
@@ -100,21 +100,21 @@ export class WatchSync {
   }
 
   async #round(): Promise<void> {
-    this.#options.pace.look();
-    const near: Watcher[] = [];
-    const far = new Map<string, Watcher[]>();
+    this.#options.throttle.updateTime();
+    const inWindow: Watcher[] = [];
+    const beforeWindow = new Map<string, Watcher[]>();
     for (const watcher of this.#takeRound()) {
       if (this.#isReady(watcher)) {
         if (watcher.nextRevision >= this.#options.window.firstRevision) {
-          near.push(watcher);
+          inWindow.push(watcher);
         } else {
           const range = JSON.stringify([watcher.start, watcher.isPoint, watcher.end]);
-          far.set(range, [...(far.get(range) ?? []), watcher]);
+          beforeWindow.set(range, [...(beforeWindow.get(range) ?? []), watcher]);
         }
       }
     }
-    if (near.length > 0) this.#catchUpFromWindow(near);
-    for (const watchers of far.values()) {
+    if (inWindow.length > 0) this.#catchUpFromWindow(inWindow);
+    for (const watchers of beforeWindow.values()) {
       await this.#catchUpFromHistory(watchers);
     }
   }
@@ -152,20 +152,20 @@ export class WatchSync {
 
   /** Catches up as far as one time slice allows. It is synchronous, so no writes can interleave. */
   #catchUpFromWindow(watchers: readonly Watcher[]): void {
-    const slicer = new TurnSlicer(this.#options.clock);
+    const slicer = new TimeSlicer(this.#options.clock);
     const cohorts = new Cohorts();
     // Sort by ID, because watchers with the same ID share encoded bytes if they are served consecutively.
     for (const watcher of watchers.toSorted((a, b) => a.id - b.id)) {
       cohorts.add(watcher);
     }
     const throughRevision = this.#collect(cohorts, slicer);
-    for (const { watchers: alike, changes } of cohorts.all) {
-      this.#deliver(alike, changes, throughRevision, slicer);
+    for (const { watchers: members, changes } of cohorts.all) {
+      this.#deliver(members, changes, throughRevision, slicer);
     }
   }
 
   /** Collects changes from the window and returns the revision up to which they are complete. */
-  #collect(cohorts: Cohorts, slicer: TurnSlicer): number {
+  #collect(cohorts: Cohorts, slicer: TimeSlicer): number {
     const { window, store } = this.#options;
     let collected = 0;
     let steps = 0;
@@ -176,7 +176,7 @@ export class WatchSync {
         collected += cohorts.collect(change);
       }
       steps += changes.length;
-      if (collected >= WINDOW_CHANGES_MAX || (steps >= WINDOW_STEP && slicer.isOver)) {
+      if (collected >= WINDOW_CHANGES_MAX || (steps >= WINDOW_STEP && slicer.shouldYield)) {
         return revision;
       }
       steps %= WINDOW_STEP;
@@ -193,18 +193,18 @@ export class WatchSync {
     const from = Math.min(...ready.map(({ nextRevision }) => nextRevision));
     const withPrevious = ready.some((watcher) => watcher.withPrevious);
     const batches = readHistory(store.state, first, from, { clock, withPrevious });
-    const slicer = new TurnSlicer(clock);
-    let left = ready;
+    const slicer = new TimeSlicer(clock);
+    let remaining = ready;
     for await (const { changes, throughRevision } of batches) {
-      for (const watcher of left) {
+      for (const watcher of remaining) {
         const accepted = changes.filter((change) => watcher.accepts(change));
         this.#deliver([watcher], accepted, throughRevision);
         await slicer.pause();
       }
       // A watcher that did not accept the whole batch must not get the next, even if its stream has capacity
       // again.
-      left = left.filter((watcher) => watcher.nextRevision > throughRevision);
-      if (left.length === 0) return;
+      remaining = remaining.filter((watcher) => watcher.nextRevision > throughRevision);
+      if (remaining.length === 0) return;
     }
   }
 
@@ -217,35 +217,35 @@ export class WatchSync {
     watchers: readonly Watcher[],
     changes: readonly Change[],
     throughRevision: number,
-    slicer?: TurnSlicer,
+    slicer?: TimeSlicer,
   ): void {
     const { withPrevious } = watchers[0]!;
     if (withPrevious) this.findPrevious(changes);
-    const damaged = changes.find((change) => change.damageFor(withPrevious) !== undefined);
-    const soundEnd = damaged === undefined ? changes.length : firstOf(damaged.main, changes);
+    const corrupt = changes.find((change) => change.corruptionFor(withPrevious) !== undefined);
+    const intactEnd = corrupt === undefined ? changes.length : firstOf(corrupt.main, changes);
     let reached = 0;
-    for (let start = 0; start < soundEnd; ) {
-      const end = Math.min(soundEnd, responseEnd(changes, start, withPrevious));
+    for (let start = 0; start < intactEnd; ) {
+      const end = Math.min(intactEnd, responseEnd(changes, start, withPrevious));
       const response = changes.slice(start, end);
       for (const watcher of watchers) {
         this.#send(watcher, response, reached);
-        if (slicer?.isOver === true) return;
+        if (slicer?.shouldYield === true) return;
       }
       reached = changes[end - 1]!.main + 1;
       start = end;
     }
     for (const watcher of watchers) {
-      if (damaged === undefined) this.#advance(watcher, reached, throughRevision);
-      else this.#endAt(watcher, damaged, reached);
+      if (corrupt === undefined) this.#advance(watcher, reached, throughRevision);
+      else this.#cancelAt(watcher, corrupt, reached);
     }
   }
 
   /** Cancels a watcher that has received everything below `reached` and whose next change is corrupt. */
-  #endAt(watcher: Watcher, damaged: Change, reached: number): void {
+  #cancelAt(watcher: Watcher, corrupt: Change, reached: number): void {
     const isNext = watcher.isUnsynced && watcher.nextRevision >= reached;
     // A watcher whose stream is full will reach the corrupt change again later.
     if (isNext && !watcher.stream.isPaused) {
-      watcher.stream.sendDamaged(watcher, damaged.damageFor(watcher.withPrevious)!);
+      watcher.stream.sendCorrupt(watcher, corrupt.corruptionFor(watcher.withPrevious)!);
     }
   }
 

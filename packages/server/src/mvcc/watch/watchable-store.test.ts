@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
-import { hastyClock } from "../testing/test-store.ts";
+import { alwaysYieldClock } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 import { WatchCreateError } from "./watch-stream.ts";
 
@@ -269,7 +269,7 @@ test("a watch from below the compact revision is canceled; one from that revisio
       await w.t.checkpoint();
       await w.t.restart();
     }
-    const fresh = restarted ? TestWatch.over(w.t) : w;
+    const fresh = restarted ? TestWatch.wrap(w.t) : w;
     const client = fresh.client();
     const below = client.watch("a", "z", { startRevision: 2 });
     const at = client.watch("a", "z", { startRevision: 3 });
@@ -368,13 +368,13 @@ test("a closed stream is removed from the progress queue immediately", async () 
   let nowMs = 0;
   const clock = { ...nodeClock, monotonicMs: () => nowMs };
   const w = await TestWatch.open({ clock, progressIntervalMs: 1000 });
-  const [gone, stays] = [w.client(), w.client()];
-  stays.watch("a", "", { progressNotify: true });
-  gone.watch("a", "", { progressNotify: true });
-  gone.stream.close();
+  const [closedClient, openClient] = [w.client(), w.client()];
+  openClient.watch("a", "", { progressNotify: true });
+  closedClient.watch("a", "", { progressNotify: true });
+  closedClient.stream.close();
   nowMs = 1000;
   w.watchable.tick();
-  assert.deepEqual([gone.responses.length, stays.responses.length], [0, 1]);
+  assert.deepEqual([closedClient.responses.length, openClient.responses.length], [0, 1]);
 });
 
 test("periodic progress notifications for many watchers span several event-loop iterations", async () => {
@@ -510,14 +510,14 @@ test("watchers with the same ID on different streams share the encoded response"
 });
 
 test("a slow client receives a complete long history despite pausing and resuming mid-batch", async () => {
-  const w = await TestWatch.open({ windowBytesMax: 0, clock: hastyClock() });
+  const w = await TestWatch.open({ windowBytesMax: 0, clock: alwaysYieldClock() });
   const value = "v".repeat(4000);
   for (let i = 0; i < 1500; i++) {
     w.t.put(`k${i % 7}`, value);
   }
   const client = w.client(1);
   client.watch("k", "l", { startRevision: 1 });
-  for (let turn = 0; turn < 200; turn++) {
+  for (let iteration = 0; iteration < 200; iteration++) {
     await new Promise((resolve) => setImmediate(resolve));
     client.drain(1);
   }

@@ -10,11 +10,11 @@
 import type { Clock, Random } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { DueQueue } from "../../lib/due-queue.ts";
-import type { Line } from "../../lib/line.ts";
+import type { FifoQueue } from "../../lib/line.ts";
 import type { Change } from "../change.ts";
 import type { Store } from "../store.ts";
 import { ChangeWindow } from "./change-window.ts";
-import { Pace } from "./pace.ts";
+import { WatchThrottle } from "./pace.ts";
 import { Reaper } from "./reaper.ts";
 import { WatchSync } from "./watch-sync.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
@@ -56,7 +56,7 @@ export interface WatchCounts {
 export class WatchableStore {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
-  readonly pace: Pace;
+  readonly throttle: WatchThrottle;
   /** Events sent since startup. Incremented by the streams. */
   eventsTotal = 0;
   readonly #options: WatchableOptions;
@@ -69,7 +69,7 @@ export class WatchableStore {
   /** Streams, ordered by when their next periodic progress notifications are due. */
   readonly #progress = new DueQueue<WatchStream>();
   #watchers = 0;
-  #previousWanted = 0;
+  #prevKvWatchers = 0;
   /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
 
@@ -78,7 +78,7 @@ export class WatchableStore {
     this.#store = options.store;
     this.fragmentBytes = options.fragmentBytes;
     this.encoder = new ResponseEncoder(options.headerFields);
-    this.pace = new Pace(options.clock, options.responseMs);
+    this.throttle = new WatchThrottle(options.clock, options.responseMs);
     this.#reaper = new Reaper(options.clock, (watcher) => {
       this.removeWatcher(watcher);
     });
@@ -89,7 +89,7 @@ export class WatchableStore {
       store: this.#store,
       window: this.#window,
       clock: options.clock,
-      pace: this.pace,
+      throttle: this.throttle,
       onFatal: options.onFatal,
       onSynced: (watcher) => {
         this.#enterSynced(watcher);
@@ -172,7 +172,7 @@ export class WatchableStore {
   }
 
   /** Called by a stream that has capacity again, to resume its blocked watchers. */
-  unblock(watchers: Line<Watcher>): void {
+  unblock(watchers: FifoQueue<Watcher>): void {
     for (let watcher = watchers.shift(); watcher !== undefined; watcher = watchers.shift()) {
       this.#sync.add(watcher);
     }
@@ -184,7 +184,7 @@ export class WatchableStore {
     // Otherwise the queue would retain the stream, its call and its connection until the next notification is
     // due.
     if (stream.progressDue !== undefined) this.#progress.delete(stream.progressDue);
-    this.#reaper.take(stream.watchers[Symbol.iterator]());
+    this.#reaper.add(stream.watchers[Symbol.iterator]());
   }
 
   #notify(revision: number, changes: readonly Change[]): void {
@@ -204,33 +204,33 @@ export class WatchableStore {
   }
 
   #notifyOne(revision: number, changes: readonly Change[]): void {
-    const hit: Watcher[] = [];
+    const matched: Watcher[] = [];
     this.#synced.visit(changes[0]!.key, (watcher) => {
-      if (watcher.accepts(changes[0]!)) hit.push(watcher);
+      if (watcher.accepts(changes[0]!)) matched.push(watcher);
     });
-    if (hit.length > 0) this.pace.look();
-    for (const watcher of hit) {
-      this.#deliver(watcher, revision, hit.length > LIVE_WATCHERS_MAX ? undefined : changes);
+    if (matched.length > 0) this.throttle.updateTime();
+    for (const watcher of matched) {
+      this.#deliver(watcher, revision, matched.length > LIVE_WATCHERS_MAX ? undefined : changes);
     }
   }
 
   #notifyMany(revision: number, changes: readonly Change[]): void {
-    const hit = new Map<Watcher, Change[]>();
+    const matched = new Map<Watcher, Change[]>();
     for (const change of changes) {
       this.#synced.visit(change.key, (watcher) => {
         if (watcher.accepts(change)) {
-          const accepted = hit.get(watcher);
+          const accepted = matched.get(watcher);
           if (accepted === undefined) {
-            hit.set(watcher, [change]);
+            matched.set(watcher, [change]);
           } else {
             accepted.push(change);
           }
         }
       });
     }
-    if (hit.size > 0) this.pace.look();
-    for (const [watcher, accepted] of hit) {
-      this.#deliver(watcher, revision, hit.size > LIVE_WATCHERS_MAX ? undefined : accepted);
+    if (matched.size > 0) this.throttle.updateTime();
+    for (const [watcher, accepted] of matched) {
+      this.#deliver(watcher, revision, matched.size > LIVE_WATCHERS_MAX ? undefined : accepted);
     }
   }
 
@@ -239,18 +239,18 @@ export class WatchableStore {
     const { stream } = watcher;
     // An earlier delivery may have closed the stream.
     if (watcher.state !== "synced" || stream.isClosed) return;
-    if (!stream.takesLive(revision)) {
-      this.#fallBehind(watcher, revision);
+    if (!stream.canSendLive(revision)) {
+      this.#leaveSynced(watcher, revision);
       watcher.moveTo("blocked");
       stream.blocked.push(watcher);
     } else if (changes === undefined) {
-      this.#fallBehind(watcher, revision);
+      this.#leaveSynced(watcher, revision);
       this.#sync.add(watcher);
     } else {
       if (watcher.withPrevious) {
         this.#sync.findPrevious(changes);
-        if (changes.some(({ previousDamage }) => previousDamage !== undefined)) {
-          this.#fallBehind(watcher, revision);
+        if (changes.some(({ previousCorruption }) => previousCorruption !== undefined)) {
+          this.#leaveSynced(watcher, revision);
           this.#sync.add(watcher);
           return;
         }
@@ -260,7 +260,7 @@ export class WatchableStore {
     }
   }
 
-  #fallBehind(watcher: Watcher, nextRevision: number): void {
+  #leaveSynced(watcher: Watcher, nextRevision: number): void {
     watcher.advanceTo(nextRevision);
     this.#synced.delete(watcher);
   }
@@ -279,7 +279,7 @@ export class WatchableStore {
     for (const { watchers } of this.#streams) {
       for (const watcher of watchers) {
         if (watcher.state === "synced") {
-          this.#fallBehind(watcher, this.#notifiedRevision + 1);
+          this.#leaveSynced(watcher, this.#notifiedRevision + 1);
           this.#sync.add(watcher);
         }
       }
@@ -288,10 +288,10 @@ export class WatchableStore {
     this.#window.clear(this.currentRevision);
   }
 
-  #countPrevious(watcher: Watcher, by: number): void {
+  #countPrevious(watcher: Watcher, delta: number): void {
     if (watcher.withPrevious) {
-      this.#previousWanted += by;
-      this.#store.keepsPrevious = this.#previousWanted > 0;
+      this.#prevKvWatchers += delta;
+      this.#store.capturesPrevious = this.#prevKvWatchers > 0;
     }
   }
 

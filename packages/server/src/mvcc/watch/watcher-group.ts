@@ -1,9 +1,9 @@
-import { Line } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/line.ts";
 import { RangeMap } from "./range-map.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Most keys have one watcher, which is stored directly because a `FifoQueue` uses more memory than a watcher. */
-type Watchers = Watcher | Line<Watcher>;
+type Watchers = Watcher | FifoQueue<Watcher>;
 
 /** Finds the watchers of a key in time proportional to the number of matches. */
 export class WatcherGroup {
@@ -17,10 +17,10 @@ export class WatcherGroup {
   add(watcher: Watcher): void {
     this.#size++;
     const watchers = this.#ranges.get(watcher);
-    if (watchers instanceof Line) {
+    if (watchers instanceof FifoQueue) {
       watchers.push(watcher);
     } else {
-      this.#ranges.set(watcher, watchers === undefined ? watcher : lineOf(watchers, watcher));
+      this.#ranges.set(watcher, watchers === undefined ? watcher : queueOf(watchers, watcher));
     }
   }
 
@@ -28,7 +28,7 @@ export class WatcherGroup {
   delete(watcher: Watcher): void {
     this.#size--;
     const watchers = this.#ranges.get(watcher);
-    if (watchers instanceof Line) {
+    if (watchers instanceof FifoQueue) {
       watchers.delete(watcher);
       if (watchers.size > 0) return;
     }
@@ -38,7 +38,7 @@ export class WatcherGroup {
   /** Visits the watchers of a key in a deterministic order. The group must not change meanwhile. */
   visit(key: string, visit: (watcher: Watcher) => void): void {
     this.#ranges.visit(key, (watchers) => {
-      if (watchers instanceof Line) {
+      if (watchers instanceof FifoQueue) {
         watchers.forEach(visit);
       } else {
         visit(watchers);
@@ -47,9 +47,9 @@ export class WatcherGroup {
   }
 }
 
-function lineOf(first: Watcher, second: Watcher): Line<Watcher> {
-  const line = new Line<Watcher>();
-  line.push(first);
-  line.push(second);
-  return line;
+function queueOf(first: Watcher, second: Watcher): FifoQueue<Watcher> {
+  const queue = new FifoQueue<Watcher>();
+  queue.push(first);
+  queue.push(second);
+  return queue;
 }

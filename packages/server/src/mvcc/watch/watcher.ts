@@ -1,4 +1,4 @@
-import type { InLine } from "../../lib/line.ts";
+import type { QueueItem } from "../../lib/line.ts";
 import type { Change } from "../change.ts";
 import type { WatchedRange } from "./range-map.ts";
 import type { WatchStream } from "./watch-stream.ts";
@@ -21,7 +21,7 @@ export interface WatcherFilters {
 }
 
 /** A single watcher on a stream. It is kept small, because there may be 100,000 of them. */
-export class Watcher implements WatchedRange, InLine {
+export class Watcher implements WatchedRange, QueueItem {
   readonly stream: WatchStream;
   readonly id: number;
   readonly start: string;
@@ -39,7 +39,7 @@ export class Watcher implements WatchedRange, InLine {
   /** True if an event was sent since the last progress notification was due. */
   wasActive = false;
   /** The watcher's position in the `FifoQueue` that holds it. */
-  place = 0;
+  queueIndex = 0;
 
   constructor(stream: WatchStream, id: number, spec: WatcherSpec) {
     this.stream = stream;
@@ -66,7 +66,7 @@ export class Watcher implements WatchedRange, InLine {
 
   /** Changes only the state. The caller moves the watcher between the corresponding collections. */
   moveTo(state: WatcherState): void {
-    this.stream.behind += Number(isBehind(state)) - Number(isBehind(this.#state));
+    this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;
   }
 
@@ -82,7 +82,7 @@ export class Watcher implements WatchedRange, InLine {
   }
 }
 
-function isBehind(state: WatcherState): boolean {
+function isLagging(state: WatcherState): boolean {
   return state === "unsynced" || state === "blocked";
 }
 

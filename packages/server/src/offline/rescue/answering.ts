@@ -8,33 +8,33 @@ import type { Survivor } from "./survivor.ts";
  * The result of probing a peer URL. Undefined if no member is listening. `unknown` means a TLS server that
  * requires a client certificate.
  */
-export type PeerAnswer = { readonly clusterId: bigint } | "unknown" | undefined;
+export type ProbeResult = { readonly clusterId: bigint } | "unknown" | undefined;
 
-export type AskPeer = (url: string) => Promise<PeerAnswer>;
+export type ProbePeer = (url: string) => Promise<ProbeResult>;
 
 /** Rejects with `ValueError` if any member known to the surviving members is still running. */
-export async function refuseWhileAnswering(
+export async function requireMembersStopped(
   survivors: readonly Survivor[],
-  ask: AskPeer,
+  probe: ProbePeer,
 ): Promise<void> {
   const members = new Map(survivors.flatMap((one) => one.members.map((each) => [each.id, each])));
   const clusterId = survivors[0]?.clusterId;
-  const answers = await Promise.all(
+  const results = await Promise.all(
     [...members.values()].map(async (member) => {
       const urls = await Promise.all(
-        member.peerURLs.map(async (url) => ({ url, is: await ask(url) })),
+        member.peerURLs.map(async (url) => ({ url, is: await probe(url) })),
       );
-      const isOurs = ({ is }: { is: PeerAnswer }): boolean =>
+      const isOurs = ({ is }: { is: ProbeResult }): boolean =>
         is === "unknown" || is?.clusterId === clusterId;
-      const answer = urls.find(isOurs);
-      return answer === undefined ? [] : [{ member, ...answer }];
+      const match = urls.find(isOurs);
+      return match === undefined ? [] : [{ member, ...match }];
     }),
   );
-  const running = answers.flat();
+  const running = results.flat();
   const [first] = running;
   if (first === undefined) return;
-  const stranger = running.find(({ is }) => is === "unknown");
-  if (stranger !== undefined) throw new ValueError(strangerText(stranger));
+  const unidentified = running.find(({ is }) => is === "unknown");
+  if (unidentified !== undefined) throw new ValueError(unidentifiedPeerMessage(unidentified));
   const names = running.map(({ member, url }) => `${member.name || "a member"} at ${url}`);
   const voters = survivors[0]!.members.filter(({ isLearner }) => !isLearner);
   const votes = running.filter(({ member }) => !member.isLearner).length;
@@ -45,7 +45,7 @@ export async function refuseWhileAnswering(
   );
 }
 
-function strangerText({ member, url }: { member: Member; url: string }): string {
+function unidentifiedPeerMessage({ member, url }: { member: Member; url: string }): string {
   return (
     `a server at ${url}, the peer URL of ${member.name || "a member"}, requires a client certificate: ` +
     "stop it, or pass a member's certificate with --cert and --key"

@@ -1,13 +1,13 @@
 /** The recoverable data of a cluster: its surviving data directories, ranked by which member to recover from. */
 import { ValueError } from "../../lib/value-error.ts";
-import { type AskPeer, refuseWhileAnswering } from "./answering.ts";
-import { judge, type Judgement } from "./judge.ts";
-import type { DataPlace, RescueWorld } from "./opened-directory.ts";
-import { type DamagedDirectory, readSurvivor, type Survivor } from "./survivor.ts";
+import { type ProbePeer, requireMembersStopped } from "./answering.ts";
+import { rankSurvivors, type SurvivorRanking } from "./judge.ts";
+import type { DataLocation, RescueDeps } from "./opened-directory.ts";
+import { type CorruptDirectory, readSurvivor, type Survivor } from "./survivor.ts";
 
-export interface Remains extends Judgement {
+export interface RecoverableData extends SurvivorRanking {
   /** Corrupt directories that no member can start from. They are left untouched. */
-  readonly damaged: readonly DamagedDirectory[];
+  readonly damaged: readonly CorruptDirectory[];
 }
 
 /**
@@ -15,14 +15,14 @@ export interface Remains extends Judgement {
  * distinct members of one cluster, if one is in use, or if a member of the cluster is still running.
  */
 export async function findSurvivors(
-  world: RescueWorld,
-  places: readonly DataPlace[],
-  ask: AskPeer,
-): Promise<Remains> {
+  deps: RescueDeps,
+  locations: readonly DataLocation[],
+  probe: ProbePeer,
+): Promise<RecoverableData> {
   const survivors: Survivor[] = [];
-  const damaged: DamagedDirectory[] = [];
-  for (const place of places) {
-    const found = await readSurvivor(world, place);
+  const damaged: CorruptDirectory[] = [];
+  for (const location of locations) {
+    const found = await readSurvivor(deps, location);
     if ("reason" in found) damaged.push(found);
     else survivors.push(found);
   }
@@ -31,7 +31,7 @@ export async function findSurvivors(
     const reasons = damaged.map(({ dataDir, reason }) => `${dataDir} (${reason})`);
     throw new ValueError(`no member can start from ${reasons.join(", or from ")}`);
   }
-  const judgement = judge([first, ...others]);
-  await refuseWhileAnswering(judgement.survivors, ask);
-  return { ...judgement, damaged };
+  const ranking = rankSurvivors([first, ...others]);
+  await requireMembersStopped(ranking.survivors, probe);
+  return { ...ranking, damaged };
 }

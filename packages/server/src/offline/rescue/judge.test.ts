@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member } from "../../membership/member.ts";
-import { judge } from "./judge.ts";
+import { rankSurvivors } from "./judge.ts";
 import type { Survivor } from "./survivor.ts";
 
 function memberOf(id: number): Member {
@@ -32,7 +32,7 @@ test("survivors are ranked by last term, then by log length", () => {
     survivor(2, 5, [4, 10]),
     survivor(3, 5, [4, 11]),
   ] as const;
-  const { survivors } = judge(found);
+  const { survivors } = rankSurvivors(found);
   assert.deepEqual(
     survivors.map(({ own }) => own.name),
     ["m3", "m2", "m1"],
@@ -42,7 +42,7 @@ test("survivors are ranked by last term, then by log length", () => {
 test("a member that removed another one ranks higher, regardless of the other's last term", () => {
   const left = survivor(2, 3, [7, 60]);
   const rescued = { ...survivor(1, 1, [5, 900]), hasRemoved: (id: bigint) => id === 2n };
-  const { survivors, lost } = judge([left, rescued]);
+  const { survivors, lost } = rankSurvivors([left, rescued]);
   assert.deepEqual([survivors[0].own.name, lost], ["m1", []]);
 });
 
@@ -58,7 +58,7 @@ test("writes may be missing if the lost members form a quorum", () => {
   ];
   for (const [size, left, ...expected] of cases) {
     const [first, ...others] = left.map((id) => survivor(id, size, [1, 5]));
-    const { lost, mayLackWrites, isQuorum } = judge([first!, ...others]);
+    const { lost, mayLackWrites, isQuorum } = rankSurvivors([first!, ...others]);
     assert.equal(lost.length, size - left.length);
     assert.deepEqual([mayLackWrites, isQuorum], expected, `${left.length} of ${size} are left`);
   }
@@ -67,16 +67,16 @@ test("writes may be missing if the lost members form a quorum", () => {
 test("a learner has no vote, so losing it does not affect the result", () => {
   const one = survivor(1, 2, [1, 5]);
   const members = [memberOf(1), { ...memberOf(2), isLearner: true }];
-  assert.deepEqual(judge([{ ...one, members }]).lost, []);
+  assert.deepEqual(rankSurvivors([{ ...one, members }]).lost, []);
 });
 
 test("directories of different clusters, or two of the same member, are rejected", () => {
   const [one, two] = [survivor(1, 3, [1, 5]), survivor(2, 3, [1, 5])];
-  const foreign = { message: "/m1 and /m2 are of different clusters: name those of one cluster" };
-  assert.throws(() => judge([one, { ...two, clusterId: 8n }]), foreign);
-  assert.throws(() => judge([one, { ...two, originId: 2n }]), foreign);
-  assert.equal(judge([one, { ...two, originId: undefined }]).survivors.length, 2);
-  assert.throws(() => judge([one, { ...one, dataDir: "/copy" }]), {
+  const otherCluster = { message: "/m1 and /m2 are of different clusters: name those of one cluster" };
+  assert.throws(() => rankSurvivors([one, { ...two, clusterId: 8n }]), otherCluster);
+  assert.throws(() => rankSurvivors([one, { ...two, originId: 2n }]), otherCluster);
+  assert.equal(rankSurvivors([one, { ...two, originId: undefined }]).survivors.length, 2);
+  assert.throws(() => rankSurvivors([one, { ...one, dataDir: "/copy" }]), {
     message: "/m1 and /copy are of the same member: name the one that it used last",
   });
 });

@@ -5,7 +5,7 @@ import type { LogPosition } from "../../member/log/stable-log.ts";
 import type { Member } from "../../membership/member.ts";
 import type { Survivor } from "./survivor.ts";
 
-export interface Judgement {
+export interface SurvivorRanking {
   /** Ordered from most to least up to date; the first is the one to recover from. Never empty. */
   readonly survivors: readonly [Survivor, ...Survivor[]];
   /** The voting members whose data is not among the survivors. */
@@ -17,11 +17,11 @@ export interface Judgement {
 }
 
 /** Throws `ValueError` unless the directories belong to distinct members of one cluster. */
-export function judge(found: readonly [Survivor, ...Survivor[]]): Judgement {
-  refuseMixture(found);
+export function rankSurvivors(found: readonly [Survivor, ...Survivor[]]): SurvivorRanking {
+  requireDistinctMembersOfOneCluster(found);
   const survivors = [...found].sort(
     (a, b) =>
-      Number(isOutlived(a, found)) - Number(isOutlived(b, found)) || newestFirst(a.last, b.last),
+      Number(isSuperseded(a, found)) - Number(isSuperseded(b, found)) || newestFirst(a.last, b.last),
   );
   const newest = survivors[0]!;
   const voters = newest.members.filter(({ isLearner }) => !isLearner);
@@ -40,7 +40,7 @@ export function judge(found: readonly [Survivor, ...Survivor[]]): Judgement {
  * have done so without seeing this member's last elections, so the removed member's log can end in a later
  * term.
  */
-function isOutlived({ own, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
+function isSuperseded({ own, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {
   return survivors.some((other) => other.hasRemoved(own.id) && !hasRemoved(other.own.id));
 }
 
@@ -49,7 +49,7 @@ function newestFirst(a: LogPosition, b: LogPosition): number {
   return b.term - a.term || b.index - a.index;
 }
 
-function refuseMixture(survivors: readonly Survivor[]): void {
+function requireDistinctMembersOfOneCluster(survivors: readonly Survivor[]): void {
   const [first] = survivors;
   for (const [position, survivor] of survivors.entries()) {
     if (first !== undefined && !isSameCluster(first, survivor)) {
@@ -57,17 +57,17 @@ function refuseMixture(survivors: readonly Survivor[]): void {
         `${first.dataDir} and ${survivor.dataDir} belong to different clusters: pass the directories of one cluster only`,
       );
     }
-    const twin = survivors.slice(0, position).find(({ own }) => own.id === survivor.own.id);
-    if (twin !== undefined) {
+    const duplicate = survivors.slice(0, position).find(({ own }) => own.id === survivor.own.id);
+    if (duplicate !== undefined) {
       throw new ValueError(
-        `${twin.dataDir} and ${survivor.dataDir} belong to the same member: pass only the one that it used last`,
+        `${duplicate.dataDir} and ${survivor.dataDir} belong to the same member: pass only the one that it used last`,
       );
     }
   }
 }
 
 function isSameCluster(a: Survivor, b: Survivor): boolean {
-  const isNamesake =
+  const hasDifferentOrigin =
     a.originId !== undefined && b.originId !== undefined && a.originId !== b.originId;
-  return a.clusterId === b.clusterId && !isNamesake;
+  return a.clusterId === b.clusterId && !hasDifferentOrigin;
 }

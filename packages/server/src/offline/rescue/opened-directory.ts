@@ -4,13 +4,13 @@ import { StateMachine } from "../../member/apply/state-machine.ts";
 import type { Engines } from "../../storage/engine.ts";
 import { openStoreDir, requireStore, type StoreDir } from "../../storage/store-dir.ts";
 
-export interface RescueWorld {
+export interface RescueDeps {
   readonly env: Env;
   readonly engines: Engines;
 }
 
 /** The directories in which a member stores its data. */
-export interface DataPlace {
+export interface DataLocation {
   readonly dataDir: string;
   readonly walDir: string;
 }
@@ -26,8 +26,8 @@ export interface OpenedDirectory {
  * `StateMachine.load` and `work`.
  */
 export async function withDirectory<T>(
-  { env, engines }: RescueWorld,
-  { dataDir }: DataPlace,
+  { env, engines }: RescueDeps,
+  { dataDir }: DataLocation,
   work: (opened: OpenedDirectory) => Promise<T>,
 ): Promise<T> {
   await requireStore(env.fs, dataDir);
@@ -36,7 +36,7 @@ export async function withDirectory<T>(
   try {
     result = await work({ store, state: await loadState(env, store) });
   } catch (error) {
-    throw await store.refuse(error);
+    throw await store.reject(error);
   }
   await store.close();
   return result;

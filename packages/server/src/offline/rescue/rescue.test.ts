@@ -4,35 +4,35 @@ import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { FaultFileSystem, mutatingKinds } from "../../env/testing/fault-file-system.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import { refuseLeftBehind } from "../../member/founding/left-behind.ts";
+import { checkNotFenced } from "../../member/founding/left-behind.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { readWal } from "../../wal/wal-reader.ts";
 import { etcdSnapshot, Machine } from "../testing/restore-machine.ts";
-import type { AskPeer, PeerAnswer } from "./answering.ts";
-import { findSurvivors, type Remains } from "./find-survivors.ts";
-import type { RescueWorld } from "./opened-directory.ts";
+import type { ProbePeer, ProbeResult } from "./answering.ts";
+import { findSurvivors, type RecoverableData } from "./find-survivors.ts";
+import type { RescueDeps } from "./opened-directory.ts";
 import { rescueNewest } from "./rescue.ts";
 
-const places = ["m0", "m1"].map((name) => ({
+const locations = ["m0", "m1"].map((name) => ({
   dataDir: `/${name}`,
   walDir: `/${name}/member/wal`,
 }));
-const nobody: AskPeer = async () => undefined;
+const noPeers: ProbePeer = async () => undefined;
 
 /** Sets up the stopped members m0 and m1 of a three-member cluster. */
 async function twoOfThree(): Promise<Machine> {
   const machine = await Machine.with(etcdSnapshot());
   const urls = ["http://10.0.0.1:2380", "http://10.0.0.2:2380", "http://10.0.0.3:2380"];
   const initialCluster = urls.map((url, i) => `m${i}=${url}`).join(",");
-  for (const [i, { dataDir }] of places.entries()) {
+  for (const [i, { dataDir }] of locations.entries()) {
     const initialAdvertisePeerUrls = [urls[i]!];
     await machine.restore({ name: `m${i}`, dataDir, initialCluster, initialAdvertisePeerUrls });
   }
   return machine;
 }
 
-const find = (world: RescueWorld, ask = nobody): Promise<Remains> =>
-  findSurvivors(world, places, ask);
+const find = (deps: RescueDeps, ask = noPeers): Promise<RecoverableData> =>
+  findSurvivors(deps, locations, ask);
 
 /** Lists every file with its checksum. */
 async function filesBelow(fs: FileSystem, path: string): Promise<string[]> {
@@ -44,23 +44,23 @@ async function filesBelow(fs: FileSystem, path: string): Promise<string[]> {
 }
 
 test("inspection changes no file; the newest member becomes a single-member cluster, and the other cannot start", async () => {
-  const world = await twoOfThree();
-  const before = await filesBelow(world.env.fs, "/m0");
-  const remains = await find(world);
-  assert.deepEqual(await filesBelow(world.env.fs, "/m0"), before);
+  const deps = await twoOfThree();
+  const before = await filesBelow(deps.env.fs, "/m0");
+  const remains = await find(deps);
+  assert.deepEqual(await filesBelow(deps.env.fs, "/m0"), before);
   const [newest, other] = remains.survivors;
   assert.deepEqual([newest.revision, newest.members.length, remains.lost.length], [7, 3, 1]);
 
-  await rescueNewest(world, remains, nobody);
-  const after = await find(world);
+  await rescueNewest(deps, remains, noPeers);
+  const after = await find(deps);
   assert.deepEqual(
     after.survivors[0].members.map(({ name }) => name),
     [newest.own.name],
   );
   assert.ok(after.survivors[0].hasRemoved(other!.own.id));
-  const { fs } = world.env;
-  await refuseLeftBehind(fs, newest.dataDir);
-  await assert.rejects(refuseLeftBehind(fs, other!.dataDir), {
+  const { fs } = deps.env;
+  await checkNotFenced(fs, newest.dataDir);
+  await assert.rejects(checkNotFenced(fs, other!.dataDir), {
     name: "StartError",
     message: /^the cluster was rescued without this member \(\/m1\): m0 \(\w+\) went on alone at 2/,
   });
@@ -78,14 +78,14 @@ test("rerunning a rescue completes it, wherever it was interrupted", async () =>
         return isLast ? { kind: "last", act: () => resolve(false) } : undefined;
       });
       const dying = { env: { ...machine.env, fs }, engines: new MemoryEngines(fs) };
-      rescueNewest(dying, remains, nobody).then(() => resolve(true), reject);
+      rescueNewest(dying, remains, noPeers).then(() => resolve(true), reject);
     });
     const again = await find(machine);
     assert.equal(again.survivors[0].own.name, "m0", `after ${n} changes`);
     const [{ members }, other] = again.survivors;
-    const mayGoOnBeside = members.length === 1 && other?.leftBehind === undefined;
-    assert.ok(!mayGoOnBeside, `there could be two clusters after ${n} changes`);
-    await rescueNewest(machine, again, nobody);
+    const canStillStart = members.length === 1 && other?.leftBehind === undefined;
+    assert.ok(!canStillStart, `there could be two clusters after ${n} changes`);
+    await rescueNewest(machine, again, noPeers);
     const { survivors } = await find(machine);
     assert.equal(survivors[0].members.length, 1, `after ${n} changes`);
     assert.ok(survivors[1]?.leftBehind !== undefined, `after ${n} changes`);
@@ -96,35 +96,35 @@ test("rerunning a rescue completes it, wherever it was interrupted", async () =>
 });
 
 test("a rescue is rejected while members are still running", async () => {
-  const world = await twoOfThree();
-  const { clusterId } = (await find(world)).survivors[0];
+  const deps = await twoOfThree();
+  const { clusterId } = (await find(deps)).survivors[0];
   const running =
     (...hosts: string[]) =>
-    async (url: string): Promise<PeerAnswer> =>
+    async (url: string): Promise<ProbeResult> =>
       hosts.some((host) => url.includes(host)) ? { clusterId } : undefined;
-  await assert.rejects(find(world, running("0.3:")), {
+  await assert.rejects(find(deps, running("0.3:")), {
     message:
       "members still run (m2 at http://10.0.0.3:2380): stop them, and name their data directories too",
   });
   await assert.rejects(
-    find(world, running("0.3:", "0.2:")),
+    find(deps, running("0.3:", "0.2:")),
     /^ValueError: the cluster still has its quorum/,
   );
   await assert.rejects(
-    find(world, async () => "unknown"),
+    find(deps, async () => "unknown"),
     /something answers at http:\S+, the peer URL of m\d, and wants a certificate/,
   );
-  await find(world, async () => ({ clusterId: 1n }));
+  await find(deps, async () => ({ clusterId: 1n }));
 });
 
 test("a corrupt directory is reported, and the rescue uses the others", async () => {
-  const world = await twoOfThree();
-  const { fs } = world.env;
+  const deps = await twoOfThree();
+  const { fs } = deps.env;
   const [name = ""] = await fs.readdir("/m0/member/wal");
   const file = await fs.open(`/m0/member/wal/${name}`, { access: "read-write" });
   await file.write(Buffer.alloc(600, 1), 0);
   await file.close();
-  const { damaged, survivors } = await find(world);
+  const { damaged, survivors } = await find(deps);
   assert.equal(survivors[0].own.name, "m1");
   assert.equal(damaged.length, 1);
   assert.match(damaged[0]!.reason, /^\/m0\/member\/wal\/\S+\.wal: corrupt at/);

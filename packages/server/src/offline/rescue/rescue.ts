@@ -8,36 +8,36 @@ import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { type ContinuedLog, continueLog, logAfter } from "../../member/continue-log.ts";
 import { removeOthers } from "../../member/founding/force-new-cluster.ts";
-import { leaveBehind, takeAlong } from "../../member/founding/left-behind.ts";
+import { fenceMember, unfenceMember } from "../../member/founding/left-behind.ts";
 import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
-import { type AskPeer, refuseWhileAnswering } from "./answering.ts";
-import type { Judgement } from "./judge.ts";
-import { type OpenedDirectory, type RescueWorld, withDirectory } from "./opened-directory.ts";
+import { type ProbePeer, requireMembersStopped } from "./answering.ts";
+import type { SurvivorRanking } from "./judge.ts";
+import { type OpenedDirectory, type RescueDeps, withDirectory } from "./opened-directory.ts";
 import type { Survivor } from "./survivor.ts";
 
 export async function rescueNewest(
-  world: RescueWorld,
-  { survivors }: Judgement,
-  ask: AskPeer,
+  deps: RescueDeps,
+  { survivors }: SurvivorRanking,
+  probe: ProbePeer,
 ): Promise<void> {
   const [newest, ...others] = survivors;
   // Check again, because time has passed since the operator confirmed.
-  await refuseWhileAnswering(survivors, ask);
-  await withDirectory(world, newest, (opened) => goOnAlone(world, newest, others, opened));
-  if (newest.leftBehind !== undefined) await takeAlong(world.env.fs, newest.dataDir);
+  await requireMembersStopped(survivors, probe);
+  await withDirectory(deps, newest, (opened) => forceSingleMember(deps, newest, others, opened));
+  if (newest.leftBehind !== undefined) await unfenceMember(deps.env.fs, newest.dataDir);
 }
 
-async function goOnAlone(
-  { env }: RescueWorld,
+async function forceSingleMember(
+  { env }: RescueDeps,
   survivor: Survivor,
   others: readonly Survivor[],
   { state }: OpenedDirectory,
 ): Promise<void> {
   const beforeWriting = async (content: WalContent): Promise<void> => {
-    await refuseChanged(survivor, logAfter(content, state.applied));
-    await leaveOthers(env, survivor, others);
+    await requireUnchanged(survivor, logAfter(content, state.applied));
+    await markOthersExcluded(env, survivor, others);
   };
   const { wal, ...content } = await openWal(env, survivor.walDir, { beforeWriting });
   try {
@@ -49,20 +49,20 @@ async function goOnAlone(
   }
 }
 
-async function leaveOthers(
-  { clock, fs }: RescueWorld["env"],
+async function markOthersExcluded(
+  { clock, fs }: RescueDeps["env"],
   { own: { id, name } }: Survivor,
   others: readonly Survivor[],
 ): Promise<void> {
   const time = formatTimestamp(clock.wallMs()).replace(/\.\d+/, "");
   const rescued = `${name || "member"} (${formatId(id)}) went on alone at ${time}`;
   for (const { dataDir, leftBehind } of others) {
-    if (leftBehind === undefined) await leaveBehind(fs, dataDir, rescued);
+    if (leftBehind === undefined) await fenceMember(fs, dataDir, rescued);
   }
 }
 
 /** Rejects if the log has changed since it was shown to the operator for confirmation. */
-async function refuseChanged(
+async function requireUnchanged(
   { dataDir, last }: Survivor,
   { stableLog }: ContinuedLog,
 ): Promise<void> {

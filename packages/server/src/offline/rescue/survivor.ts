@@ -3,10 +3,10 @@ import { InvariantError } from "../../lib/assert.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import { logAfter, refuseOlder } from "../../member/continue-log.ts";
+import { logAfter, checkStoreNotStale } from "../../member/continue-log.ts";
 import { membersAfter } from "../../member/founding/force-new-cluster.ts";
 import { StartError } from "../../member/founding/founding.ts";
-import { leftBehindBy } from "../../member/founding/left-behind.ts";
+import { readFence } from "../../member/founding/left-behind.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import { EngineError } from "../../storage/engine.ts";
@@ -14,13 +14,13 @@ import { WalError } from "../../wal/errors.ts";
 import { hasWal } from "../../wal/open-wal.ts";
 import { readWal } from "../../wal/wal-reader.ts";
 import {
-  type DataPlace,
+  type DataLocation,
   type OpenedDirectory,
-  type RescueWorld,
+  type RescueDeps,
   withDirectory,
 } from "./opened-directory.ts";
 
-export interface Survivor extends DataPlace {
+export interface Survivor extends DataLocation {
   readonly own: Member;
   readonly clusterId: bigint;
   /** Distinguishes clusters that were bootstrapped one after another from the same members. */
@@ -44,7 +44,7 @@ export interface Survivor extends DataPlace {
 }
 
 /** A corrupt directory that no member could start from. */
-export interface DamagedDirectory {
+export interface CorruptDirectory {
   readonly dataDir: string;
   /** The error message, which names the corrupt file. */
   readonly reason: string;
@@ -55,31 +55,31 @@ export interface DamagedDirectory {
  * thrown. Rejects if the directory is in use, is not a member's, or is not readable by this user.
  */
 export async function readSurvivor(
-  world: RescueWorld,
-  place: DataPlace,
-): Promise<Survivor | DamagedDirectory> {
+  deps: RescueDeps,
+  location: DataLocation,
+): Promise<Survivor | CorruptDirectory> {
   try {
-    return await withDirectory(world, place, (opened) => survivorOf(world, place, opened));
+    return await withDirectory(deps, location, (opened) => survivorOf(deps, location, opened));
   } catch (error) {
     if (isLocked(error)) throw new ValueError(`${error.message}: stop its member first`);
-    if (!isDamage(error)) throw error;
-    return { dataDir: place.dataDir, reason: toError(error).message };
+    if (!isCorruption(error)) throw error;
+    return { dataDir: location.dataDir, reason: toError(error).message };
   }
 }
 
 async function survivorOf(
-  { env }: RescueWorld,
-  place: DataPlace,
+  { env }: RescueDeps,
+  location: DataLocation,
   { store, state }: OpenedDirectory,
 ): Promise<Survivor> {
-  if (!(await hasWal(env.fs, place.walDir))) {
+  if (!(await hasWal(env.fs, location.walDir))) {
     throw new StartError(
-      `there is no write-ahead log in ${place.walDir}; for a single data directory, use --wal-dir to specify its location`,
+      `there is no write-ahead log in ${location.walDir}; for a single data directory, use --wal-dir to specify its location`,
     );
   }
-  const { content } = await readWal(env.fs, place.walDir);
-  const { applied, cluster, origins } = state;
-  refuseOlder(applied, content, { store, walDirectory: place.walDir });
+  const { content } = await readWal(env.fs, location.walDir);
+  const { applied, cluster, revisionMeta } = state;
+  checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
   const { stableLog } = logAfter(content, applied);
   const latest = membersAfter(state, stableLog);
   const committed = membersAfter(state, stableLog, stableLog.initialState().hardState.commit);
@@ -91,7 +91,7 @@ async function survivorOf(
     throw new StartError(`member ${formatId(nodeId)} ${why}`);
   }
   return {
-    ...place,
+    ...location,
     own,
     clusterId,
     originId: cluster.originId,
@@ -101,8 +101,8 @@ async function survivorOf(
     last: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
-    writtenMs: origins.lastWriteMs,
-    leftBehind: await leftBehindBy(env.fs, place.dataDir),
+    writtenMs: revisionMeta.lastWriteMs,
+    leftBehind: await readFence(env.fs, location.dataDir),
   };
 }
 
@@ -110,7 +110,7 @@ function isLocked(error: unknown): error is EngineError {
   return error instanceof EngineError && error.code === "engine/locked";
 }
 
-function isDamage(error: unknown): boolean {
+function isCorruption(error: unknown): boolean {
   return [CorruptionError, EngineError, InvariantError, StartError, WalError].some(
     (kind) => error instanceof kind,
   );

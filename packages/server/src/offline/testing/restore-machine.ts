@@ -15,10 +15,10 @@ import type { SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
-import { OpenedFill } from "../../storage/testing/opened-fill.ts";
+import { WriteThroughLoader } from "../../storage/testing/opened-fill.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
-import { type RestoreOptions, restoreInto, type RestoreWorld } from "../restore.ts";
+import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.ts";
 import { StoreImport } from "../store-import.ts";
 
 /** A simulated host that holds one snapshot file. */
@@ -40,9 +40,9 @@ export class Machine {
 
   restore(
     options: Partial<RestoreOptions> = {},
-    world: RestoreWorld = worldOf(this.env, this.engines),
+    deps: RestoreDeps = restoreDepsOf(this.env, this.engines),
   ): Promise<void> {
-    return restoreInto(world, {
+    return restoreInto(deps, {
       snapshotPath: "/file.db",
       name: "m0",
       dataDir: "/data",
@@ -81,11 +81,11 @@ export class Machine {
   }
 }
 
-export function worldOf(env: Env, engines: MemoryEngines): RestoreWorld {
+export function restoreDepsOf(env: Env, engines: MemoryEngines): RestoreDeps {
   const startImport = (directory: string) =>
-    new StoreImport(new OpenedFill(engines.open, directory));
+    new StoreImport(new WriteThroughLoader(engines.open, directory));
   const held = new Set<string>();
-  const tryLock: RestoreWorld["tryLock"] = async (path) => {
+  const tryLock: RestoreDeps["tryLock"] = async (path) => {
     if (held.has(path)) return undefined;
     held.add(path);
     await createPrivateDirectory(env.fs, path);

@@ -18,7 +18,7 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 export const CLUSTER = 0xc1n;
 
 /** An async queue: each value is awaited once, in order. */
-export class Arrivals<T> {
+export class AsyncQueue<T> {
   readonly #values: T[] = [];
   #waiting: ((value: T) => void) | undefined;
 
@@ -42,15 +42,15 @@ export class RecordingHost implements PeerHost {
   readonly clusterVersion = "3.7.0";
   originId: bigint | undefined;
   neededRelease = FIRST_VERSION;
-  readonly messages = new Arrivals<Message>();
+  readonly messages = new AsyncQueue<Message>();
   /** The outcome of each snapshot: its contents, or a marker if it was aborted. */
-  readonly snapshots = new Arrivals<string>();
-  readonly unreachable = new Arrivals<bigint>();
+  readonly snapshots = new AsyncQueue<string>();
+  readonly unreachable = new AsyncQueue<bigint>();
   /** The peers that reported that this member was removed. */
-  readonly removals = new Arrivals<bigint>();
-  readonly foreign = new Arrivals<{ readonly id: bigint; readonly clusterId: bigint }>();
+  readonly removals = new AsyncQueue<bigint>();
+  readonly mismatches = new AsyncQueue<{ readonly id: bigint; readonly clusterId: bigint }>();
   readonly removed = new Set<bigint>();
-  isRoomy = true;
+  isSpaceAvailable = true;
 
   members(): ReturnType<PeerHost["members"]> {
     return [];
@@ -64,8 +64,8 @@ export class RecordingHost implements PeerHost {
     this.removals.add(by);
   }
 
-  foreignPeer(id: bigint, clusterId: bigint): void {
-    this.foreign.add({ id, clusterId });
+  reportClusterMismatch(id: bigint, clusterId: bigint): void {
+    this.mismatches.add({ id, clusterId });
   }
 
   /** The origin id received with the most recent messages. */
@@ -101,8 +101,8 @@ export class RecordingHost implements PeerHost {
     return Promise.reject(new Error("not implemented by the test host"));
   }
 
-  hasRoom(): Promise<boolean> {
-    return Promise.resolve(this.isRoomy);
+  hasFreeSpace(): Promise<boolean> {
+    return Promise.resolve(this.isSpaceAvailable);
   }
 
   erase(): Promise<boolean> {
@@ -135,18 +135,18 @@ export interface PeerFixtureOptions {
   readonly id: bigint;
   readonly clusterId?: bigint;
   readonly clock?: Clock;
-  readonly silenceMs?: number;
+  readonly idleTimeoutMs?: number;
   /** Read timeout for streams. Defaults to 5 s. */
-  readonly streamSilenceMs?: number;
+  readonly streamIdleTimeoutMs?: number;
   /** Certificate, key and CA for both directions. Connections are plaintext if omitted. */
   readonly tls?: SecureContextOptions;
 }
 
 /** Starts a peer that is closed automatically when the test ends. */
 export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixture> {
-  const { id, clusterId = CLUSTER, clock = nodeClock, silenceMs, tls } = options;
-  const { streamSilenceMs = 5_000 } = options;
-  const server = new PeerServer({ clock, ...(silenceMs !== undefined && { silenceMs }) });
+  const { id, clusterId = CLUSTER, clock = nodeClock, idleTimeoutMs, tls } = options;
+  const { streamIdleTimeoutMs = 5_000 } = options;
+  const server = new PeerServer({ clock, ...(idleTimeoutMs !== undefined && { idleTimeoutMs }) });
   const served = { ...tls, requestCert: true, ALPNProtocols: ["http/1.1"] };
   const secure = tls && { clock: nodeClock, options: () => served };
   const address = { url: "test", hostname: "127.0.0.1", port: 0, socketPath: "", secure };
@@ -161,12 +161,12 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
     ownUrls: [url],
     // Some tests send hundreds of requests at once, which is slow on a busy machine.
     requestTimeoutMs: 30_000,
-    streamSilenceMs,
+    streamIdleTimeoutMs,
     receiver: host,
     onRemoved: (by) => host.removedFromCluster(by),
-    onForeign: (peer, foreign) => host.foreignPeer(peer, foreign),
+    onClusterMismatch: (peer, mismatches) => host.reportClusterMismatch(peer, mismatches),
   });
-  server.serve({ identity, host, transport, log: silentLog, streamSilenceMs });
+  server.serve({ identity, host, transport, log: silentLog, streamIdleTimeoutMs });
   const close = closeAfterTest(async () => {
     await transport.close();
     await server.close();
@@ -175,7 +175,7 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
 }
 
 /** A clock that runs 100 times faster than real time. */
-export const hasty: Clock = {
+export const fastClock: Clock = {
   ...nodeClock,
   monotonicMs: () => nodeClock.monotonicMs() * 100,
   setTimer: (delayMs, callback) => nodeClock.setTimer(delayMs / 100, callback),
@@ -196,14 +196,14 @@ export function streamRequest(...fields: string[]): string {
 }
 
 /** Sends raw bytes and resolves with the full response once the server closes the connection. */
-export function converse(port: number, bytes: string): Promise<string> {
+export function sendRaw(port: number, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket: Socket = connect(port, "127.0.0.1");
-    let answer = "";
+    let response = "";
     socket.setEncoding("latin1");
-    socket.on("data", (text: string) => (answer += text));
+    socket.on("data", (text: string) => (response += text));
     socket.once("error", reject);
-    socket.once("close", () => resolve(answer));
+    socket.once("close", () => resolve(response));
     socket.write(bytes, "latin1");
   });
 }

@@ -7,14 +7,14 @@ export class Relay {
   readonly #sockets = new Set<Socket>();
   #accepted = 0;
   /** While true, all data is dropped. */
-  swallows = false;
+  isBlackholed = false;
 
   private constructor(target: number) {
-    this.#server = createServer((near) => {
+    this.#server = createServer((client) => {
       this.#accepted++;
-      const far = connect(target, "127.0.0.1");
-      this.#couple(near, far);
-      this.#couple(far, near);
+      const upstream = connect(target, "127.0.0.1");
+      this.#pipe(client, upstream);
+      this.#pipe(upstream, client);
     });
   }
 
@@ -36,19 +36,19 @@ export class Relay {
     return this.#accepted;
   }
 
-  cut(): void {
+  dropConnections(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
   close(): void {
-    this.cut();
+    this.dropConnections();
     this.#server.close();
   }
 
-  #couple(from: Socket, to: Socket): void {
+  #pipe(from: Socket, to: Socket): void {
     this.#sockets.add(from);
     from.on("data", (bytes: Buffer) => {
-      if (!this.swallows) to.write(bytes);
+      if (!this.isBlackholed) to.write(bytes);
     });
     from.on("error", () => from.destroy());
     from.once("close", () => {

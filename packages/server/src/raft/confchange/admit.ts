@@ -17,12 +17,12 @@ import { formatConfChange } from "./conf-change.ts";
  */
 export function admitConfChange(raft: Raft, entry: Entry, index: number): boolean {
   const change = maybeDecode(entry);
-  const objection = change === undefined ? "cannot be decoded" : objectionTo(raft, change);
-  const mayOverrule = change !== undefined && raft.config.disableConfChangeValidation;
-  if (objection !== undefined && !mayOverrule) {
+  const reason = change === undefined ? "cannot be decoded" : rejectionReason(raft, change);
+  const skipsValidation = change !== undefined && raft.config.disableConfChangeValidation;
+  if (reason !== undefined && !skipsValidation) {
     raft.config.logger.info(
       `${hex(raft.id)} ignoring conf change ${change === undefined ? "" : formatConfChange(change)}` +
-        ` at config ${formatTrackerConfig(raft.tracker.config)}: ${objection}`,
+        ` at config ${formatTrackerConfig(raft.tracker.config)}: ${reason}`,
     );
     return false;
   }
@@ -30,7 +30,7 @@ export function admitConfChange(raft: Raft, entry: Entry, index: number): boolea
   return true;
 }
 
-function objectionTo(raft: Raft, change: ConfChangeV2): string | undefined {
+function rejectionReason(raft: Raft, change: ConfChangeV2): string | undefined {
   const joint = isJoint(raft.tracker.config);
   const leaves = change.changes.length === 0;
   if (raft.pendingConfIndex > raft.log.applied) {
@@ -41,14 +41,14 @@ function objectionTo(raft: Raft, change: ConfChangeV2): string | undefined {
   }
   if (joint && !leaves) return "must transition out of joint config first";
   if (!joint && leaves) return "not in joint state; refusing empty conf change";
-  return trialOf(raft, change);
+  return dryRun(raft, change);
 }
 
 /**
  * Dry-runs the change on the current configuration. All earlier changes are applied, so a change that fails
  * here would also fail when applied, and crash every member of the group.
  */
-function trialOf(raft: Raft, change: ConfChangeV2): string | undefined {
+function dryRun(raft: Raft, change: ConfChangeV2): string | undefined {
   try {
     changeConfig(new Changer(raft.tracker, raft.log.lastIndex()), change);
     return undefined;

@@ -1,5 +1,5 @@
 import { assert, fail } from "../../lib/assert.ts";
-import { answerConfirmedReads, releasePendingReads } from "../leader-reads.ts";
+import { respondToConfirmedReads, releasePendingReads } from "../leader-reads.ts";
 import { type ConfChangeV2, type ConfState, hex, NONE } from "../messages.ts";
 import { isVoter } from "../quorum/joint.ts";
 import type { Raft } from "../raft.ts";
@@ -67,16 +67,16 @@ function configSwitched(raft: Raft): ConfState {
   raft.isLearner = own?.isLearner ?? false;
   if (raft.state === "StateLeader") {
     if (own === undefined || own.isLearner) {
-      stepDownIfAsked(raft);
+      stepDownIfConfigured(raft);
     } else {
-      leadNewConfig(raft);
+      updateLeaderForConfig(raft);
     }
   }
   return toConfState(config);
 }
 
 /** Handles a leader that has been removed or demoted (paper §6). */
-function stepDownIfAsked(raft: Raft): void {
+function stepDownIfConfigured(raft: Raft): void {
   if (raft.config.stepDownOnRemoval) raft.becomeFollower(raft.term, NONE);
 }
 
@@ -84,7 +84,7 @@ function stepDownIfAsked(raft: Raft): void {
  * A smaller quorum may commit more entries, a new member needs its first probe, and the transferee may have
  * been removed.
  */
-function leadNewConfig(raft: Raft): void {
+function updateLeaderForConfig(raft: Raft): void {
   if (maybeCommit(raft)) {
     broadcastAppend(raft);
   } else {
@@ -93,6 +93,6 @@ function leadNewConfig(raft: Raft): void {
     }
   }
   releasePendingReads(raft);
-  answerConfirmedReads(raft);
+  respondToConfirmedReads(raft);
   if (!isVoter(raft.tracker.config.voters, raft.leadTransferee)) raft.leadTransferee = NONE;
 }

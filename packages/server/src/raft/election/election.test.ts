@@ -37,11 +37,11 @@ test("with pre-vote a member that returns from isolation has not raised its term
 
 test("a pre-vote never changes the recipient's term or vote", () => {
   const cluster = new TestCluster(3, { preVote: true });
-  const [answer] = exchange(
+  const [response] = exchange(
     cluster.get(1),
     messageFrom(2, "MsgPreVote", 7, { index: 1, logTerm: 1 }),
   );
-  assert.deepEqual([answer?.type, answer?.reject, answer?.term], ["MsgPreVoteResp", false, 7]);
+  assert.deepEqual([response?.type, response?.reject, response?.term], ["MsgPreVoteResp", false, 7]);
   const { term, vote } = cluster.get(1).raw.basicStatus();
   assert.deepEqual([term, vote], [0, 0n]);
 });
@@ -49,11 +49,11 @@ test("a pre-vote never changes the recipient's term or vote", () => {
 test("a pre-vote from an earlier term gets a rejection that carries the current term", () => {
   const cluster = new TestCluster(3, { preVote: true });
   exchange(cluster.get(1), messageFrom(2, "MsgHeartbeat", 5));
-  const [answer] = exchange(
+  const [response] = exchange(
     cluster.get(1),
     messageFrom(3, "MsgPreVote", 3, { index: 9, logTerm: 2 }),
   );
-  assert.deepEqual([answer?.reject, answer?.term], [true, 5]);
+  assert.deepEqual([response?.reject, response?.term], [true, 5]);
 });
 
 test("a leader without an active quorum for an election timeout steps down", () => {
@@ -82,11 +82,11 @@ test("a leader with an active quorum stays leader even if other members are unre
 test("voters with an active leader ignore vote requests from other members", () => {
   const cluster = new TestCluster(3, { checkQuorum: true });
   cluster.elect(1);
-  const answers = exchange(
+  const responses = exchange(
     cluster.get(2),
     messageFrom(3, "MsgVote", 9, { to: 2n, index: 99, logTerm: 8 }),
   );
-  assert.deepEqual(answers, []);
+  assert.deepEqual(responses, []);
   assert.equal(cluster.get(2).raw.basicStatus().term, 1);
   cluster.tick(2, 10);
   const later = exchange(
@@ -185,9 +185,9 @@ test("a learner does not campaign, even on request", () => {
 
 test("a learner responds to vote requests", () => {
   const cluster = new TestCluster(2, {}, 1);
-  const [answer] = exchange(
+  const [response] = exchange(
     cluster.get(3),
     messageFrom(1, "MsgVote", 2, { to: 3n, index: 5, logTerm: 1 }),
   );
-  assert.deepEqual([answer?.type, answer?.reject], ["MsgVoteResp", false]);
+  assert.deepEqual([response?.type, response?.reject], ["MsgVoteResp", false]);
 });

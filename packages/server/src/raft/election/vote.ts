@@ -9,7 +9,7 @@ import type { Raft } from "../raft.ts";
  * leader that will inform it.
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
-  const granted = mayVoteFor(raft, message) && raft.log.isUpToDate(message.index, message.logTerm);
+  const granted = canVoteFor(raft, message) && raft.log.isUpToDate(message.index, message.logTerm);
   raft.config.logger.info(
     `${hex(raft.id)} [logterm: ${raft.log.lastTerm()}, index: ${raft.log.lastIndex()}, ` +
       `vote: ${hex(raft.vote)}] ${granted ? "cast" : "rejected"} ${message.type} for ` +
@@ -31,7 +31,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   }
 }
 
-function mayVoteFor(raft: Raft, message: Message): boolean {
+function canVoteFor(raft: Raft, message: Message): boolean {
   return (
     raft.vote === message.from ||
     (raft.vote === NONE && raft.lead === NONE) ||

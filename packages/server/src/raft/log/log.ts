@@ -175,8 +175,8 @@ export class RaftLog {
    */
   nextCommittedEntries(allowUnstable: boolean): Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return [];
-    const room = this.#applyingBytesMax - this.#applyingBytes;
-    return this.slice(this.applying + 1, this.#appliableIndex(allowUnstable) + 1, room);
+    const budget = this.#applyingBytesMax - this.#applyingBytes;
+    return this.slice(this.applying + 1, this.#appliableIndex(allowUnstable) + 1, budget);
   }
 
   #appliableIndex(allowUnstable: boolean): number {
@@ -242,11 +242,11 @@ export class RaftLog {
     if (lo === hi) return [];
     const offset = this.unstable.offset;
     if (lo >= offset) return this.unstable.slice(lo, hi, maxBytes);
-    const cut = Math.min(hi, offset);
-    const stable = this.#storage.entries(lo, cut, maxBytes);
-    assert(stable.length > 0, `entries[${lo}:${cut}) is unavailable from storage`);
+    const stableEnd = Math.min(hi, offset);
+    const stable = this.#storage.entries(lo, stableEnd, maxBytes);
+    assert(stable.length > 0, `entries[${lo}:${stableEnd}) is unavailable from storage`);
     // Fewer entries than requested means that the size limit was reached.
-    if (hi <= offset || stable.length < cut - lo) return stable;
+    if (hi <= offset || stable.length < stableEnd - lo) return stable;
     return this.#extend(stable, hi, maxBytes);
   }
 
@@ -254,11 +254,11 @@ export class RaftLog {
     if (maxBytes === Number.POSITIVE_INFINITY) {
       return stable.concat(this.unstable.slice(this.unstable.offset, hi, maxBytes));
     }
-    const room = maxBytes - entriesSize(stable);
-    if (room <= 0) return stable;
-    const tail = this.unstable.slice(this.unstable.offset, hi, room);
+    const budget = maxBytes - entriesSize(stable);
+    if (budget <= 0) return stable;
+    const tail = this.unstable.slice(this.unstable.offset, hi, budget);
     // A slice holds at least one entry, even one that does not fit.
-    return tail.length === 1 && entrySize(tail[0]!) > room ? stable : stable.concat(tail);
+    return tail.length === 1 && entrySize(tail[0]!) > budget ? stable : stable.concat(tail);
   }
 
   #checkBounds(lo: number, hi: number): void {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { NodeId } from "../messages.ts";
-import { dumbCommittedIndex, dumbVoteResult } from "../testing/dumb-quorum.ts";
+import { naiveCommittedIndex, naiveVoteResult } from "../testing/dumb-quorum.ts";
 import { jointCommittedIndex, jointVoteResult } from "./joint.ts";
 import { majorityCommittedIndex, majorityVoteResult } from "./majority.ts";
 
@@ -26,7 +26,7 @@ test("a majority's committed index is the highest that more than half have reach
   fc.assert(
     fc.property(voterSet, ackedMap, (voters, acked) => {
       const index = majorityCommittedIndex(voters, { ackedIndex: (id) => acked.get(id) });
-      assert.equal(index, dumbCommittedIndex(voters, ofVoters(acked, voters)));
+      assert.equal(index, naiveCommittedIndex(voters, ofVoters(acked, voters)));
     }),
     RUNS,
   );
@@ -40,7 +40,7 @@ test("a joint configuration commits the index that both majorities have reached"
         { ackedIndex: (id) => acked.get(id) },
       );
       const halves = [incoming, outgoing].map((half) =>
-        dumbCommittedIndex(half, ofVoters(acked, half)),
+        naiveCommittedIndex(half, ofVoters(acked, half)),
       );
       assert.equal(index, Math.min(...halves));
     }),
@@ -51,7 +51,7 @@ test("a joint configuration commits the index that both majorities have reached"
 test("an election is decided when the missing votes cannot change it", () => {
   fc.assert(
     fc.property(voterSet, voteMap, (voters, votes) => {
-      assert.equal(majorityVoteResult(voters, votes), dumbVoteResult(voters, votes));
+      assert.equal(majorityVoteResult(voters, votes), naiveVoteResult(voters, votes));
     }),
     RUNS,
   );
@@ -60,7 +60,7 @@ test("an election is decided when the missing votes cannot change it", () => {
 test("a joint election needs both majorities to win, and is lost if either is lost", () => {
   fc.assert(
     fc.property(voterSet, voterSet, voteMap, (incoming, outgoing, votes) => {
-      const halves = [dumbVoteResult(incoming, votes), dumbVoteResult(outgoing, votes)];
+      const halves = [naiveVoteResult(incoming, votes), naiveVoteResult(outgoing, votes)];
       const expected = halves.includes("VoteLost")
         ? "VoteLost"
         : halves.includes("VotePending")

@@ -23,9 +23,9 @@ export function appendEntries(raft: Raft, entries: readonly Entry[]): boolean {
     entries[i]!.index = first + i;
   }
   raft.log.append(entries);
-  const acknowledgement = createMessage("MsgAppResp", raft.id);
-  acknowledgement.index = raft.log.lastIndex();
-  raft.send(acknowledgement);
+  const ack = createMessage("MsgAppResp", raft.id);
+  ack.index = raft.log.lastIndex();
+  raft.send(ack);
   return true;
 }
 

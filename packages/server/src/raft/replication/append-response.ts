@@ -11,7 +11,7 @@ export function handleAppendResponse(raft: Raft, progress: Progress, message: Me
   if (message.reject) {
     handleRejection(raft, progress, message);
   } else {
-    handleAcknowledgement(raft, progress, message);
+    handleAck(raft, progress, message);
   }
 }
 
@@ -41,7 +41,7 @@ function handleRejection(raft: Raft, progress: Progress, message: Message): void
   maybeSendAppend(raft, progress, true);
 }
 
-function handleAcknowledgement(raft: Raft, progress: Progress, message: Message): void {
+function handleAck(raft: Raft, progress: Progress, message: Message): void {
   // A stale acknowledgment can still show that a probed follower is alive and its log matches.
   const confirmsProbe = progress.match === message.index && progress.state === "StateProbe";
   if (message.index > raft.log.lastIndex()) {

@@ -178,10 +178,10 @@ test("a temporarily unavailable snapshot is requested again", () => {
   const cluster = compactedCluster();
   const { raw, storage } = cluster.get(1);
   const ready = storage.snapshot.bind(storage);
-  let asked = 0;
+  let requests = 0;
   storage.snapshot = () => {
-    asked++;
-    if (asked === 1) throw new RaftError("ErrSnapshotTemporarilyUnavailable");
+    requests++;
+    if (requests === 1) throw new RaftError("ErrSnapshotTemporarilyUnavailable");
     return ready();
   };
   cluster.heal();
@@ -189,7 +189,7 @@ test("a temporarily unavailable snapshot is requested again", () => {
   cluster.settle();
   cluster.tick(1, 1);
   cluster.settle();
-  assert.equal(asked, 2);
+  assert.equal(requests, 2);
   assert.equal(raw.status().progress.get(3n)?.match, 5);
 });
 
@@ -197,8 +197,8 @@ test("a follower ignores snapshots that are stale or whose configuration exclude
   const cases = [snapshotAt(1, 1, [1n, 2n]), snapshotAt(9, 1, [2n, 3n])];
   for (const snapshot of cases) {
     const follower = startMember(1n, { ...createConfState(), voters: [1n, 2n] });
-    const [answer] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));
-    assert.deepEqual([answer?.type, answer?.index], ["MsgAppResp", 1]);
+    const [response] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));
+    assert.deepEqual([response?.type, response?.index], ["MsgAppResp", 1]);
     assert.equal(follower.storage.lastIndex(), 1);
   }
 });
@@ -208,8 +208,8 @@ test("a snapshot of entries already in the log only advances the commit index", 
   const entries = entriesOf(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 1, [1n, 2n]);
-  const [answer] = exchange(follower, messageFrom(2, "MsgSnap", 1, { snapshot }));
-  assert.equal(answer?.index, 3);
+  const [response] = exchange(follower, messageFrom(2, "MsgSnap", 1, { snapshot }));
+  assert.equal(response?.index, 3);
   assert.equal(follower.raw.basicStatus().commit, 3);
   assert.deepEqual(logTerms(follower), [1, 1]);
 });
@@ -219,8 +219,8 @@ test("a snapshot replaces a non-matching log and its configuration", () => {
   const entries = entriesOf(2, [1, 1]);
   exchange(follower, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, entries }));
   const snapshot = snapshotAt(3, 2, [1n, 2n, 3n]);
-  const [answer] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));
-  assert.equal(answer?.index, 3);
+  const [response] = exchange(follower, messageFrom(2, "MsgSnap", 2, { snapshot }));
+  assert.equal(response?.index, 3);
   assert.deepEqual(logTerms(follower), []);
   assert.deepEqual([...follower.raw.status().config.voters.incoming], [1n, 2n, 3n]);
 });

@@ -37,7 +37,7 @@ const VECTORS = process.env["KVORUM_RAFT_VECTORS"];
  */
 export function testScripts(
   title: string,
-  folder: string,
+  directory: string,
   start: () => (command: ScriptCommand) => string,
   normalize: (output: string) => string = (output) => output,
 ): void {
@@ -47,7 +47,7 @@ export function testScripts(
     });
     return;
   }
-  const path = join(VECTORS, folder);
+  const path = join(VECTORS, directory);
   for (const file of readdirSync(path).sort()) {
     test(`${title}: ${file}`, () => {
       runScript(join(path, file), start(), normalize);

@@ -5,7 +5,7 @@ import type { VoteResult } from "../quorum/majority.ts";
  * Computes the committed index from its definition: the highest index that more than half of the voters have
  * reached.
  */
-export function dumbCommittedIndex(
+export function naiveCommittedIndex(
   voters: ReadonlySet<NodeId>,
   acked: ReadonlyMap<NodeId, number>,
 ): number {
@@ -16,7 +16,7 @@ export function dumbCommittedIndex(
 }
 
 /** Computes the vote result from its definition, by considering every outcome of the missing votes. */
-export function dumbVoteResult(
+export function naiveVoteResult(
   voters: ReadonlySet<NodeId>,
   votes: ReadonlyMap<NodeId, boolean>,
 ): VoteResult {

@@ -57,7 +57,7 @@ export function startInteraction(): (command: ScriptCommand) => string {
     if (handler === undefined) {
       throw new Error(`${command.position}: unknown command ${command.name}`);
     }
-    const error = refusalOf(() => handler(env, command));
+    const error = errorMessageOf(() => handler(env, command));
     const output = env.takeOutput() + error;
     return output === "" ? "ok" : output;
   };
@@ -67,7 +67,7 @@ export function startInteraction(): (command: ScriptCommand) => string {
  * Returns the message of an expected rejection, which is part of the script's output. Any other error fails
  * the test.
  */
-function refusalOf(work: () => void): string {
+function errorMessageOf(work: () => void): string {
   try {
     work();
     return "";

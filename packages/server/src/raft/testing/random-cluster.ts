@@ -181,17 +181,17 @@ export class RandomCluster {
     } else if (dice < 55) {
       this.#takeReady(member);
     } else if (dice < 70) {
-      this.#workOff(member);
+      this.#processStorageWork(member);
     } else if (dice < 82) {
       member.raw.tick();
     } else if (dice < 90) {
-      this.#refusable(() => this.#request(member));
+      this.#ignoreRejection(() => this.#request(member));
     } else if (dice < 92) {
       this.#crash(member);
     } else if (dice < 94) {
       this.#compact(member);
     } else if (dice < 96) {
-      this.#disturb(member);
+      this.#injectEvent(member);
     } else {
       this.#settleMember(member);
     }
@@ -222,7 +222,7 @@ export class RandomCluster {
     return { transition: "ConfChangeTransitionAuto", changes, context: EMPTY_BYTES };
   }
 
-  #disturb(member: RandomMember): void {
+  #injectEvent(member: RandomMember): void {
     const other = BigInt(1 + this.#random.nextInt(MEMBERS));
     switch (this.#random.nextInt(5)) {
       case 0:
@@ -260,7 +260,7 @@ export class RandomCluster {
     }
   }
 
-  #workOff(member: RandomMember): void {
+  #processStorageWork(member: RandomMember): void {
     if (this.#chance(60)) {
       this.#appendOne(member);
     } else {
@@ -398,7 +398,7 @@ export class RandomCluster {
     return this.#members[Number(id) - 1]!;
   }
 
-  #refusable(work: () => void): void {
+  #ignoreRejection(work: () => void): void {
     try {
       work();
     } catch (error) {

@@ -90,8 +90,8 @@ export class TestCluster {
 
   /** Partitions these members from all others. */
   isolate(...ids: number[]): void {
-    const cut = new Set(ids.map(BigInt));
-    this.drop = ({ from, to }) => cut.has(from) || cut.has(to);
+    const isolated = new Set(ids.map(BigInt));
+    this.drop = ({ from, to }) => isolated.has(from) || isolated.has(to);
   }
 
   heal(): void {

@@ -3,7 +3,7 @@
  * is exceeded.
  */
 import type { Clock } from "../../env/env.ts";
-import { calm } from "./error-codes.ts";
+import { enhanceYourCalm } from "./error-codes.ts";
 import {
   GLITCHES_BURST,
   GLITCHES_PER_SECOND,
@@ -30,16 +30,16 @@ export class AbuseGuard {
 
   /** Called when a stream is reset, either by the client or because of a client error. */
   reset(): void {
-    if (!this.#resets.take(this.#clock.monotonicMs())) throw calm("too many resets");
+    if (!this.#resets.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many resets");
   }
 
   settings(): void {
-    if (!this.#settings.take(this.#clock.monotonicMs())) throw calm("too many settings");
+    if (!this.#settings.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many settings");
   }
 
   /** Called for a valid frame that has no effect. */
   glitch(): void {
-    if (!this.#glitches.take(this.#clock.monotonicMs())) throw calm("too many useless frames");
+    if (!this.#glitches.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many useless frames");
   }
 
   /**
@@ -52,6 +52,6 @@ export class AbuseGuard {
       WINDOW_UPDATES_FREE +
       WINDOW_UPDATES_PER_STREAM * streams +
       WINDOW_UPDATES_PER_DATA * dataFrames;
-    if (this.#windowUpdates > allowed) throw calm("too many window updates");
+    if (this.#windowUpdates > allowed) throw enhanceYourCalm("too many window updates");
   }
 }

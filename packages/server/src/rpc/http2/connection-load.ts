@@ -8,7 +8,7 @@ import type { ConnectionParts } from "./dispatcher.ts";
 import {
   ABANDONED_HANDLERS_MAX,
   BLOCKED_BYTES_MAX,
-  CROWDED_BYTES,
+  CONGESTED_BYTES,
   OPEN_STREAMS_BYTES_MAX,
   STREAM_BYTES,
 } from "./limits.ts";
@@ -16,13 +16,13 @@ import type { MemoryAccount } from "./memory-budget.ts";
 import type { Http2Stream } from "./stream.ts";
 
 /** A component of the connection that buffers incomplete input. */
-export interface Keeper {
-  readonly keptBytes: number;
+export interface InputBuffer {
+  readonly retainedBytes: number;
 }
 
 export class ConnectionLoad {
   readonly #parts: Pick<ConnectionParts, "flow" | "sender" | "writer">;
-  readonly #keepers: readonly Keeper[];
+  readonly #inputBuffers: readonly InputBuffer[];
   readonly #account: MemoryAccount;
   #streamBytes = 0;
   readonly #reservedBytes: () => number;
@@ -35,13 +35,13 @@ export class ConnectionLoad {
 
   constructor(
     parts: Pick<ConnectionParts, "flow" | "sender" | "writer">,
-    keepers: readonly Keeper[],
+    inputBuffers: readonly InputBuffer[],
     account: MemoryAccount,
     reservedBytes: () => number,
   ) {
     this.#reservedBytes = reservedBytes;
     this.#parts = parts;
-    this.#keepers = keepers;
+    this.#inputBuffers = inputBuffers;
     this.#account = account;
   }
 
@@ -68,13 +68,13 @@ export class ConnectionLoad {
    */
   handlerStarted(bytes: number, isOpenEnded: boolean): void {
     this.#runningBytes += bytes;
-    if (!isOpenEnded) this.#parts.flow.run(bytes);
+    if (!isOpenEnded) this.#parts.flow.addRunning(bytes);
   }
 
   /** Called when the handler settles. `isLate` is true if its stream had already closed. */
   handlerSettled(bytes: number, isOpenEnded: boolean, isLate: boolean): void {
     this.#runningBytes -= bytes;
-    if (!isOpenEnded) this.#parts.flow.run(-bytes);
+    if (!isOpenEnded) this.#parts.flow.addRunning(-bytes);
     if (isLate) this.recount();
   }
 
@@ -86,19 +86,19 @@ export class ConnectionLoad {
     this.#abandonedHandlers += handlers;
   }
 
-  get mayOpenStream(): boolean {
+  get canOpenStream(): boolean {
     return (
       this.#abandonedHandlers < ABANDONED_HANDLERS_MAX && this.#streamBytes < OPEN_STREAMS_BYTES_MAX
     );
   }
 
   get isOverdrawn(): boolean {
-    return this.#account.isOverdrawn;
+    return this.#account.isOverBudget;
   }
 
   /** True if so much output is unsent that streams should apply backpressure earlier. */
-  get isCrowded(): boolean {
-    return this.#unsentBytes > CROWDED_BYTES;
+  get isCongested(): boolean {
+    return this.#unsentBytes > CONGESTED_BYTES;
   }
 
   /**
@@ -120,15 +120,15 @@ export class ConnectionLoad {
     }
     if (!this.#isClosed) {
       bytes += writer.unsentBytes;
-      responseBytes = sender.keptBytes + writer.output.borrowedBytes;
+      responseBytes = sender.retainedBytes + writer.output.borrowedBytes;
       // Admitted reads have their own budget.
       if (responseBytes > 0) responseBytes = Math.max(0, responseBytes - this.#reservedBytes());
-      for (let index = 0; index < this.#keepers.length; index++) {
-        bytes += this.#keepers[index]!.keptBytes;
+      for (let index = 0; index < this.#inputBuffers.length; index++) {
+        bytes += this.#inputBuffers[index]!.retainedBytes;
       }
     }
     this.#account.set(bytes + responseBytes, responseBytes);
-    this.#account.setLoaned(this.#isClosed ? 0 : flow.loanedBytes);
+    this.#account.setExtraWindow(this.#isClosed ? 0 : flow.extraWindowBytes);
     flow.isThrottled = this.#account.isThrottled;
   }
 

@@ -19,7 +19,7 @@ import type { Delivery, ReadAdmission } from "../read-admission.ts";
 import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
 import { ConnectionLoad } from "./connection-load.ts";
-import { calm, ConnectionError, Http2Code } from "./error-codes.ts";
+import { enhanceYourCalm, ConnectionError, Http2Code } from "./error-codes.ts";
 import { type ConnectionParts, FrameDispatcher, type FrameEvents } from "./dispatcher.ts";
 import { FrameReader } from "./frame-reader.ts";
 import {
@@ -109,7 +109,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     const { clock, options } = server;
     const peer = initialPeerSettings();
     const writer = new SocketWriter(socket, server.slabs, {
-      atTurnEnd: () => server.requestFlush(this),
+      atIterationEnd: () => server.requestFlush(this),
       soon: () => server.requestFlushSoon(this),
     });
     const sender = new Sender(writer, peer, clock, (stream) => this.#responded(stream));
@@ -136,7 +136,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#reader = new FrameReader(this.#dispatcher, FRAME_BYTES_MAX);
     const account = server.memory.open({
       shed: (bytes) => this.#shed(bytes),
-      close: () => this.onError(calm("the server is out of memory")),
+      close: () => this.onError(enhanceYourCalm("the server is out of memory")),
     });
     this.load = new ConnectionLoad(
       this.#parts,
@@ -209,7 +209,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #flushed(): void {
     const { sender, writer } = this.#parts;
     if (!writer.isBlocked) sender.flushed();
-    sender.turnEnded();
+    sender.onIterationEnd();
     if (this.#isStuck) this.#watchStall();
     this.load.recount();
   }
@@ -273,12 +273,12 @@ export class Http2Connection implements StreamHost, FrameEvents {
   onRequest(id: number, head: RequestHead, isLast: boolean): void {
     const { clock, peer, table, writer } = this.#parts;
     const { concurrentStreamsMax } = this.#server.options;
-    const isFull = table.open.size >= concurrentStreamsMax || !this.load.mayOpenStream;
+    const isFull = table.open.size >= concurrentStreamsMax || !this.load.canOpenStream;
     if (this.#state !== "open" || isFull || this.load.isOverdrawn) {
       const reason = isFull ? "streams" : "request_memory";
       if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
       table.close(id, "us");
-      writer.answer(encodeRstStream(id, Http2Code.REFUSED_STREAM));
+      writer.reply(encodeRstStream(id, Http2Code.REFUSED_STREAM));
       return;
     }
     if (isLast && head.contentLength > 0) {
@@ -305,7 +305,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void {
     const { guard, table, writer } = this.#parts;
     guard.reset();
-    writer.answer(encodeRstStream(id, code));
+    writer.reply(encodeRstStream(id, code));
     if (stream === undefined) table.close(id, "us");
     else {
       this.#close(stream, "us");
@@ -331,7 +331,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   #onData(chunk: Buffer): void {
     if (this.#state === "closing" || this.#state === "closed") return;
-    this.#parts.keepalive.active();
+    this.#parts.keepalive.recordActivity();
     try {
       this.#reader.push(chunk);
       this.#endRequests();
@@ -382,14 +382,14 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #shed(bytes: number): void {
     const streams = this.#parts.table.open
       .all()
-      .filter((stream) => stream.keptBytes > 0 && stream.reservation?.isSending !== true)
+      .filter((stream) => stream.retainedBytes > 0 && stream.reservation?.isSending !== true)
       .sort(
-        (a, b) => Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.keptBytes - a.keptBytes,
+        (a, b) => Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
       );
     let left = bytes;
     for (const stream of streams) {
       if (left <= 0) break;
-      left -= stream.keptBytes;
+      left -= stream.retainedBytes;
       this.#server.onRejection?.("unread_response", this.client.address);
       cancelUnread(stream);
     }
@@ -402,7 +402,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#stallTimer = this.#server.clock.setTimer(STALLED_WRITE_TIMEOUT_MS, () => {
       this.#stallTimer = undefined;
       if (!this.#isStuck) return;
-      if (this.#progress === before) this.onError(calm("responses are not being read"));
+      if (this.#progress === before) this.onError(enhanceYourCalm("responses are not being read"));
       else this.#watchStall();
     });
   }

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { AbuseGuard } from "./abuse-guard.ts";
-import { calm, ConnectionError, frameSizeError, Http2Code, protocolError } from "./error-codes.ts";
+import { enhanceYourCalm, ConnectionError, frameSizeError, Http2Code, protocolError } from "./error-codes.ts";
 import type { FrameHandler, FrameInfo } from "./frame-reader.ts";
 import { encodePing, Flag, FrameType, readUint31, SETTINGS_ACK } from "./frames.ts";
 import { HeaderReader } from "./header-reader.ts";
@@ -64,8 +64,8 @@ export class FrameDispatcher implements FrameHandler {
   }
 
   /** Bytes of an incomplete header block. */
-  get keptBytes(): number {
-    return this.#headers.keptBytes;
+  get retainedBytes(): number {
+    return this.#headers.retainedBytes;
   }
 
   stop(): void {
@@ -140,7 +140,7 @@ export class FrameDispatcher implements FrameHandler {
     this.#blockIsLast = isLast;
     this.#headers.addFragment(bytes, this.#start, this.#end);
     this.#blockTimer = this.#parts.clock.setTimer(HEADER_BLOCK_TIMEOUT_MS, () =>
-      this.#events.onError(calm("header block takes too long")),
+      this.#events.onError(enhanceYourCalm("header block takes too long")),
     );
   }
 
@@ -253,7 +253,7 @@ export class FrameDispatcher implements FrameHandler {
     else if (isLast) stream.owner?.onEnd();
     else {
       stream.emptyFrames += 1;
-      if (stream.emptyFrames > EMPTY_DATA_MAX) throw calm("too many empty frames");
+      if (stream.emptyFrames > EMPTY_DATA_MAX) throw enhanceYourCalm("too many empty frames");
     }
   }
 
@@ -264,7 +264,7 @@ export class FrameDispatcher implements FrameHandler {
     const stream = table.open.get(id);
     if (stream === undefined) return guard.glitch();
     const isRapid = clock.monotonicMs() - stream.openedMs < RAPID_RESET_MS;
-    if (isRapid && !hasItsAnswer(stream)) guard.reset();
+    if (isRapid && !hasReceivedResponse(stream)) guard.reset();
     this.#events.onReset(stream);
   }
 
@@ -298,11 +298,11 @@ export class FrameDispatcher implements FrameHandler {
     guard.settings();
     const before = peer.initialWindowSize;
     applySettings(peer, payload, (bytes) => sender.encoder.setTableBytesMax(bytes));
-    writer.answer(SETTINGS_ACK);
-    if (peer.initialWindowSize !== before) this.#moveWindows(peer.initialWindowSize - before);
+    writer.reply(SETTINGS_ACK);
+    if (peer.initialWindowSize !== before) this.#adjustWindows(peer.initialWindowSize - before);
   }
 
-  #moveWindows(delta: number): void {
+  #adjustWindows(delta: number): void {
     const { sender, table } = this.#parts;
     for (const stream of table.open.all()) {
       if (!sender.addStreamWindow(stream, delta)) {
@@ -318,8 +318,8 @@ export class FrameDispatcher implements FrameHandler {
     if ((info.flags & Flag.ACK) !== 0) return this.#events.onPingAck(payload);
     // Clients interleave PINGs with requests to measure the round-trip time. The ack can be batched with the
     // next response.
-    writer.answerSoon(encodePing(payload, true));
-    keepalive.pinged(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
+    writer.replySoon(encodePing(payload, true));
+    keepalive.onPing(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
   }
 
   #priority(id: number, bytes: Buffer, start: number, end: number): void {
@@ -348,6 +348,6 @@ interface Block {
  * cancels a watch. A response that is blocked on flow control does not count: otherwise a client that keeps
  * its window closed could make the server produce unlimited wasted responses.
  */
-function hasItsAnswer({ isAnswered, queuedBytes }: Http2Stream): boolean {
-  return isAnswered && queuedBytes === 0;
+function hasReceivedResponse({ hasSentResponse, queuedBytes }: Http2Stream): boolean {
+  return hasSentResponse && queuedBytes === 0;
 }

@@ -32,6 +32,6 @@ export function frameSizeError(message: string): ConnectionError {
   return new ConnectionError(Http2Code.FRAME_SIZE_ERROR, message);
 }
 
-export function calm(message: string): ConnectionError {
+export function enhanceYourCalm(message: string): ConnectionError {
   return new ConnectionError(Http2Code.ENHANCE_YOUR_CALM, message);
 }

@@ -28,8 +28,8 @@ const frame = fc
   .tuple(fc.nat(255), fc.nat(255), fc.nat(0x7fff_ffff), fc.uint8Array({ maxLength: 100 }))
   .map(([type, flags, id, payload]) => encodeFrame(type, flags, id, payload));
 
-function cut(bytes: Uint8Array, places: readonly number[]): Uint8Array[] {
-  const ends = [...new Set(places.map((place) => place % (bytes.length + 1)))].sort(
+function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
+  const ends = [...new Set(offsets.map((offset) => offset % (bytes.length + 1)))].sort(
     (a, b) => a - b,
   );
   return [0, ...ends].map((start, index) => bytes.subarray(start, ends[index] ?? bytes.length));
@@ -82,15 +82,15 @@ test("the reserved bit of the stream id is ignored", () => {
 
 test("an oversized frame is rejected as soon as its length is known", () => {
   const bytes = encodeFrame(0, 0, 1, Buffer.alloc(101));
-  const refused = [`error ${Http2Code.FRAME_SIZE_ERROR}`];
-  assert.deepEqual(read([bytes.subarray(0, 9)]), refused);
-  assert.deepEqual(read([bytes.subarray(0, 4), bytes.subarray(4, 9)]), refused);
+  const rejected = [`error ${Http2Code.FRAME_SIZE_ERROR}`];
+  assert.deepEqual(read([bytes.subarray(0, 9)]), rejected);
+  assert.deepEqual(read([bytes.subarray(0, 4), bytes.subarray(4, 9)]), rejected);
 });
 
 test("a payload assembled from several chunks is not overwritten by later ones", () => {
-  const kept: Buffer[] = [];
+  const retained: Buffer[] = [];
   const reader = new FrameReader(
-    { onFrame: (_info, bytes, start, end) => kept.push(bytes.subarray(start, end)) },
+    { onFrame: (_info, bytes, start, end) => retained.push(bytes.subarray(start, end)) },
     100,
   );
   for (const text of ["first", "other"]) {
@@ -98,5 +98,5 @@ test("a payload assembled from several chunks is not overwritten by later ones",
     reader.push(Buffer.from(bytes.subarray(0, 11)));
     reader.push(Buffer.from(bytes.subarray(11)));
   }
-  assert.deepEqual(kept.map(String), ["first", "other"]);
+  assert.deepEqual(retained.map(String), ["first", "other"]);
 });

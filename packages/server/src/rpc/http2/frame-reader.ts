@@ -33,7 +33,7 @@ export class FrameReader {
   }
 
   /** Size of the buffer for an incomplete frame. */
-  get keptBytes(): number {
+  get retainedBytes(): number {
     return this.#partial === undefined ? 0 : this.#partial.length;
   }
 
@@ -52,7 +52,7 @@ export class FrameReader {
       this.#emit(chunk, at, end);
       at = end;
     }
-    if (at < chunk.length && !this.#isStopped) this.#keep(chunk, at);
+    if (at < chunk.length && !this.#isStopped) this.#bufferPartial(chunk, at);
   }
 
   #payloadLength(bytes: Buffer, at: number): number {
@@ -69,9 +69,9 @@ export class FrameReader {
     this.#handler.onFrame(info, bytes, at + FRAME_HEADER_BYTES, end);
   }
 
-  #keep(chunk: Buffer, at: number): void {
-    const kept = chunk.length - at;
-    const isHeaderKnown = kept >= FRAME_HEADER_BYTES;
+  #bufferPartial(chunk: Buffer, at: number): void {
+    const remaining = chunk.length - at;
+    const isHeaderKnown = remaining >= FRAME_HEADER_BYTES;
     const bytes = FRAME_HEADER_BYTES + (isHeaderKnown ? this.#payloadLength(chunk, at) : 0);
     this.#partial = Buffer.allocUnsafe(bytes);
     this.#partialBytes = 0;

@@ -16,7 +16,7 @@ test("an unresponsive client times out after ten seconds, both before and after 
     const half = connect(toy.port, "127.0.0.1");
     half.write(PREFACE);
     const client = new RawClient(half);
-    await client.hear(({ type }) => type === FrameType.SETTINGS);
+    await client.waitForFrame(({ type }) => type === FrameType.SETTINGS);
     const closed = Promise.all([once(mute.resume(), "close"), client.goaway()]);
     clock.advance(PREFACE_TIMEOUT_MS);
     const [, goaway] = await closed;

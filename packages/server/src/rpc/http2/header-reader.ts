@@ -5,16 +5,16 @@
  * Clients usually send the same headers repeatedly. While the dynamic table is unchanged, the same bytes
  * decode to the same head, so a few blocks are cached with their heads.
  */
-import { calm } from "./error-codes.ts";
+import { enhanceYourCalm } from "./error-codes.ts";
 import { HeaderList } from "./hpack/header-list.ts";
 import { HpackDecoder } from "./hpack/decoder.ts";
 import { CONTINUATIONS_MAX, HEADER_BLOCK_BYTES_MAX, HEADER_TABLE_BYTES_MAX } from "./limits.ts";
 import { areTrailersValid, parseRequestHead, type RequestHead } from "./request-head.ts";
 
-const REMEMBERED_MAX = 8;
-const REMEMBERED_BYTES_MAX = 512;
+const CACHE_ENTRIES_MAX = 8;
+const CACHED_BLOCK_BYTES_MAX = 512;
 
-interface Remembered {
+interface CacheEntry {
   readonly block: Buffer;
   readonly head: RequestHead;
 }
@@ -29,7 +29,7 @@ function isSame(block: Buffer, bytes: Buffer, start: number, end: number): boole
 
 export class HeaderReader {
   readonly #decoder = new HpackDecoder(HEADER_TABLE_BYTES_MAX);
-  #remembered: Remembered[] = [];
+  #cache: CacheEntry[] = [];
   #version = 0;
   #next = 0;
   #fragments: Buffer[] = [];
@@ -40,8 +40,8 @@ export class HeaderReader {
     this.#fragments.push(Buffer.from(bytes.subarray(start, end)));
     this.#fragmentBytes += end - start;
     // The first fragment came with HEADERS.
-    if (this.#fragments.length > 1 + CONTINUATIONS_MAX) throw calm("too many CONTINUATION frames");
-    if (this.#fragmentBytes > HEADER_BLOCK_BYTES_MAX) throw calm("header block too large");
+    if (this.#fragments.length > 1 + CONTINUATIONS_MAX) throw enhanceYourCalm("too many CONTINUATION frames");
+    if (this.#fragmentBytes > HEADER_BLOCK_BYTES_MAX) throw enhanceYourCalm("header block too large");
   }
 
   /** Returns the fragments as one block and clears them. */
@@ -53,18 +53,18 @@ export class HeaderReader {
   }
 
   /** Bytes of an incomplete block. */
-  get keptBytes(): number {
+  get retainedBytes(): number {
     return this.#fragmentBytes;
   }
 
   /** Returns the request head, or `undefined` if the request is malformed. Throws `ConnectionError`. */
   readRequest(bytes: Buffer, start: number, end: number): RequestHead | undefined {
-    const known = this.#recall(bytes, start, end);
-    if (known !== undefined) return known;
+    const cached = this.#lookUp(bytes, start, end);
+    if (cached !== undefined) return cached;
     const list = new HeaderList();
     this.#decoder.decode(bytes, start, end, list);
     const head = parseRequestHead(list);
-    if (head !== undefined) this.#remember(bytes, start, end, head);
+    if (head !== undefined) this.#addToCache(bytes, start, end, head);
     return head;
   }
 
@@ -75,27 +75,27 @@ export class HeaderReader {
     return !list.isOverLimit && areTrailersValid(list.fields);
   }
 
-  #recall(bytes: Buffer, start: number, end: number): RequestHead | undefined {
+  #lookUp(bytes: Buffer, start: number, end: number): RequestHead | undefined {
     if (this.#version !== this.#decoder.version) return undefined;
-    for (let index = 0; index < this.#remembered.length; index++) {
-      const { block, head } = this.#remembered[index]!;
+    for (let index = 0; index < this.#cache.length; index++) {
+      const { block, head } = this.#cache[index]!;
       if (isSame(block, bytes, start, end)) return head;
     }
     return undefined;
   }
 
-  #remember(bytes: Buffer, start: number, end: number, head: RequestHead): void {
+  #addToCache(bytes: Buffer, start: number, end: number, head: RequestHead): void {
     const { version } = this.#decoder;
     if (version !== this.#version) {
       // This block may itself have changed the table, so the same bytes may decode differently next
       // time.
       this.#version = version;
-      if (this.#remembered.length > 0) this.#remembered = [];
+      if (this.#cache.length > 0) this.#cache = [];
       this.#next = 0;
       return;
     }
-    if (end - start > REMEMBERED_BYTES_MAX) return;
-    this.#remembered[this.#next] = { block: Buffer.from(bytes.subarray(start, end)), head };
-    this.#next = (this.#next + 1) % REMEMBERED_MAX;
+    if (end - start > CACHED_BLOCK_BYTES_MAX) return;
+    this.#cache[this.#next] = { block: Buffer.from(bytes.subarray(start, end)), head };
+    this.#next = (this.#next + 1) % CACHE_ENTRIES_MAX;
   }
 }

@@ -7,43 +7,43 @@ const SECOND = 1000;
 
 function setUp(timeoutMs: number) {
   const clock = new ManualClock();
-  const heard: string[] = [];
+  const events: string[] = [];
   const options = { clock, minIntervalMs: 0, intervalMs: 80 * SECOND, timeoutMs };
-  const note = (what: string) => () => void heard.push(what);
-  const keepalive = new Keepalive(options, note("ping"), note("dead"));
+  const record = (what: string) => () => void events.push(what);
+  const keepalive = new Keepalive(options, record("ping"), record("dead"));
   /** Advances the clock and returns the events that occurred. */
-  const pass = (seconds: number): string[] => {
+  const advance = (seconds: number): string[] => {
     for (let count = 0; count < seconds; count++) clock.advance(SECOND);
-    return heard.splice(0);
+    return events.splice(0);
   };
-  return { keepalive, pass };
+  return { keepalive, pass: advance };
 }
 
 test("keepalive: a ping is sent within one interval of the client's last activity", () => {
   for (const at of [1, 39, 41, 69]) {
-    const { keepalive, pass } = setUp(20 * SECOND);
-    assert.deepEqual(pass(at), []);
-    keepalive.active();
-    assert.deepEqual(pass(69), [], `heard after ${at} s`);
-    assert.deepEqual(pass(11), ["ping"], `heard after ${at} s`);
+    const { keepalive, pass: advance } = setUp(20 * SECOND);
+    assert.deepEqual(advance(at), []);
+    keepalive.recordActivity();
+    assert.deepEqual(advance(69), [], `heard after ${at} s`);
+    assert.deepEqual(advance(11), ["ping"], `heard after ${at} s`);
     keepalive.stop();
   }
 });
 
 test("keepalive: a client that acks pings stays connected, and one that does not is declared dead", () => {
-  const { keepalive, pass } = setUp(20 * SECOND);
+  const { keepalive, pass: advance } = setUp(20 * SECOND);
   for (let round = 0; round < 3; round++) {
-    assert.deepEqual(pass(80), ["ping"]);
-    keepalive.active();
+    assert.deepEqual(advance(80), ["ping"]);
+    keepalive.recordActivity();
   }
-  assert.deepEqual(pass(80), ["ping"]);
-  assert.deepEqual(pass(20), ["dead"]);
+  assert.deepEqual(advance(80), ["ping"]);
+  assert.deepEqual(advance(20), ["dead"]);
   keepalive.stop();
-  assert.deepEqual(pass(200), []);
+  assert.deepEqual(advance(200), []);
 });
 
 test("keepalive: without a timeout, pings continue", () => {
-  const { keepalive, pass } = setUp(0);
-  assert.deepEqual(pass(240), ["ping", "ping", "ping"]);
+  const { keepalive, pass: advance } = setUp(0);
+  assert.deepEqual(advance(240), ["ping", "ping", "ping"]);
   keepalive.stop();
 });

@@ -4,7 +4,7 @@
  * pings detect dead clients on idle connections.
  */
 import type { Clock, Timer } from "../../env/env.ts";
-import { calm } from "./error-codes.ts";
+import { enhanceYourCalm } from "./error-codes.ts";
 import { IDLE_PING_INTERVAL_MS, PING_STRIKES_MAX } from "./limits.ts";
 
 /**
@@ -32,7 +32,7 @@ export class Keepalive {
   #sentAtLastPing = 0;
   #isActive = false;
   /** Consecutive ticks in which nothing was received. */
-  #silentTicks = 0;
+  #idleTicks = 0;
   #timer: Timer | undefined;
   /** Runs from a ping until something is received. */
   #deadline: Timer | undefined;
@@ -42,11 +42,11 @@ export class Keepalive {
     this.#options = options;
     this.#ping = ping;
     this.#onDead = onDead;
-    if (options.intervalMs > 0) this.#wait();
+    if (options.intervalMs > 0) this.#scheduleTick();
   }
 
   /** Called when something was received. */
-  active(): void {
+  recordActivity(): void {
     this.#isActive = true;
   }
 
@@ -54,14 +54,14 @@ export class Keepalive {
    * Called for each client ping. `sent` is the number of HEADERS and DATA frames sent so far. Throws if the
    * client pings too often.
    */
-  pinged(hasStreams: boolean, sent: number): void {
+  onPing(hasStreams: boolean, sent: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const interval = hasStreams ? this.#options.minIntervalMs : IDLE_PING_INTERVAL_MS;
     if (sent !== this.#sentAtLastPing) this.#strikes = 0;
     else if (nowMs - this.#lastPingMs < interval) this.#strikes += 1;
     this.#sentAtLastPing = sent;
     this.#lastPingMs = nowMs;
-    if (this.#strikes > PING_STRIKES_MAX) throw calm("too_many_pings");
+    if (this.#strikes > PING_STRIKES_MAX) throw enhanceYourCalm("too_many_pings");
   }
 
   stop(): void {
@@ -69,25 +69,25 @@ export class Keepalive {
     this.#deadline?.cancel();
   }
 
-  #wait(): void {
+  #scheduleTick(): void {
     const { clock, intervalMs } = this.#options;
     this.#timer = clock.setTimer(intervalMs / TICKS, () => this.#tick());
   }
 
   #tick(): void {
-    this.#wait();
-    this.#silentTicks += 1;
+    this.#scheduleTick();
+    this.#idleTicks += 1;
     if (this.#isActive) {
       this.#isActive = false;
-      this.#silentTicks = 0;
+      this.#idleTicks = 0;
       this.#deadline?.cancel();
       this.#deadline = undefined;
     }
-    if (this.#silentTicks >= TICKS - 1 && this.#deadline === undefined) this.#ask();
+    if (this.#idleTicks >= TICKS - 1 && this.#deadline === undefined) this.#sendPing();
   }
 
-  #ask(): void {
-    this.#silentTicks = 0;
+  #sendPing(): void {
+    this.#idleTicks = 0;
     this.#ping();
     const { clock, timeoutMs } = this.#options;
     if (timeoutMs <= 0) return;

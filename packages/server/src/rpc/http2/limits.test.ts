@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bidi, type Call, unary } from "../service.ts";
-import { assertCalmed, attack, flood } from "../testing/attack.ts";
-import { GRPC_HEADERS, grpcMessage, type HeardFrame, RawClient } from "../testing/raw-client.ts";
+import { assertEnhanceYourCalm, attack, flood } from "../testing/attack.ts";
+import { GRPC_HEADERS, grpcMessage, type ReceivedFrame, RawClient } from "../testing/raw-client.ts";
 import { startToy, Toy } from "../testing/toy-service.ts";
 import { Http2Code } from "./error-codes.ts";
 import {
@@ -65,7 +65,7 @@ test("rapid reset: streams whose request is never sent", () =>
         encodeRstStream(id, Http2Code.CANCEL),
       ]);
     });
-    await assertCalmed(attacker, /too many resets/);
+    await assertEnhanceYourCalm(attacker, /too many resets/);
   }));
 
 test("rapid reset: calls whose response is blocked on a closed window", () =>
@@ -80,7 +80,7 @@ test("rapid reset: calls whose response is blocked on a closed window", () =>
         encodeRstStream(id, Http2Code.CANCEL),
       ]);
     });
-    await assertCalmed(attacker, /too many resets/);
+    await assertEnhanceYourCalm(attacker, /too many resets/);
   }));
 
 /** Responds to each message immediately. */
@@ -102,13 +102,13 @@ test("rapid reset: streams that do not wait for their response", () =>
           encodeRstStream(id, Http2Code.CANCEL),
         ]);
       });
-      await assertCalmed(attacker, /too many resets/);
+      await assertEnhanceYourCalm(attacker, /too many resets/);
     },
     [echo, chat],
   ));
 
 /** The ways in which a client can end a stream once it has its response. */
-const WAYS_TO_HANG_UP: [what: string, frames: (id: number) => Uint8Array[]][] = [
+const STREAM_ENDINGS: [what: string, frames: (id: number) => Uint8Array[]][] = [
   ["cancel a stream", (id) => [encodeRstStream(id, Http2Code.CANCEL)]],
   [
     "end their request and cancel",
@@ -119,7 +119,7 @@ const WAYS_TO_HANG_UP: [what: string, frames: (id: number) => Uint8Array[]][] = 
   ],
 ];
 
-for (const [what, hangUp] of WAYS_TO_HANG_UP) {
+for (const [what, ending] of STREAM_ENDINGS) {
   test(`rapid reset: clients may ${what} once they have their response`, () =>
     attack(
       async ({ attacker }) => {
@@ -128,14 +128,14 @@ for (const [what, hangUp] of WAYS_TO_HANG_UP) {
         for (let id = 1; id < 2 * count; id += 2) {
           attacker.write(
             Buffer.concat([
-              ...(id > 1 ? hangUp(id - 2) : []),
+              ...(id > 1 ? ending(id - 2) : []),
               encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
               encodeFrame(FrameType.DATA, 0, id, grpcMessage("x")),
             ]),
           );
           // Drop earlier frames, so that they are not searched again.
           attacker.frames.length = 0;
-          await attacker.hear(({ type, streamId }) => type === FrameType.DATA && streamId === id);
+          await attacker.waitForFrame(({ type, streamId }) => type === FrameType.DATA && streamId === id);
           const ends = attacker.frames.filter(({ flags }) => (flags & Flag.END_STREAM) !== 0);
           assert.deepEqual(ends, [], "trailers for a stream that is reset");
         }
@@ -204,7 +204,7 @@ for (const [what, body, frame] of PRIMITIVES) {
         const flags = Flag.END_HEADERS | (isEnded ? Flag.END_STREAM : 0);
         return Buffer.concat([encodeFrame(FrameType.HEADERS, flags, id, block), frame(id)]);
       });
-      await assertCalmed(attacker, /too many resets/);
+      await assertEnhanceYourCalm(attacker, /too many resets/);
     }));
 }
 
@@ -236,26 +236,26 @@ test("CONTINUATION flood: many frames", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, 0, 1, attacker.block(GRPC_HEADERS));
     await flood(attacker, () => encodeFrame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(0)));
-    await assertCalmed(attacker, /too many CONTINUATION/);
+    await assertEnhanceYourCalm(attacker, /too many CONTINUATION/);
   }));
 
 test("CONTINUATION flood: large frames", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, 0, 1, Buffer.alloc(16_384));
     await flood(attacker, () => encodeFrame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(16_384)));
-    await assertCalmed(attacker, /header block too large/);
+    await assertEnhanceYourCalm(attacker, /header block too large/);
   }));
 
 test("slow headers: a block that is not finished in time", () =>
   attack(async ({ attacker, clock }) => {
     attacker.send(FrameType.SETTINGS, 0, 0);
     attacker.send(FrameType.HEADERS, 0, 1, attacker.block(GRPC_HEADERS));
-    const isAck = ({ type, flags }: HeardFrame): boolean =>
+    const isAck = ({ type, flags }: ReceivedFrame): boolean =>
       type === FrameType.SETTINGS && flags === Flag.ACK;
     // The other ack is for the SETTINGS sent with the preface.
-    await attacker.hear(() => attacker.frames.filter(isAck).length === 2);
+    await attacker.waitForFrame(() => attacker.frames.filter(isAck).length === 2);
     clock.advance(limits.HEADER_BLOCK_TIMEOUT_MS);
-    await assertCalmed(attacker, /takes too long/);
+    await assertEnhanceYourCalm(attacker, /takes too long/);
   }));
 
 test("large metadata: accepted up to the limit, and rejected above it without closing the connection", () =>
@@ -309,13 +309,13 @@ test("HPACK bomb: references to a large entry", () =>
     const value = Buffer.concat([Buffer.from([0x7f, 0xa1, 0x1d]), Buffer.alloc(3872, 0x61)]);
     const bomb = Buffer.concat([name, value, Buffer.alloc(12_000, 0xbe)]);
     attacker.send(FrameType.HEADERS, Flag.END_HEADERS, 1, bomb);
-    await assertCalmed(attacker, /header list too large/);
+    await assertEnhanceYourCalm(attacker, /header list too large/);
   }));
 
 test("HTTP/2 bomb: many references to a small entry", () =>
   attack(async ({ attacker }) => {
     attacker.send(FrameType.HEADERS, Flag.END_HEADERS, 1, Buffer.alloc(16_000, 0x82));
-    await assertCalmed(attacker, /header list too large/);
+    await assertEnhanceYourCalm(attacker, /header list too large/);
   }));
 
 test("streams over the concurrency limit are refused, and accepted again once others close", async () => {
@@ -342,14 +342,14 @@ test("SETTINGS flood", () =>
   attack(async ({ attacker }) => {
     const settings = encodeFrame(FrameType.SETTINGS, 0, 0, Buffer.alloc(0));
     await flood(attacker, () => settings);
-    await assertCalmed(attacker, /too many settings/);
+    await assertEnhanceYourCalm(attacker, /too many settings/);
   }));
 
 test("SETTINGS with too many entries", () =>
   attack(async ({ attacker }) => {
     const payload = Buffer.alloc(6 * (limits.SETTINGS_ENTRIES_MAX + 1));
     attacker.send(FrameType.SETTINGS, 0, 0, payload);
-    await assertCalmed(attacker, /too many settings/);
+    await assertEnhanceYourCalm(attacker, /too many settings/);
   }));
 
 test("PRIORITY flood", () =>
@@ -358,13 +358,13 @@ test("PRIORITY flood", () =>
       Array.from({ length: 100 }, () => encodeFrame(FrameType.PRIORITY, 0, 1, Buffer.alloc(5))),
     );
     await flood(attacker, () => some);
-    await assertCalmed(attacker, /useless/);
+    await assertEnhanceYourCalm(attacker, /useless/);
   }));
 
 test("PING flood: too fast", () =>
   attack(async ({ attacker }) => {
     await flood(attacker, () => encodeFrame(FrameType.PING, 0, 0, Buffer.alloc(8)));
-    await assertCalmed(attacker, /^too_many_pings$/);
+    await assertEnhanceYourCalm(attacker, /^too_many_pings$/);
   }));
 
 test("pings at the permitted rate with a stream open are not a flood", () =>
@@ -377,7 +377,7 @@ test("pings at the permitted rate with a stream open are not a flood", () =>
       }
       for (let round = 0; round < 2; round++) await attacker.settled();
       attacker.send(FrameType.PING, 0, 0, Buffer.alloc(8));
-      await assertCalmed(attacker, /^too_many_pings$/);
+      await assertEnhanceYourCalm(attacker, /^too_many_pings$/);
     },
     [bidi(Toy.chat, () => ({ onMessage: () => undefined, onEnd: () => undefined }))],
   ));
@@ -386,7 +386,7 @@ test("empty DATA frames", () =>
   attack(async ({ attacker }) => {
     attacker.headers(1);
     await flood(attacker, () => encodeFrame(FrameType.DATA, 0, 1, Buffer.alloc(0)));
-    await assertCalmed(attacker, /empty frames/);
+    await assertEnhanceYourCalm(attacker, /empty frames/);
   }));
 
 test("DATA frames that contain only padding", () =>
@@ -395,13 +395,13 @@ test("DATA frames that contain only padding", () =>
     const padding = Buffer.alloc(101);
     padding[0] = 100;
     await flood(attacker, () => encodeFrame(FrameType.DATA, Flag.PADDED, 1, padding));
-    await assertCalmed(attacker, /empty frames/);
+    await assertEnhanceYourCalm(attacker, /empty frames/);
   }));
 
 test("WINDOW_UPDATE flood", () =>
   attack(async ({ attacker }) => {
     await flood(attacker, () => encodeWindowUpdate(0, 1));
-    await assertCalmed(attacker, /window updates/);
+    await assertEnhanceYourCalm(attacker, /window updates/);
   }));
 
 test("a body that exceeds the stream's window", () =>

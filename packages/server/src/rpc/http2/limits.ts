@@ -74,8 +74,8 @@ export const GLITCHES_PER_SECOND = 330;
  * PING flood, CVE-2019-9512, and any other frame that requires a reply: control replies that the socket has
  * not accepted yet. At the first limit the server stops reading; the second is fatal.
  */
-export const UNSENT_ANSWERS_PAUSE = 100;
-export const UNSENT_ANSWERS_MAX = 1000;
+export const UNSENT_REPLIES_PAUSE = 100;
+export const UNSENT_REPLIES_MAX = 1000;
 /** Pings that arrived too early. Fatal, with `too_many_pings`. */
 export const PING_STRIKES_MAX = 2;
 /** Minimum interval between pings from a client with no open streams. */
@@ -92,8 +92,8 @@ export const WINDOW_UPDATES_PER_DATA = 20;
  * Slow read, CVE-2019-9517: when a connection has more than `CONGESTED_BYTES` unsent, its streams pause at
  * `CONGESTED_SINK_BYTES_MAX` instead of their usual high-water mark.
  */
-export const CROWDED_BYTES: number = 4 * MIB;
-export const CROWDED_SINK_BYTES_MAX: number = 64 * KIB;
+export const CONGESTED_BYTES: number = 4 * MIB;
+export const CONGESTED_SINK_BYTES_MAX: number = 64 * KIB;
 /** Output that flow control allows but the client does not read. Above this, the server stops reading. */
 export const BLOCKED_BYTES_MAX: number = 1 * MIB;
 /** A connection whose socket buffer is full is closed if its client reads nothing for this long. */
@@ -107,31 +107,31 @@ export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
  * Total extra receive window for large messages, including those being handled. Further messages are queued.
  * A single message always gets the window it needs, regardless of its size.
  */
-export const LOANED_BYTES_MAX: number = 16 * MIB;
+export const EXTRA_WINDOW_BYTES_MAX: number = 16 * MIB;
 /**
  * Replaces `EXTRA_WINDOW_BYTES_MAX` while requests and extra windows exceed `THROTTLE_FRACTION` of the
  * budget.
  */
-export const THROTTLED_LOANED_BYTES_MAX: number = MIB;
+export const THROTTLED_EXTRA_WINDOW_BYTES_MAX: number = MIB;
 /**
  * Buffered bytes of requests that are incomplete or waiting for their handler, on top of one maximum-size
  * message. Fatal.
  */
 export const HELD_REQUEST_BYTES_MAX: number = 64 * MIB;
 /** Small DATA frames: overhead charged for each queued message, in addition to its size. */
-export const WAITING_MESSAGE_BYTES = 256;
+export const QUEUED_MESSAGE_OVERHEAD_BYTES = 256;
 
 /** Many connections, each within its own limits: the memory retained across all of them. See memory-budget.ts. */
 export const SERVER_BYTES_MAX: number = 1024 * MIB;
 /** The fraction is small because a write is copied several times on its way to disk. */
-export const THROTTLE_SHARE = 0.25;
+export const THROTTLE_FRACTION = 0.25;
 /**
  * When requests exceed this fraction of the budget, new streams are refused on connections above
  * `EXEMPT_BYTES`.
  */
-export const TIGHT_SHARE = 0.75;
+export const PRESSURE_FRACTION = 0.75;
 /** A connection that retains at most this much never has streams refused, and is never closed, to save memory. */
-export const SPARED_BYTES: number = 256 * KIB;
+export const EXEMPT_BYTES: number = 256 * KIB;
 
 /** How long a client has to close the connection after GOAWAY, or after our last byte, before it is destroyed. */
 export const CLOSE_TIMEOUT_MS = 1_000;

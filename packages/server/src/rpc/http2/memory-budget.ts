@@ -9,7 +9,7 @@
  * connections are exempt, so the total is bounded by the budget plus `EXEMPT_BYTES` per connection.
  */
 import type { Clock } from "../../env/env.ts";
-import { SPARED_BYTES, THROTTLE_SHARE, TIGHT_SHARE } from "./limits.ts";
+import { EXEMPT_BYTES, THROTTLE_FRACTION, PRESSURE_FRACTION } from "./limits.ts";
 
 /** The ways in which a connection can free memory. */
 export interface MemoryHolder {
@@ -24,7 +24,7 @@ export class MemoryAccount {
   readonly #budget: MemoryBudget;
   readonly holder: MemoryHolder;
   #responseBytes = 0;
-  #loanedBytes = 0;
+  #extraWindowBytes = 0;
   #bytes = 0;
 
   constructor(budget: MemoryBudget, holder: MemoryHolder) {
@@ -41,15 +41,15 @@ export class MemoryAccount {
     this.#budget.responseBytes += responseBytes - this.#responseBytes;
     this.#responseBytes = responseBytes;
     if (bytes === this.#bytes) return;
-    const grown = bytes - this.#bytes;
+    const delta = bytes - this.#bytes;
     this.#bytes = bytes;
-    this.#budget.grow(grown);
+    this.#budget.grow(delta);
   }
 
   /** Sets the extra receive window that the connection has granted to large messages. */
-  setLoaned(bytes: number): void {
-    this.#budget.loanedBytes += bytes - this.#loanedBytes;
-    this.#loanedBytes = bytes;
+  setExtraWindow(bytes: number): void {
+    this.#budget.extraWindowBytes += bytes - this.#extraWindowBytes;
+    this.#extraWindowBytes = bytes;
   }
 
   get isThrottled(): boolean {
@@ -62,8 +62,8 @@ export class MemoryAccount {
   }
 
   /** True if the connection should accept no new streams. */
-  get isOverdrawn(): boolean {
-    return this.#budget.isTight && this.#bytes > SPARED_BYTES;
+  get isOverBudget(): boolean {
+    return this.#budget.isUnderPressure && this.#bytes > EXEMPT_BYTES;
   }
 }
 
@@ -75,8 +75,8 @@ export class MemoryBudget {
   /** Updated by `MemoryAccount`: the memory that resetting streams would free. */
   responseBytes = 0;
   /** Updated by `MemoryAccount`: the extra receive window granted to clients. */
-  loanedBytes = 0;
-  #isReliefDue = false;
+  extraWindowBytes = 0;
+  #isReclaimScheduled = false;
 
   constructor(bytesMax: number, clock: Pick<Clock, "defer">) {
     this.#bytesMax = bytesMax;
@@ -88,12 +88,12 @@ export class MemoryBudget {
   }
 
   get isThrottled(): boolean {
-    return this.#used - this.responseBytes + this.loanedBytes > this.#bytesMax * THROTTLE_SHARE;
+    return this.#used - this.responseBytes + this.extraWindowBytes > this.#bytesMax * THROTTLE_FRACTION;
   }
 
-  get isTight(): boolean {
+  get isUnderPressure(): boolean {
     const max = this.#bytesMax;
-    return this.#used > max || this.#used - this.responseBytes > max * TIGHT_SHARE;
+    return this.#used > max || this.#used - this.responseBytes > max * PRESSURE_FRACTION;
   }
 
   open(holder: MemoryHolder): MemoryAccount {
@@ -110,41 +110,41 @@ export class MemoryBudget {
   /** Called by `MemoryAccount`: charges more memory, or frees it if `bytes` is negative. */
   grow(bytes: number): void {
     this.#used += bytes;
-    if (this.#used <= this.#bytesMax || this.#isReliefDue) return;
-    this.#isReliefDue = true;
+    if (this.#used <= this.#bytesMax || this.#isReclaimScheduled) return;
+    this.#isReclaimScheduled = true;
     // Deferred, because a connection may be in the middle of an operation.
-    this.#clock.defer(() => this.#relieve());
+    this.#clock.defer(() => this.#reclaim());
   }
 
-  #relieve(): void {
+  #reclaim(): void {
     if (this.#used > this.#bytesMax) this.#shed();
-    this.#isReliefDue = false;
+    this.#isReclaimScheduled = false;
     while (this.#used > this.#bytesMax) {
-      const greediest = this.#greediest();
-      if (greediest === undefined) return;
-      this.drop(greediest);
-      greediest.holder.close();
+      const largest = this.#largestAccount();
+      if (largest === undefined) return;
+      this.drop(largest);
+      largest.holder.close();
     }
   }
 
   /** Frees more than necessary, so that the next response does not exhaust the budget again. */
   #shed(): void {
-    const large = [...this.#accounts].filter(({ bytes }) => bytes > SPARED_BYTES);
+    const large = [...this.#accounts].filter(({ bytes }) => bytes > EXEMPT_BYTES);
     for (const { holder } of large.sort((a, b) => b.bytes - a.bytes)) {
-      const excess = this.#used - this.#bytesMax * TIGHT_SHARE;
+      const excess = this.#used - this.#bytesMax * PRESSURE_FRACTION;
       if (excess <= 0) return;
       holder.shed(excess);
     }
   }
 
-  #greediest(): MemoryAccount | undefined {
-    let greediest: MemoryAccount | undefined;
-    let most = SPARED_BYTES;
+  #largestAccount(): MemoryAccount | undefined {
+    let largest: MemoryAccount | undefined;
+    let most = EXEMPT_BYTES;
     for (const account of this.#accounts) {
       if (account.bytes <= most) continue;
       most = account.bytes;
-      greediest = account;
+      largest = account;
     }
-    return greediest;
+    return largest;
   }
 }

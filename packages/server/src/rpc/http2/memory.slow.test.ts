@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createDeferred } from "../../lib/deferred.ts";
 import { bidi, openEnded, type RequestReceiver, unary } from "../service.ts";
-import { assertCalmed, attack, flood, openHeld, turn } from "../testing/attack.ts";
+import { assertEnhanceYourCalm, attack, flood, openHeld, nextIteration } from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "../testing/raw-client.ts";
-import { ask, EXTRA_KEPT_BYTES, LONG_ECHO, startToy, Toy } from "../testing/toy-service.ts";
+import { callUnary, EXTRA_RETAINED_BYTES, LONG_ECHO, startToy, Toy } from "../testing/toy-service.ts";
 import { Http2Code } from "./error-codes.ts";
 import { encodeFrame, encodeSettings, encodeWindowUpdate, Flag, FrameType } from "./frames.ts";
 import * as limits from "./limits.ts";
@@ -32,7 +32,7 @@ test("slow read: unread rejections make the server stop reading, then close the 
   attack(async ({ toy, clock, checkBystander }) => {
     const [attacker, wire] = openHeld(toy);
     const block = attacker.block(NOPE);
-    const before = toy.server.keptBytes;
+    const before = toy.server.retainedBytes;
     for (let id = 1; !wire.isPaused() && id < 200_000; ) {
       const frames: Buffer[] = [];
       for (let count = 0; count < 10; count++, id += 2) {
@@ -40,14 +40,14 @@ test("slow read: unread rejections make the server stop reading, then close the 
         frames.push(encodeFrame(FrameType.HEADERS, flags, id, block));
       }
       attacker.write(Buffer.concat(frames));
-      await turn();
+      await nextIteration();
     }
     assert.ok(wire.isPaused(), "goes on reading");
-    assert.ok(toy.server.keptBytes - before <= limits.BLOCKED_BYTES_MAX + 64 * KIB);
+    assert.ok(toy.server.retainedBytes - before <= limits.BLOCKED_BYTES_MAX + 64 * KIB);
     await checkBystander();
     clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
     wire.release();
-    await assertCalmed(attacker, /responses are not read/);
+    await assertEnhanceYourCalm(attacker, /responses are not read/);
   }));
 
 test("slow read: the server resumes reading from a client that was only slow, and sends every response", () =>
@@ -56,33 +56,33 @@ test("slow read: the server resumes reading from a client that was only slow, an
     let id = 1;
     for (; !wire.isPaused(); id += 2) {
       client.headers(id, NOPE, Flag.END_STREAM);
-      if (id % 20 === 1) await turn();
+      if (id % 20 === 1) await nextIteration();
     }
     wire.release();
     client.headers(id, NOPE, Flag.END_STREAM);
     assert.equal((await client.trailers(id))["grpc-status"], "12");
-    const answers = client.frames.filter(({ type }) => type === FrameType.HEADERS);
-    assert.equal(answers.length, (id + 1) / 2);
+    const responses = client.frames.filter(({ type }) => type === FrameType.HEADERS);
+    assert.equal(responses.length, (id + 1) / 2);
     assert.ok(!wire.isPaused());
     await client.close();
   }));
 
-for (const pace of ["at once", "one by one"] as const) {
-  test(`slow read: unread resets, sent ${pace}, close the connection`, () =>
+for (const timing of ["at once", "one by one"] as const) {
+  test(`slow read: unread resets, sent ${timing}, close the connection`, () =>
     attack(
       async ({ toy }) => {
         const [attacker, wire] = openHeld(toy);
         const block = attacker.block(CHAT);
-        const frames = Array.from({ length: 1 + limits.UNSENT_ANSWERS_MAX }, (_, index) =>
+        const frames = Array.from({ length: 1 + limits.UNSENT_REPLIES_MAX }, (_, index) =>
           encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, 2 * index + 1, block),
         );
-        const chunks = pace === "at once" ? [Buffer.concat(frames)] : frames;
+        const chunks = timing === "at once" ? [Buffer.concat(frames)] : frames;
         for (const chunk of chunks) {
           attacker.write(chunk);
-          await turn();
+          await nextIteration();
         }
         wire.release();
-        await assertCalmed(attacker, /too many unread answers/);
+        await assertEnhanceYourCalm(attacker, /too many unread answers/);
       },
       [busy],
       { concurrentStreamsMax: 1 },
@@ -96,8 +96,8 @@ test("slow read: an unread response closes the connection, no matter how small i
       client.write(encodeWindowUpdate(0, 2 ** 20));
       client.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 2 ** 20]]));
       client.call(1, "more");
-      while (!wire.writableNeedDrain) await turn();
-      await turn();
+      while (!wire.writableNeedDrain) await nextIteration();
+      await nextIteration();
       clock.advance(limits.STALLED_WRITE_TIMEOUT_MS);
       clock.advance(limits.CLOSE_TIMEOUT_MS);
       await client.closed;
@@ -135,7 +135,7 @@ test("slow read: when memory runs out, unread streams are reset and their connec
       client.call(5, "1");
       client.write(encodeWindowUpdate(3, 2 ** 30));
       for (const id of [3, 5]) assert.equal((await client.trailers(id))["grpc-status"], "0");
-      assert.ok(toy.server.keptBytes < memoryBytesMax);
+      assert.ok(toy.server.retainedBytes < memoryBytesMax);
       assert.deepEqual([...reasons], ["unread_response"]);
     },
     [sized],
@@ -150,17 +150,17 @@ test("slow read: a message counts in full until its last byte is sent", () =>
       attacker.write(encodeWindowUpdate(0, 2 ** 30));
       attacker.write(encodeWindowUpdate(1, 1000 * KIB - 65_535));
       await attacker.settled();
-      const whole = 1024 * KIB + EXTRA_KEPT_BYTES;
-      assert.ok(toy.server.keptBytes > whole, `${toy.server.keptBytes} bytes`);
+      const whole = 1024 * KIB + EXTRA_RETAINED_BYTES;
+      assert.ok(toy.server.retainedBytes > whole, `${toy.server.retainedBytes} bytes`);
       attacker.call(3, "more");
       attacker.call(5, "more");
       attacker.write(encodeWindowUpdate(3, 10 * KIB));
       await attacker.settled();
-      assert.ok(toy.server.keptBytes > 3 * whole);
+      assert.ok(toy.server.retainedBytes > 3 * whole);
       for (const id of [3, 5]) attacker.send(FrameType.RST_STREAM, 0, id, Buffer.alloc(4));
       await attacker.settled();
-      const { keptBytes } = toy.server;
-      assert.ok(keptBytes > whole && keptBytes < whole + 64 * KIB, `${keptBytes} bytes`);
+      const { retainedBytes } = toy.server;
+      assert.ok(retainedBytes > whole && retainedBytes < whole + 64 * KIB, `${retainedBytes} bytes`);
       attacker.write(encodeWindowUpdate(1, 100 * KIB));
       assert.equal((await attacker.trailers(1))["grpc-status"], "0");
     },
@@ -190,8 +190,8 @@ test("slow read: the per-stream buffer limit drops when the connection is conges
         client.data(2 * index + 1, grpcMessage("go"));
       }
       await client.settled();
-      assert.ok(toy.server.keptBytes > limits.CROWDED_BYTES);
-      assert.ok(toy.server.keptBytes < 24 * 1024 * KIB, "each stream keeps its usual megabyte");
+      assert.ok(toy.server.retainedBytes > limits.CONGESTED_BYTES);
+      assert.ok(toy.server.retainedBytes < 24 * 1024 * KIB, "each stream keeps its usual megabyte");
       await checkBystander();
       // All streams continue as soon as the client reads.
       client.write(encodeWindowUpdate(0, 2 ** 30));
@@ -222,7 +222,7 @@ test("HTTP/2 bomb: header lists of references on streams that stay open are boun
       }
       await attacker.settled();
       assert.equal(await attacker.resetCode(1999), Http2Code.REFUSED_STREAM);
-      assert.ok(toy.server.keptBytes < limits.OPEN_STREAMS_BYTES_MAX + 128 * KIB);
+      assert.ok(toy.server.retainedBytes < limits.OPEN_STREAMS_BYTES_MAX + 128 * KIB);
       assert.ok(toy.server.openCalls < 600);
     },
     [busy],
@@ -240,7 +240,7 @@ test("incomplete requests: buffered up to the limit, then the connection is clos
           ...Array.from({ length: 4 }, () => encodeFrame(FrameType.DATA, 0, id, part)),
         ]);
       });
-      await assertCalmed(attacker, /too much request data/);
+      await assertEnhanceYourCalm(attacker, /too much request data/);
       assert.equal(toy.server.openCalls, 0);
     },
     [busy],
@@ -251,14 +251,14 @@ test("small DATA: queued empty messages are charged their overhead", () =>
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT);
-      const nothings = Buffer.alloc(5 * 3000);
+      const emptyMessages = Buffer.alloc(5 * 3000);
       await flood(attacker, (round) => {
         const id = 2 * round + 1;
-        const data = encodeFrame(FrameType.DATA, 0, id, nothings);
+        const data = encodeFrame(FrameType.DATA, 0, id, emptyMessages);
         const headers = encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block);
         return Buffer.concat([headers, data, data, data, data]);
       });
-      await assertCalmed(attacker, /too much request data/);
+      await assertEnhanceYourCalm(attacker, /too much request data/);
     },
     [busy],
   ));
@@ -269,9 +269,9 @@ test("concurrent large messages get extra window one after another, and all comp
     receiveBytesMax: size,
   });
   const texts = Array.from({ length: 8 }, () =>
-    ask(toy.client, Toy.echo.path, Buffer.alloc(size, 97)),
+    callUnary(toy.client, Toy.echo.path, Buffer.alloc(size, 97)),
   );
-  for (const answer of await Promise.all(texts)) assert.equal(answer.response, String(size));
+  for (const reply of await Promise.all(texts)) assert.equal(reply.response, String(size));
 });
 
 test("large requests whose handlers wait for each other do not count as incomplete", async () => {
@@ -287,10 +287,10 @@ test("large requests whose handlers wait for each other do not count as incomple
   });
   const toy = await startToy([openEnded(slow)], { receiveBytesMax: size });
   const request = Buffer.alloc(size, 97);
-  const answers = Array.from({ length: CALLS }, () => ask(toy.client, Toy.echo.path, request));
-  for (const { response } of await Promise.all(answers)) assert.equal(response, "together");
+  const responses = Array.from({ length: CALLS }, () => callUnary(toy.client, Toy.echo.path, request));
+  for (const { response } of await Promise.all(responses)) assert.equal(response, "together");
   await toy.close();
-  assert.equal(toy.server.keptBytes, 0);
+  assert.equal(toy.server.retainedBytes, 0);
 });
 
 /** Fills each open stream with 60 KiB that its handler does not consume. */
@@ -314,16 +314,16 @@ test("many connections: under memory pressure large ones get no new streams, and
       fill(modest, 0, 50);
       fill(greedy, 0, 60);
       await Promise.all([modest.settled(), greedy.settled()]);
-      assert.ok(toy.server.keptBytes > 6 * MIB);
+      assert.ok(toy.server.retainedBytes > 6 * MIB);
       modest.headers(1001, CHAT);
       greedy.headers(1001, CHAT);
       assert.equal(await modest.resetCode(1001), Http2Code.REFUSED_STREAM);
       assert.equal(await greedy.resetCode(1001), Http2Code.REFUSED_STREAM);
       await checkBystander();
       fill(greedy, 60, 100);
-      await assertCalmed(greedy, /no more memory/);
+      await assertEnhanceYourCalm(greedy, /no more memory/);
       await modest.settled();
-      assert.ok(toy.server.keptBytes < 6 * MIB);
+      assert.ok(toy.server.retainedBytes < 6 * MIB);
       // The memory of the closed connection is available to the other.
       modest.headers(1003, CHAT);
       modest.headers(1005, NOPE);
@@ -346,9 +346,9 @@ test("requests count until their handlers return, even after their connection ha
   await client.settled();
   assert.equal(started, 10);
   await client.close();
-  while (toy.server.openCalls > 0) await turn();
-  assert.equal(toy.server.keptBytes, 100_000);
+  while (toy.server.openCalls > 0) await nextIteration();
+  assert.equal(toy.server.retainedBytes, 100_000);
   release.resolve("");
-  await turn();
-  assert.equal(toy.server.keptBytes, 0);
+  await nextIteration();
+  assert.equal(toy.server.retainedBytes, 0);
 });

@@ -1,7 +1,7 @@
 import type { Http2Stream } from "./stream.ts";
 
-const PLACES_MIN = 16;
-const PLACES_MAX = 1024;
+const SLOTS_MIN = 16;
+const SLOTS_MAX = 1024;
 
 /**
  * The open streams of a connection, by id. Stream ids increase, so each stream has its own slot in a small
@@ -14,52 +14,52 @@ const PLACES_MAX = 1024;
  * request in them.
  */
 export class OpenStreams {
-  #places: (Http2Stream | undefined)[] = emptyPlaces(PLACES_MIN);
-  #placed = 0;
-  readonly #aside = new Map<number, Http2Stream>();
+  #slots: (Http2Stream | undefined)[] = emptySlots(SLOTS_MIN);
+  #usedSlots = 0;
+  readonly #overflow = new Map<number, Http2Stream>();
 
   get size(): number {
-    return this.#placed + this.#aside.size;
+    return this.#usedSlots + this.#overflow.size;
   }
 
   get(id: number): Http2Stream | undefined {
-    const stream = this.#places[this.#placeOf(id)];
+    const stream = this.#slots[this.#slotOf(id)];
     if (stream !== undefined && stream.id === id) return stream;
-    return this.#aside.size === 0 ? undefined : this.#aside.get(id);
+    return this.#overflow.size === 0 ? undefined : this.#overflow.get(id);
   }
 
   /** The id must not be in use. */
   add(stream: Http2Stream): void {
-    const place = this.#placeOf(stream.id);
-    const earlier = this.#places[place];
-    if (earlier !== undefined && this.#grow()) {
+    const slot = this.#slotOf(stream.id);
+    const occupant = this.#slots[slot];
+    if (occupant !== undefined && this.#grow()) {
       this.add(stream);
       return;
     }
-    if (earlier === undefined) this.#placed += 1;
-    else this.#aside.set(earlier.id, earlier);
-    this.#places[place] = stream;
+    if (occupant === undefined) this.#usedSlots += 1;
+    else this.#overflow.set(occupant.id, occupant);
+    this.#slots[slot] = stream;
   }
 
   delete(id: number): void {
-    const place = this.#placeOf(id);
-    if (this.#places[place]?.id === id) {
-      this.#places[place] = undefined;
-      this.#placed -= 1;
-    } else if (this.#aside.size > 0) {
-      this.#aside.delete(id);
+    const slot = this.#slotOf(id);
+    if (this.#slots[slot]?.id === id) {
+      this.#slots[slot] = undefined;
+      this.#usedSlots -= 1;
+    } else if (this.#overflow.size > 0) {
+      this.#overflow.delete(id);
     }
   }
 
   /** Returns a copy, so that streams can be closed during iteration. */
   all(): Http2Stream[] {
-    const streams = [...this.#aside.values()];
-    for (const stream of this.#places) if (stream !== undefined) streams.push(stream);
+    const streams = [...this.#overflow.values()];
+    for (const stream of this.#slots) if (stream !== undefined) streams.push(stream);
     return streams;
   }
 
-  #placeOf(id: number): number {
-    return (id >>> 1) & (this.#places.length - 1);
+  #slotOf(id: number): number {
+    return (id >>> 1) & (this.#slots.length - 1);
   }
 
   /**
@@ -67,17 +67,17 @@ export class OpenStreams {
    * stream, which can move to the overflow map.
    */
   #grow(): boolean {
-    const { length } = this.#places;
-    if (length >= PLACES_MAX || this.#placed < length / 2) return false;
-    const streams = this.#places;
-    this.#places = emptyPlaces(length * 2);
+    const { length } = this.#slots;
+    if (length >= SLOTS_MAX || this.#usedSlots < length / 2) return false;
+    const streams = this.#slots;
+    this.#slots = emptySlots(length * 2);
     for (const stream of streams) {
-      if (stream !== undefined) this.#places[this.#placeOf(stream.id)] = stream;
+      if (stream !== undefined) this.#slots[this.#slotOf(stream.id)] = stream;
     }
     return true;
   }
 }
 
-function emptyPlaces(count: number): (Http2Stream | undefined)[] {
+function emptySlots(count: number): (Http2Stream | undefined)[] {
   return Array.from<Http2Stream | undefined>({ length: count }).fill(undefined);
 }

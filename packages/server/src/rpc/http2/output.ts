@@ -3,7 +3,7 @@
  * them without copying. The slabs come from a pool shared by all connections of a server; a connection holds
  * one only from its first frame in an event-loop iteration until the socket has accepted it.
  */
-import type { LentMemory, LongMessage } from "../../lib/long-message.ts";
+import type { BorrowedMemory, LongMessage } from "../../lib/long-message.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
 
 const SLAB_BYTES = 16 * 1024;
@@ -25,10 +25,10 @@ export class Output {
   #sealed = 0;
   #slabs: Buffer[] = [];
   /** Slabs that the socket is still sending. */
-  #lent: Buffer[] = [];
+  #inFlight: Buffer[] = [];
   /** Borrowed memory of fully written messages: not yet handed to the socket, and still being sent by it. */
-  #written: LentMemory[] = [];
-  #sending: LentMemory[] = [];
+  #written: BorrowedMemory[] = [];
+  #sending: BorrowedMemory[] = [];
   /** Total size of `#written` and `#sending`. */
   borrowedBytes = 0;
   #chunks: Buffer[] = [];
@@ -46,7 +46,7 @@ export class Output {
   reserve(count: number): void {
     if (this.slab.length - this.used >= count) return;
     this.#seal();
-    this.slab = this.#pool.take(count);
+    this.slab = this.#pool.acquire(count);
     this.#slabs.push(this.slab);
     this.used = 0;
     this.#sealed = 0;
@@ -65,13 +65,13 @@ export class Output {
   }
 
   /** Writes the next `count` bytes of a message. */
-  appendOf(message: LongMessage, count: number): void {
+  appendFrom(message: LongMessage, count: number): void {
     for (let left = count; left > 0; ) {
-      const lent = left > COPY_BYTES_MAX ? message.lend?.(left) : undefined;
-      if (lent !== undefined) {
+      const borrowed = left > COPY_BYTES_MAX ? message.borrow?.(left) : undefined;
+      if (borrowed !== undefined) {
         this.#seal();
-        this.#push(lent);
-        left -= lent.length;
+        this.#push(borrowed);
+        left -= borrowed.length;
         continue;
       }
       this.reserve(1);
@@ -83,9 +83,9 @@ export class Output {
   }
 
   /** Releases `memory` once everything written so far has been sent. */
-  borrow(memory: LentMemory): void {
+  borrow(memory: BorrowedMemory): void {
     this.#written.push(memory);
-    this.borrowedBytes += memory.keptBytes;
+    this.borrowedBytes += memory.retainedBytes;
   }
 
   /** Returns everything written, in order. The buffers stay in use until `recycle` or `releaseInFlight`. */
@@ -98,11 +98,11 @@ export class Output {
   }
 
   /** Holds the slabs of the last `take`, which the socket is still sending, until `releaseInFlight` is called. */
-  lend(): void {
-    if (this.#lent.length < POOLED_SLABS_MAX) this.#lent.push(...this.#slabs);
+  markInFlight(): void {
+    if (this.#inFlight.length < POOLED_SLABS_MAX) this.#inFlight.push(...this.#slabs);
     this.#sending.push(...this.#written);
     this.#written = [];
-    this.#begin();
+    this.#reset();
   }
 
   /**
@@ -110,35 +110,35 @@ export class Output {
    * event will signal completion.
    */
   abandon(): void {
-    for (const { keptBytes } of this.#written) this.borrowedBytes -= keptBytes;
+    for (const { retainedBytes } of this.#written) this.borrowedBytes -= retainedBytes;
     this.#written = [];
-    this.#begin();
+    this.#reset();
   }
 
   /** Called when the socket has sent the in-flight slabs. */
-  returned(): void {
-    this.#pool.giveAll(this.#lent);
-    this.#sending = this.#released(this.#sending);
+  releaseInFlight(): void {
+    this.#pool.releaseAll(this.#inFlight);
+    this.#sending = this.#releaseAll(this.#sending);
   }
 
   /** Called when the socket has sent everything that `take` has returned. */
   recycle(): void {
-    this.returned();
-    this.#pool.giveAll(this.#slabs);
-    this.#written = this.#released(this.#written);
-    this.#begin();
+    this.releaseInFlight();
+    this.#pool.releaseAll(this.#slabs);
+    this.#written = this.#releaseAll(this.#written);
+    this.#reset();
   }
 
-  #released(memories: LentMemory[]): LentMemory[] {
+  #releaseAll(memories: BorrowedMemory[]): BorrowedMemory[] {
     if (memories.length === 0) return memories;
     for (const memory of memories) {
-      this.borrowedBytes -= memory.keptBytes;
+      this.borrowedBytes -= memory.retainedBytes;
       memory.release();
     }
     return [];
   }
 
-  #begin(): void {
+  #reset(): void {
     this.#slabs.length = 0;
     this.slab = NO_BYTES;
     this.used = 0;

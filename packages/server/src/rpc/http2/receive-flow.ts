@@ -7,14 +7,14 @@
  * always complete. Large messages count against that limit until their handlers settle, which throttles a
  * client that writes faster than the cluster commits.
  */
-import { calm } from "./error-codes.ts";
+import { enhanceYourCalm } from "./error-codes.ts";
 import { encodeWindowUpdate } from "./frames.ts";
 import {
   CONNECTION_WINDOW_BYTES,
   HELD_REQUEST_BYTES_MAX,
-  LOANED_BYTES_MAX,
+  EXTRA_WINDOW_BYTES_MAX,
   STREAM_WINDOW_BYTES,
-  THROTTLED_LOANED_BYTES_MAX,
+  THROTTLED_EXTRA_WINDOW_BYTES_MAX,
 } from "./limits.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
@@ -28,7 +28,7 @@ export class ReceiveFlow {
   readonly #messageBytesMax: number;
   readonly #waiting = new Set<Http2Stream>();
   #unacknowledged = 0;
-  #loaned = 0;
+  #extraWindow = 0;
   #held = 0;
   /** Total size of the large messages whose handlers are running. */
   #runningBytes = 0;
@@ -45,16 +45,16 @@ export class ReceiveFlow {
     return this.#held;
   }
 
-  get loanedBytes(): number {
-    return this.#loaned;
+  get extraWindowBytes(): number {
+    return this.#extraWindow;
   }
 
   /** Accounts for a request whose handler has started. `bytes` is negative when it settles. */
-  run(bytes: number): void {
+  addRunning(bytes: number): void {
     // Small requests cannot be throttled, so counting them would starve large ones.
     if (Math.abs(bytes) <= STREAM_WINDOW_BYTES) return;
     this.#runningBytes += bytes;
-    this.#lend();
+    this.#grantExtraWindow();
   }
 
   /** Opens the connection's window to its full size. */
@@ -82,9 +82,9 @@ export class ReceiveFlow {
   /** Called when the stream has consumed `bytes` bytes, to replenish its window by that amount. */
   consume(stream: Http2Stream, bytes: number): void {
     if (stream.isRemoteClosed || stream.isClosed) return;
-    const repaid = Math.min(bytes, stream.loan);
-    if (repaid > 0) this.#repay(stream, repaid);
-    stream.unacknowledged += bytes - repaid;
+    const released = Math.min(bytes, stream.extraWindow);
+    if (released > 0) this.#releaseExtraWindow(stream, released);
+    stream.unacknowledged += bytes - released;
     if (stream.unacknowledged >= STREAM_UPDATE_BYTES) this.#grant(stream, stream.unacknowledged);
   }
 
@@ -92,41 +92,41 @@ export class ReceiveFlow {
   expect(stream: Http2Stream, bytes: number): void {
     const missing = bytes - stream.receiveWindow;
     if (missing <= 0 || stream.isRemoteClosed) return;
-    stream.wanted = missing;
+    stream.requestedWindow = missing;
     this.#waiting.add(stream);
-    this.#lend();
+    this.#grantExtraWindow();
   }
 
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
   hold(bytes: number): void {
     this.#held += bytes;
     if (this.#held > HELD_REQUEST_BYTES_MAX + this.#messageBytesMax) {
-      throw calm("too much request data without a complete request");
+      throw enhanceYourCalm("too much request data without a complete request");
     }
   }
 
   /** Called when the stream will receive nothing more. */
   release(stream: Http2Stream): void {
     this.#waiting.delete(stream);
-    if (stream.loan > 0) this.#repay(stream, stream.loan);
+    if (stream.extraWindow > 0) this.#releaseExtraWindow(stream, stream.extraWindow);
   }
 
-  #repay(stream: Http2Stream, bytes: number): void {
-    stream.loan -= bytes;
-    this.#loaned -= bytes;
-    this.#lend();
+  #releaseExtraWindow(stream: Http2Stream, bytes: number): void {
+    stream.extraWindow -= bytes;
+    this.#extraWindow -= bytes;
+    this.#grantExtraWindow();
   }
 
-  #lend(): void {
-    const limit = this.isThrottled ? THROTTLED_LOANED_BYTES_MAX : LOANED_BYTES_MAX;
+  #grantExtraWindow(): void {
+    const limit = this.isThrottled ? THROTTLED_EXTRA_WINDOW_BYTES_MAX : EXTRA_WINDOW_BYTES_MAX;
     for (const stream of this.#waiting) {
-      const loans = this.#loaned === 0 ? 0 : this.#loaned + stream.wanted;
-      if (loans + this.#runningBytes > limit) return;
+      const extra = this.#extraWindow === 0 ? 0 : this.#extraWindow + stream.requestedWindow;
+      if (extra + this.#runningBytes > limit) return;
       this.#waiting.delete(stream);
-      const bytes = stream.wanted;
-      stream.wanted = 0;
-      stream.loan += bytes;
-      this.#loaned += bytes;
+      const bytes = stream.requestedWindow;
+      stream.requestedWindow = 0;
+      stream.extraWindow += bytes;
+      this.#extraWindow += bytes;
       stream.receiveWindow += bytes;
       this.#writer.control(encodeWindowUpdate(stream.id, bytes));
     }

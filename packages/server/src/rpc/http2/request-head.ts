@@ -69,9 +69,9 @@ function setPseudo(
 function setContentLength(parts: HeadParts, value: string): boolean {
   if (!DIGITS.test(value)) return false;
   const length = Number(value);
-  const isNew = parts.contentLength < 0 || parts.contentLength === length;
+  const isConsistent = parts.contentLength < 0 || parts.contentLength === length;
   parts.contentLength = length;
-  return isNew;
+  return isConsistent;
 }
 
 function setHost(parts: HeadParts, value: string): boolean {
@@ -80,7 +80,7 @@ function setHost(parts: HeadParts, value: string): boolean {
   return true;
 }
 
-function take(parts: HeadParts, field: HeaderField): boolean {
+function addField(parts: HeadParts, field: HeaderField): boolean {
   const { kind, value } = field;
   switch (kind) {
     case FieldKind.Method:
@@ -122,7 +122,7 @@ export function parseRequestHead(list: HeaderList): RequestHead | undefined {
     bytes: list.bytes,
     isTruncated: list.isOverLimit,
   };
-  for (const field of list.fields) if (!take(parts, field)) return undefined;
+  for (const field of list.fields) if (!addField(parts, field)) return undefined;
   const { method, scheme, path } = parts;
   if (method === undefined || scheme === undefined || path === undefined || path === "") {
     return undefined;

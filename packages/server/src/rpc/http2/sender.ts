@@ -4,7 +4,7 @@
  * round-robin, one frame each.
  */
 import type { Clock } from "../../env/env.ts";
-import { Line } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/line.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
 import { Flag, FRAME_HEADER_BYTES, FrameType, putFrameHeader, STREAM_ID_MAX } from "./frames.ts";
@@ -17,13 +17,13 @@ import type { Http2Stream } from "./stream.ts";
 const PREFIX_BYTES = 5;
 const FRAME_BYTES_MAX = 16 * 1024;
 /** The amount of queued data sent per event-loop iteration. It takes a fraction of a millisecond. */
-const TURN_BYTES = 128 * 1024;
+const ITERATION_BYTES = 128 * 1024;
 /**
  * After a longer iteration, proportionally more is sent, so that a busy event loop does not starve large
  * responses.
  */
-const USUAL_TURN_MS = 2;
-const TURN_BYTES_MAX = 1024 * 1024;
+const TYPICAL_ITERATION_MS = 2;
+const ITERATION_BYTES_MAX = 1024 * 1024;
 
 function messagePrefix(length: number): Buffer {
   const prefix = Buffer.allocUnsafe(PREFIX_BYTES);
@@ -32,8 +32,8 @@ function messagePrefix(length: number): Buffer {
   return prefix;
 }
 
-function keptBytesOf(message: Uint8Array | LongMessage): number {
-  return message instanceof Uint8Array ? message.length : message.keptBytes;
+function retainedBytesOf(message: Uint8Array | LongMessage): number {
+  return message instanceof Uint8Array ? message.length : message.retainedBytes;
 }
 
 export class Sender {
@@ -42,19 +42,19 @@ export class Sender {
   readonly #peer: PeerSettings;
   /** Called when a stream's trailers have been written. */
   readonly #onEnd: (stream: Http2Stream) => void;
-  readonly #ready = new Line<Http2Stream>();
+  readonly #ready = new FifoQueue<Http2Stream>();
   #window = 65_535;
   #isPumping = false;
   #unflushed: Http2Stream[] = [];
   /** Queued data sent in this event-loop iteration. */
-  #turnBytes = 0;
-  #turnBytesMax = TURN_BYTES;
-  #turnEndMs = Infinity;
+  #iterationBytes = 0;
+  #iterationBytesMax = ITERATION_BYTES;
+  #iterationEndMs = Infinity;
   readonly #clock: Clock;
   /** Unsent bytes queued across all streams. */
   queuedBytes = 0;
   /** Memory retained by queued messages. Each is retained in full until its last byte has been sent. */
-  keptBytes = 0;
+  retainedBytes = 0;
   /** Bytes sent from the queues so far. */
   dequeuedBytes = 0;
   /** The number of DATA frames and header blocks sent so far. */
@@ -95,16 +95,16 @@ export class Sender {
   /** Sends a message with its prefix. Its bytes must not change until they are sent. */
   message(stream: Http2Stream, message: Uint8Array | LongMessage): void {
     const total = PREFIX_BYTES + message.length;
-    if (!(message instanceof Uint8Array) || !this.#maySend(stream, total)) {
+    if (!(message instanceof Uint8Array) || !this.#canSend(stream, total)) {
       this.#enqueue(stream, messagePrefix(message.length));
       if (message.length > 0) this.#enqueue(stream, message);
       this.pump();
       return;
     }
-    this.#sendAtOnce(stream, message);
+    this.#sendNow(stream, message);
   }
 
-  #sendAtOnce(stream: Http2Stream, bytes: Uint8Array): void {
+  #sendNow(stream: Http2Stream, bytes: Uint8Array): void {
     const total = PREFIX_BYTES + bytes.length;
     const { output } = this.#writer;
     const at = this.#startData(stream, total, PREFIX_BYTES);
@@ -139,7 +139,7 @@ export class Sender {
   /** Discards the stream's unsent data. */
   drop(stream: Http2Stream): void {
     this.queuedBytes -= stream.queuedBytes;
-    this.#keep(stream, -stream.keptBytes);
+    this.#addRetained(stream, -stream.retainedBytes);
     stream.queuedBytes = 0;
     stream.queueOffset = 0;
     stream.queue = undefined;
@@ -149,14 +149,14 @@ export class Sender {
   }
 
   /** Called at the end of an event-loop iteration, after its output was handed to the socket. */
-  turnEnded(): void {
-    if (this.#turnBytes > 0) {
+  onIterationEnd(): void {
+    if (this.#iterationBytes > 0) {
       const nowMs = this.#clock.monotonicMs();
-      const turns = Math.max(1, (nowMs - this.#turnEndMs) / USUAL_TURN_MS);
-      this.#turnBytesMax = Math.min(TURN_BYTES * turns, TURN_BYTES_MAX);
-      this.#turnEndMs = nowMs;
+      const scale = Math.max(1, (nowMs - this.#iterationEndMs) / TYPICAL_ITERATION_MS);
+      this.#iterationBytesMax = Math.min(ITERATION_BYTES * scale, ITERATION_BYTES_MAX);
+      this.#iterationEndMs = nowMs;
     }
-    this.#turnBytes = 0;
+    this.#iterationBytes = 0;
     this.pump();
   }
 
@@ -165,7 +165,7 @@ export class Sender {
     if (this.#isPumping) return;
     this.#isPumping = true;
     while (this.#window > 0 && !this.#writer.isBlocked) {
-      if (this.#turnBytes >= this.#turnBytesMax) {
+      if (this.#iterationBytes >= this.#iterationBytesMax) {
         this.#writer.requestFlush();
         break;
       }
@@ -204,7 +204,7 @@ export class Sender {
     this.#unflushed = [];
     for (const stream of streams) {
       stream.unflushedBytes = 0;
-      stream.isAnswered = true;
+      stream.hasSentResponse = true;
       if (!stream.isClosed) stream.owner?.onSent();
     }
   }
@@ -220,7 +220,7 @@ export class Sender {
     stream.unflushedBytes += bytes;
   }
 
-  #maySend(stream: Http2Stream, bytes: number): boolean {
+  #canSend(stream: Http2Stream, bytes: number): boolean {
     return (
       stream.queuedBytes === 0 &&
       bytes <= stream.sendWindow &&
@@ -231,9 +231,9 @@ export class Sender {
   }
 
   /** Writes a DATA frame header and reserves `reserveBytes` of payload. Returns the offset of the payload. */
-  #startData(stream: Http2Stream, length: number, room: number): number {
+  #startData(stream: Http2Stream, length: number, reserveBytes: number): number {
     const { output } = this.#writer;
-    output.reserve(FRAME_HEADER_BYTES + room);
+    output.reserve(FRAME_HEADER_BYTES + reserveBytes);
     stream.sendWindow -= length;
     this.#window -= length;
     this.dataFrames += 1;
@@ -244,7 +244,7 @@ export class Sender {
     (stream.queue ??= []).push(bytes);
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
-    this.#keep(stream, keptBytesOf(bytes));
+    this.#addRetained(stream, retainedBytesOf(bytes));
     this.#makeReady(stream);
     // Request a flush even if nothing can be sent, because the flush updates the memory accounting.
     this.#writer.written();
@@ -256,7 +256,7 @@ export class Sender {
     if (length <= 0) return;
     const { output } = this.#writer;
     output.used = this.#startData(stream, length, 0);
-    this.#turnBytes += length;
+    this.#iterationBytes += length;
     this.#moveQueued(stream, length);
     const { trailers } = stream;
     if (stream.queuedBytes === 0 && trailers !== undefined) {
@@ -266,7 +266,7 @@ export class Sender {
     } else {
       // A TLS socket accepts one write per event-loop iteration, so that write must grow with the iteration's
       // limit.
-      this.#writer.written(this.#turnBytesMax / 2);
+      this.#writer.written(this.#iterationBytesMax / 2);
     }
     if (stream.isTracked) this.#track(stream, length);
   }
@@ -283,7 +283,7 @@ export class Sender {
       stream.queueOffset += count;
       if (stream.queueOffset < bytes.length) break;
       stream.queueOffset = 0;
-      this.#keep(stream, -keptBytesOf(bytes));
+      this.#addRetained(stream, -retainedBytesOf(bytes));
       if (!(bytes instanceof Uint8Array)) this.#finish(bytes);
       sent += 1;
     }
@@ -294,19 +294,19 @@ export class Sender {
     this.dequeuedBytes += length;
   }
 
-  #keep(stream: Http2Stream, bytes: number): void {
-    stream.keptBytes += bytes;
-    this.keptBytes += bytes;
+  #addRetained(stream: Http2Stream, bytes: number): void {
+    stream.retainedBytes += bytes;
+    this.retainedBytes += bytes;
   }
 
-  #finish({ lentMemory }: LongMessage): void {
-    if (lentMemory !== undefined) this.#writer.output.borrow(lentMemory);
+  #finish({ borrowedMemory }: LongMessage): void {
+    if (borrowedMemory !== undefined) this.#writer.output.borrow(borrowedMemory);
   }
 
   #move(bytes: Uint8Array | LongMessage, start: number, count: number): void {
     const { output } = this.#writer;
     if (bytes instanceof Uint8Array) output.append(bytes.subarray(start, start + count));
-    else output.appendOf(bytes, count);
+    else output.appendFrom(bytes, count);
   }
 
   /** Sends a header block that may not fit in one frame. */

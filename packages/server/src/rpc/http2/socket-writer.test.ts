@@ -3,18 +3,18 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { heldSocketPair } from "../testing/held-socket.ts";
 import { outputSlabs } from "./output.ts";
-import { UNSENT_ANSWERS_MAX } from "./limits.ts";
+import { UNSENT_REPLIES_MAX } from "./limits.ts";
 import { SocketWriter } from "./socket-writer.ts";
 
-const NO_REQUESTS = { atTurnEnd: () => undefined, soon: () => undefined };
+const NO_REQUESTS = { atIterationEnd: () => undefined, soon: () => undefined };
 
 // A small TLS write behaves like this: the socket accepts it later and emits no event.
 test("replies that the socket has accepted are not counted, even if no event signals it", () => {
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
-  for (let count = 0; count < 2 * UNSENT_ANSWERS_MAX; count++) {
+  for (let count = 0; count < 2 * UNSENT_REPLIES_MAX; count++) {
     socket.isHeld = true;
-    writer.answer(Buffer.from("answer"));
+    writer.reply(Buffer.from("answer"));
     writer.flush();
     assert.ok(socket.writableLength > 0);
     socket.release();
@@ -35,8 +35,8 @@ test("slabs are not retained for an event that never comes", () => {
     socket.release();
   }
   writer.drained();
-  const kept = Array.from({ length: 20 }, () => pool.take()).filter((slab) => slabs.has(slab));
-  assert.deepEqual(kept, []);
+  const retained = Array.from({ length: 20 }, () => pool.acquire()).filter((slab) => slabs.has(slab));
+  assert.deepEqual(retained, []);
   socket.destroy();
 });
 
@@ -49,12 +49,12 @@ test("slabs are reused after the socket has drained", async () => {
   const { slab } = writer.output;
   writer.flush();
   assert.ok(writer.isBlocked);
-  assert.notEqual(pool.take(), slab);
+  assert.notEqual(pool.acquire(), slab);
   const drained = once(socket, "drain");
   socket.release();
   await drained;
   writer.drained();
-  assert.equal(pool.take(), slab);
+  assert.equal(pool.acquire(), slab);
   socket.destroy();
 });
 
@@ -63,7 +63,7 @@ test("a message's memory is released once the socket has sent all of it", async 
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), NO_REQUESTS);
   let released = 0;
   const borrow = (): void =>
-    writer.output.borrow({ keptBytes: 1000, release: () => (released += 1) });
+    writer.output.borrow({ retainedBytes: 1000, release: () => (released += 1) });
   socket.isHeld = true;
   writer.control(Buffer.alloc(20_000));
   borrow();
@@ -85,15 +85,15 @@ test("non-urgent frames are sent with later output, or alone after a full delay 
   const [socket] = heldSocketPair();
   let periods = 0;
   const writer = new SocketWriter(socket.asSocket(), outputSlabs(), {
-    atTurnEnd: () => undefined,
+    atIterationEnd: () => undefined,
     soon: () => (periods += 1),
   });
-  writer.answerSoon(Buffer.from("ab"));
+  writer.replySoon(Buffer.from("ab"));
   assert.deepEqual([periods, socket.bytesWritten], [1, 0]);
   writer.control(Buffer.from("c"));
   writer.flush();
   assert.equal(socket.bytesWritten, 3);
-  writer.answerSoon(Buffer.from("d"));
+  writer.replySoon(Buffer.from("d"));
   assert.equal(periods, 1, "one at a time");
   writer.flushLate();
   assert.deepEqual(
@@ -103,11 +103,11 @@ test("non-urgent frames are sent with later output, or alone after a full delay 
   );
   writer.flushLate();
   assert.deepEqual([periods, socket.bytesWritten], [2, 4]);
-  writer.answerSoon(Buffer.from("e"));
+  writer.replySoon(Buffer.from("e"));
   writer.flush();
   writer.flushLate();
   assert.equal(periods, 3, "nothing waits any more");
-  writer.answerSoon(Buffer.from("f"));
+  writer.replySoon(Buffer.from("f"));
   assert.equal(periods, 4);
   socket.destroy();
 });

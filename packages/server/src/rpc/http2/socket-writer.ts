@@ -1,8 +1,8 @@
 /** The write side of a socket: batches the frames of one event-loop iteration into a single write. */
 import type { Socket } from "node:net";
 import type { SlabPool } from "../../lib/slab-pool.ts";
-import { calm } from "./error-codes.ts";
-import { UNSENT_ANSWERS_MAX, UNSENT_ANSWERS_PAUSE } from "./limits.ts";
+import { enhanceYourCalm } from "./error-codes.ts";
+import { UNSENT_REPLIES_MAX, UNSENT_REPLIES_PAUSE } from "./limits.ts";
 import { Output } from "./output.ts";
 
 /** Output is flushed immediately once this much has accumulated. */
@@ -10,7 +10,7 @@ const FLUSH_BYTES = 64 * 1024;
 
 /** Schedules `flush` for the end of the event-loop iteration, or `flushLate` for a few milliseconds later. */
 export interface FlushRequests {
-  atTurnEnd(): void;
+  atIterationEnd(): void;
   soon(): void;
 }
 
@@ -23,8 +23,8 @@ export class SocketWriter {
   /** True if a flush happened after the late flush was scheduled, so the frames now pending are more recent. */
   #hasFlushed = false;
   /** Control replies that the socket has not accepted, and how many of those are still in `output`. */
-  #answers = 0;
-  #collectedAnswers = 0;
+  #replies = 0;
+  #bufferedReplies = 0;
   /** True if the socket's buffer is full. Only urgent frames should be written. */
   isBlocked = false;
 
@@ -49,7 +49,7 @@ export class SocketWriter {
   requestFlush(): void {
     if (this.#isFlushRequested) return;
     this.#isFlushRequested = true;
-    this.#flushes.atTurnEnd();
+    this.#flushes.atIterationEnd();
   }
 
   /** Sends a frame that is not subject to flow control. */
@@ -59,36 +59,36 @@ export class SocketWriter {
   }
 
   /** Sends a control frame in reply to the peer. Such replies pile up if the peer does not read. */
-  answer(frame: Uint8Array): void {
+  reply(frame: Uint8Array): void {
     this.control(frame);
-    this.#answered();
+    this.#countReply();
   }
 
   /** Like `reply`, for a frame that can be delayed a few milliseconds to be batched with others. */
-  answerSoon(frame: Uint8Array): void {
+  replySoon(frame: Uint8Array): void {
     this.output.append(frame);
     if (!this.#isFlushSoonRequested) {
       this.#isFlushSoonRequested = true;
       this.#hasFlushed = false;
       this.#flushes.soon();
     }
-    this.#answered();
+    this.#countReply();
   }
 
-  #answered(): void {
-    this.#answers += 1;
-    this.#collectedAnswers += 1;
-    if (this.#answers % UNSENT_ANSWERS_PAUSE !== 0) return;
+  #countReply(): void {
+    this.#replies += 1;
+    this.#bufferedReplies += 1;
+    if (this.#replies % UNSENT_REPLIES_PAUSE !== 0) return;
     this.flush();
-    if (this.#answers >= UNSENT_ANSWERS_MAX) throw calm("too many unread control frames");
+    if (this.#replies >= UNSENT_REPLIES_MAX) throw enhanceYourCalm("too many unread control frames");
     if (this.isBlocked) this.#socket.pause();
   }
 
   /** Called when the socket has accepted everything. */
   drained(): void {
     this.isBlocked = false;
-    this.#answers = this.#collectedAnswers;
-    this.output.returned();
+    this.#replies = this.#bufferedReplies;
+    this.output.releaseInFlight();
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
@@ -118,14 +118,14 @@ export class SocketWriter {
     if (output.size === 0) return;
     this.#hasFlushed = true;
     // Earlier replies have been sent. No `drain` event signals that after a small TLS write.
-    if (this.#socket.writableLength === 0) this.#answers = this.#collectedAnswers;
+    if (this.#socket.writableLength === 0) this.#replies = this.#bufferedReplies;
     const chunks = output.take();
     if (this.#socket.writable) this.#write(chunks);
-    this.#collectedAnswers = 0;
+    this.#bufferedReplies = 0;
     if (this.#socket.writableLength === 0) {
       output.recycle();
-      this.#answers = 0;
-    } else if (this.#socket.writableNeedDrain) output.lend();
+      this.#replies = 0;
+    } else if (this.#socket.writableNeedDrain) output.markInFlight();
     // No event will signal when the slabs are free.
     else output.abandon();
   }

@@ -3,7 +3,7 @@ import { OpenStreams } from "./open-streams.ts";
 import type { Http2Stream } from "./stream.ts";
 
 /** The number of closed streams that are tracked, because frames for them may still arrive. */
-const REMEMBERED_CLOSED = 256;
+const RECENTLY_CLOSED_MAX = 256;
 
 /** The side that closed a stream. */
 export type ClosedBy = "us" | "client";
@@ -11,7 +11,7 @@ export type ClosedBy = "us" | "client";
 /** The streams of a connection: the open ones, and for recently closed ones, which side closed them. */
 export class StreamTable {
   readonly open: OpenStreams = new OpenStreams();
-  readonly #closed = new Int32Array(REMEMBERED_CLOSED);
+  readonly #closed = new Int32Array(RECENTLY_CLOSED_MAX);
   #closedCount = 0;
   /** The highest stream id that the client has used; 0 before the first. */
   lastId = 0;
@@ -41,7 +41,7 @@ export class StreamTable {
 
   close(id: number, by: ClosedBy): void {
     this.open.delete(id);
-    this.#closed[this.#closedCount % REMEMBERED_CLOSED] = by === "us" ? -id : id;
+    this.#closed[this.#closedCount % RECENTLY_CLOSED_MAX] = by === "us" ? -id : id;
     this.#closedCount += 1;
   }
 

@@ -1,4 +1,4 @@
-import type { InLine } from "../../lib/line.ts";
+import type { QueueItem } from "../../lib/line.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Reservation } from "../read-admission.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
@@ -34,7 +34,7 @@ export interface StreamHost {
  * One request and its response. The states are those of RFC 9113, section 5.1: half-closed when one side
  * has finished, closed when both have or after a reset.
  */
-export class Http2Stream implements InLine {
+export class Http2Stream implements QueueItem {
   readonly id: number;
   readonly host: StreamHost;
   owner: StreamOwner | undefined = undefined;
@@ -46,15 +46,15 @@ export class Http2Stream implements InLine {
   /** Bytes consumed but not yet returned to the client with a WINDOW_UPDATE. */
   unacknowledged = 0;
   /** Extra receive window granted for a large message. */
-  loan = 0;
+  extraWindow = 0;
   /** Extra receive window that the stream is waiting for. */
-  wanted = 0;
+  requestedWindow = 0;
   /** Body bytes still expected according to `content-length`; -1 without that header. */
   bytesLeft: number;
   emptyFrames = 0;
 
   /** True once the socket has accepted part of the response body. Maintained only for tracked streams. */
-  isAnswered = false;
+  hasSentResponse = false;
   /** True once the last frame of the response has been sent or the stream has been reset. */
   isClosed = false;
   sendWindow: number;
@@ -63,14 +63,14 @@ export class Http2Stream implements InLine {
   queueOffset = 0;
   queuedBytes = 0;
   /** Memory retained by the queue. */
-  keptBytes = 0;
+  retainedBytes = 0;
   /** Bytes sent from the queue so far. */
   dequeuedBytes = 0;
   /** Set if the response is charged to the read budget instead of the connection budget. */
   reservation: Reservation | undefined = undefined;
   /** True while the stream is in the sender's ready queue. The next field is its position there. */
   isReady = false;
-  place = 0;
+  queueIndex = 0;
   /** True if the owner needs `onSent` callbacks. */
   isTracked = false;
   /** For tracked streams: bytes written that the socket has not accepted yet. */

@@ -35,12 +35,12 @@ async function startBystander(toy: ToyServer): Promise<[RawClient, () => Promise
 }
 
 /** Longer than any test needs. A stuck test fails after this time instead of hanging. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
-function withPatience<T>(work: Promise<T>): Promise<T> {
+function withTimeout<T>(work: Promise<T>): Promise<T> {
   const { promise, reject } = createDeferred<never>();
   const text = "the test timed out";
-  const timer = nodeClock.setTimer(PATIENCE_MS, () => reject(new Error(text)));
+  const timer = nodeClock.setTimer(TIMEOUT_MS, () => reject(new Error(text)));
   return Promise.race([work, promise]).finally(() => timer.cancel());
 }
 
@@ -57,19 +57,19 @@ export async function attack(
   const toy = await startToy(methods, { clock, concurrentStreamsMax: 100_000, ...options });
   const [bystander, checkBystander] = await startBystander(toy);
   const attacker = await RawClient.open(toy.port);
-  await attacker.hear(({ type, flags }) => type === FrameType.SETTINGS && flags === Flag.ACK);
+  await attacker.waitForFrame(({ type, flags }) => type === FrameType.SETTINGS && flags === Flag.ACK);
   try {
-    await withPatience(body({ toy, attacker, clock, checkBystander }));
-    await withPatience(checkBystander());
+    await withTimeout(body({ toy, attacker, clock, checkBystander }));
+    await withTimeout(checkBystander());
   } finally {
     await Promise.all([attacker.close(), bystander.close()]);
     const closed = toy.close();
     clock.advance(10_000);
     await closed;
   }
-  await turn();
+  await nextIteration();
   assert.equal(
-    toy.server.keptBytes,
+    toy.server.retainedBytes,
     options.hungBytes ?? 0,
     "memory is still retained after all clients disconnected",
   );
@@ -83,10 +83,10 @@ export function openHeld(toy: ToyServer): [RawClient, HeldSocket] {
   const [ours, theirs] = heldSocketPair();
   theirs.isHeld = true;
   toy.server.accept(theirs.asSocket());
-  return [RawClient.greet(ours.asSocket()), theirs];
+  return [RawClient.handshake(ours.asSocket()), theirs];
 }
 
-export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+export const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Sends chunks until the server closes the connection. */
 export async function flood(
@@ -99,12 +99,12 @@ export async function flood(
   });
   for (let round = 0; round < 2000 && !isClosed; round += 20) {
     attacker.write(Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(round + index))));
-    await turn();
+    await nextIteration();
   }
 }
 
 /** Expects the connection to end with ENHANCE_YOUR_CALM and a matching reason. */
-export async function assertCalmed(attacker: RawClient, text: RegExp): Promise<void> {
+export async function assertEnhanceYourCalm(attacker: RawClient, text: RegExp): Promise<void> {
   const goaway = await attacker.goaway();
   assert.equal(goaway.code, Http2Code.ENHANCE_YOUR_CALM);
   assert.match(goaway.text, text);

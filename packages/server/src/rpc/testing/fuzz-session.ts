@@ -162,12 +162,12 @@ class Script {
   frames(): Buffer[] {
     const count = 1 + this.#random.nextInt(20);
     const frames = Array.from({ length: count }, () => this.#frame()).flat();
-    const bends = this.#random.nextInt(4);
-    for (let bend = 0; bend < bends; bend++) this.#bend(frames);
+    const mutations = this.#random.nextInt(4);
+    for (let mutation = 0; mutation < mutations; mutation++) this.#mutate(frames);
     return frames;
   }
 
-  #bend(frames: Buffer[]): void {
+  #mutate(frames: Buffer[]): void {
     const at = this.#random.nextInt(frames.length);
     const frame = frames[at]!;
     switch (this.#random.nextInt(5)) {
@@ -181,15 +181,15 @@ class Script {
         frames[at] = frame.subarray(0, this.#random.nextInt(frame.length + 1));
         break;
       default: {
-        const bent = Buffer.from(frame);
-        bent[this.#random.nextInt(bent.length)]! ^= 1 << this.#random.nextInt(8);
-        frames[at] = bent;
+        const flipped = Buffer.from(frame);
+        flipped[this.#random.nextInt(flipped.length)]! ^= 1 << this.#random.nextInt(8);
+        frames[at] = flipped;
       }
     }
   }
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Runs the session for `seed`. Rejects if the server misbehaves. */
 export async function runFuzzSession(seed: number): Promise<void> {
@@ -218,15 +218,15 @@ export async function runFuzzSession(seed: number): Promise<void> {
     const length = 1 + random.nextInt(random.nextInt(3) === 0 ? 20 : 4000);
     if (!socket.destroyed) socket.push(bytes.subarray(at, at + length));
     at += length;
-    if (random.nextInt(4) === 0) await turn();
+    if (random.nextInt(4) === 0) await nextIteration();
   }
-  await turn();
-  await turn();
+  await nextIteration();
+  await nextIteration();
   assert.ok(socket.bytesWritten > 0, "the server sent nothing");
   socket.destroy();
-  await turn();
+  await nextIteration();
   assert.equal(server.openCalls, 0, "calls are still open after the connection closed");
-  assert.equal(server.keptBytes, 0, "memory is still retained after the client disconnected");
+  assert.equal(server.retainedBytes, 0, "memory is still retained after the client disconnected");
   const stopped = server.stop(0);
   clock.advance(10_000);
   await stopped;

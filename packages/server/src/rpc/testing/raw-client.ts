@@ -17,7 +17,7 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 const FRAME_BYTES = 16_384;
 
-export interface HeardFrame {
+export interface ReceivedFrame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;
@@ -46,7 +46,7 @@ export function grpcMessage(text: string | Uint8Array, flags = 0): Buffer {
 
 export class RawClient {
   readonly socket: Socket;
-  readonly frames: HeardFrame[] = [];
+  readonly frames: ReceivedFrame[] = [];
   /** Resolves when either side has closed the connection. */
   readonly closed: Promise<void>;
   readonly #decoder = new HpackDecoder(4096);
@@ -64,7 +64,7 @@ export class RawClient {
         resolve();
       });
     });
-    const reader = new FrameReader({ onFrame: this.#heard.bind(this) }, 2 ** 24);
+    const reader = new FrameReader({ onFrame: this.#onFrame.bind(this) }, 2 ** 24);
     socket.on("data", (chunk: Buffer) => reader.push(chunk));
   }
 
@@ -72,11 +72,11 @@ export class RawClient {
   static async open(port: number, settings: [number, number][] = []): Promise<RawClient> {
     const socket = connect({ port, host: "127.0.0.1", noDelay: true });
     await once(socket, "connect");
-    return RawClient.greet(socket, settings);
+    return RawClient.handshake(socket, settings);
   }
 
   /** Sends the preface and SETTINGS on an open connection, which is closed when the test ends. */
-  static greet(socket: Socket, settings: [number, number][] = []): RawClient {
+  static handshake(socket: Socket, settings: [number, number][] = []): RawClient {
     const client = new RawClient(socket);
     closeAfterTest(() => socket.destroy());
     client.write(Buffer.concat([PREFACE, encodeSettings(settings)]));
@@ -127,7 +127,7 @@ export class RawClient {
    * Resolves to the first matching frame, whether already received or not. Rejects if the connection closes
    * without one.
    */
-  hear(matches: (frame: HeardFrame) => boolean): Promise<HeardFrame> {
+  waitForFrame(matches: (frame: ReceivedFrame) => boolean): Promise<ReceivedFrame> {
     return new Promise((resolve, reject) => {
       const check = (): void => {
         const found = this.frames.find(matches);
@@ -143,7 +143,7 @@ export class RawClient {
 
   /** Resolves to the fields of a stream's final HEADERS frame. */
   async trailers(streamId: number): Promise<Readonly<Record<string, string>>> {
-    const frame = await this.hear(
+    const frame = await this.waitForFrame(
       (one) =>
         one.streamId === streamId &&
         one.type === FrameType.HEADERS &&
@@ -154,7 +154,7 @@ export class RawClient {
 
   /** Resolves to the error code of a stream's RST_STREAM. */
   async resetCode(streamId: number): Promise<number> {
-    const frame = await this.hear(
+    const frame = await this.waitForFrame(
       (one) => one.type === FrameType.RST_STREAM && one.streamId === streamId,
     );
     return readUint32(frame.payload, 0);
@@ -163,7 +163,7 @@ export class RawClient {
   /** Resolves to the code and debug data of the GOAWAY, once the connection is closed. */
   async goaway(): Promise<{ code: number; text: string }> {
     await this.closed;
-    const { payload } = await this.hear((one) => one.type === FrameType.GOAWAY);
+    const { payload } = await this.waitForFrame((one) => one.type === FrameType.GOAWAY);
     return { code: readUint32(payload, 4), text: payload.toString("utf8", 8) };
   }
 
@@ -174,7 +174,7 @@ export class RawClient {
     this.send(FrameType.PING, 0, 0, token);
     // The server delays its PING ack but not its SETTINGS ack, so this flushes both together.
     this.send(FrameType.SETTINGS, 0, 0);
-    await this.hear((one) => one.type === FrameType.PING && token.equals(one.payload));
+    await this.waitForFrame((one) => one.type === FrameType.PING && token.equals(one.payload));
   }
 
   summary(): string {
@@ -186,7 +186,7 @@ export class RawClient {
     return this.closed;
   }
 
-  #heard(
+  #onFrame(
     info: { type: number; flags: number; streamId: number },
     bytes: Buffer,
     start: number,

@@ -38,18 +38,18 @@ export const LONG_ECHO: UnaryMethod<string, string> = {
 };
 
 /** Memory that such a response retains in addition to its bytes. */
-export const EXTRA_KEPT_BYTES = 64 * 1024;
+export const EXTRA_RETAINED_BYTES = 64 * 1024;
 
 class LongText implements LongMessage {
   readonly length: number;
-  readonly keptBytes: number;
+  readonly retainedBytes: number;
   readonly #bytes: Buffer;
   #taken = 0;
 
   constructor(message: string) {
     this.#bytes = Buffer.from(message, "utf8");
     this.length = this.#bytes.length;
-    this.keptBytes = this.length + EXTRA_KEPT_BYTES;
+    this.retainedBytes = this.length + EXTRA_RETAINED_BYTES;
   }
 
   take(target: Buffer, start: number, end: number): void {
@@ -94,7 +94,7 @@ export async function startToy(
   return { server, client, port, close };
 }
 
-export interface Answer {
+export interface UnaryResult {
   readonly code: number;
   readonly details: string;
   readonly response: string | undefined;
@@ -104,12 +104,12 @@ const asBuffer = (message: string | Buffer): Buffer => Buffer.from(message as st
 const asText = (bytes: Buffer): string => bytes.toString("utf8");
 
 /** Makes one unary call. Never rejects. */
-export function ask(
+export function callUnary(
   client: Client,
   path: string,
   request: string | Buffer,
   metadata: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<UnaryResult> {
   const headers = new Metadata();
   for (const [key, value] of Object.entries(metadata)) headers.set(key, value);
   return new Promise((resolve) => {

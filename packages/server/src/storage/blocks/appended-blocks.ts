@@ -54,7 +54,7 @@ export class AppendedBlocks implements EngineBatch {
   add(key: Uint8Array, value: Uint8Array): boolean {
     const records = this.#starts.length;
     assert(records === 0 || this.#compare(records - 1, key) < 0, "appended keys must increase");
-    const beginsBlock = this.#begin(key.length + value.length);
+    const beginsBlock = this.#reserve(key.length + value.length);
     this.#used = writeRecord(this.#slabs.at(-1)!, this.#used, key, value);
     return beginsBlock;
   }
@@ -88,7 +88,7 @@ export class AppendedBlocks implements EngineBatch {
 
   /** Releases the memory. Neither this object nor its blocks may be used afterward. */
   release(): void {
-    this.#pool.giveAll(this.#slabs);
+    this.#pool.releaseAll(this.#slabs);
   }
 
   /** Returns the index of the record with this key. */
@@ -113,7 +113,7 @@ export class AppendedBlocks implements EngineBatch {
   }
 
   /** Reserves space for a record. Returns true if it starts a new block. */
-  #begin(contentBytes: number): boolean {
+  #reserve(contentBytes: number): boolean {
     const bytes = RECORD_OVERHEAD_BYTES + contentBytes;
     const beginsBlock = this.size === 0 || this.#used + bytes - this.#blockStart > BLOCK_BYTES;
     if (beginsBlock) this.#beginBlock(bytes);
@@ -125,7 +125,7 @@ export class AppendedBlocks implements EngineBatch {
     const slab = this.#slabs.at(-1);
     // A block never spans slabs.
     if (slab === undefined || this.#used + Math.max(firstBytes, BLOCK_BYTES) > slab.length) {
-      this.#slabs.push(this.#pool.take(firstBytes));
+      this.#slabs.push(this.#pool.acquire(firstBytes));
       this.#used = 0;
     }
     this.#blockStart = this.#used;

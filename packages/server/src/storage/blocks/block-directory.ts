@@ -70,20 +70,20 @@ export class BlockDirectory {
   }
 
   /** Like `blockOf`, for a latin1 string key. */
-  blockOfText(wanted: string): string | undefined {
+  blockOfText(target: string): string | undefined {
     const last = this.#lastFound;
     const found = last.blocks[last.at];
     const next = last.blocks[last.at + 1];
-    if (found !== undefined && next !== undefined && found <= wanted && wanted < next) return found;
-    const blocks = this.#pageOf(wanted)?.blocks ?? [];
-    const at = countUpTo(blocks.length, (place) => blocks[place]! <= wanted) - 1;
+    if (found !== undefined && next !== undefined && found <= target && target < next) return found;
+    const blocks = this.#pageOf(target)?.blocks ?? [];
+    const at = countUpTo(blocks.length, (index) => blocks[index]! <= target) - 1;
     this.#lastFound = { blocks, at };
     return blocks[at];
   }
 
   /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
-  remove(gone: ReadonlySet<string>): PageChange[] {
-    const shrunk = new Set([...gone].map((block) => this.#pageOf(block)));
+  remove(removed: ReadonlySet<string>): PageChange[] {
+    const shrunk = new Set([...removed].map((block) => this.#pageOf(block)));
     const changes: PageChange[] = [];
     const pages: Page[] = [];
     for (const page of this.#pages) {
@@ -91,7 +91,7 @@ export class BlockDirectory {
         pages.push(page);
         continue;
       }
-      const blocks = page.blocks.filter((block) => !gone.has(block));
+      const blocks = page.blocks.filter((block) => !removed.has(block));
       const before = pages.at(-1);
       if (before !== undefined && before.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
         before.blocks.push(...blocks);

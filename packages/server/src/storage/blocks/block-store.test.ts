@@ -189,7 +189,7 @@ test("a bounded scan can end in the middle of a block", async () => {
 });
 
 /** Flips a bit in the only block. */
-async function damage(engine: Engine, at: number): Promise<void> {
+async function corrupt(engine: Engine, at: number): Promise<void> {
   const [key] = await keysOf(engine, keyValue);
   const block = Uint8Array.from(engine.get(key!)!);
   block[at]! ^= 1 << (at % 8);
@@ -206,7 +206,7 @@ test("a bit flip anywhere in a block corrupts only the record that contains it",
   const length = engine.get(key!)!.length;
   const numbers = [0, 1, 2, 3, 4];
   for (let at = 0; at < length; at += 3) {
-    await damage(engine, at);
+    await corrupt(engine, at);
     const lost = Math.floor((at * 5) / length);
     const left = numbers.filter((number) => number !== lost);
     assert.deepEqual(await numbersIn(backend), left, `byte ${at}`);
@@ -214,7 +214,7 @@ test("a bit flip anywhere in a block corrupts only the record that contains it",
       const expected = number === lost ? undefined : valueAt(number);
       assert.deepEqual(backend.get(keyValue, keyAt(number)), expected, `byte ${at}`);
     }
-    await damage(engine, at);
+    await corrupt(engine, at);
   }
   assert.deepEqual(await numbersIn(backend), numbers);
   await backend.close();
@@ -223,23 +223,23 @@ test("a bit flip anywhere in a block corrupts only the record that contains it",
 test("rewriting a block leaves a corrupt record corrupt and the others intact", async () => {
   const recordBytes = 17 + 250 + 10;
   // Offsets in record 2: the key length, value length, key, value and checksum.
-  for (const place of [0, 3, 8, 100, recordBytes - 1]) {
+  for (const offset of [0, 3, 8, 100, recordBytes - 1]) {
     const { engine, backend } = await setUp();
     append(backend, 0, 5);
     await checkpoint(backend);
-    await damage(engine, 2 * recordBytes + place);
+    await corrupt(engine, 2 * recordBytes + offset);
     backend.delete(keyValue, keyAt(1));
     await checkpoint(backend);
-    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${place}`);
+    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${offset}`);
     assert.equal(backend.get(keyValue, keyAt(2)), undefined);
     backend.delete(keyValue, keyAt(2));
     await checkpoint(backend);
-    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${place}`);
+    assert.deepEqual(await numbersIn(backend), [0, 3, 4], `byte ${offset}`);
     for (const number of [0, 3, 4]) backend.delete(keyValue, keyAt(number));
     await checkpoint(backend);
     // A record with a corrupt key cannot be matched by a delete.
-    const isNamed = place !== 0 && place !== 8;
-    assert.equal((await keysOf(engine, keyValue)).length, isNamed ? 0 : 1, `byte ${place}`);
+    const isKeyIntact = offset !== 0 && offset !== 8;
+    assert.equal((await keysOf(engine, keyValue)).length, isKeyIntact ? 0 : 1, `byte ${offset}`);
     await backend.close();
   }
 });

@@ -10,7 +10,7 @@ import { sealValue } from "../checked-value.ts";
 import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from "../engine.ts";
 import { BlockDirectory } from "./block-directory.ts";
 import { BlockView } from "./block-view.ts";
-import { mendDirectory } from "./mend-directory.ts";
+import { repairDirectory } from "./mend-directory.ts";
 import { readBlock, readBlocks } from "./read-blocks.ts";
 import { findInBlock, withoutRecords } from "./record-block.ts";
 
@@ -22,16 +22,16 @@ const PAGES_PER_READ = 16;
  */
 const BLOCKS_PER_READ = 16;
 /** Block lookups per event-loop iteration, about a millisecond of work. */
-const KEYS_PER_TURN = 4096;
+const KEYS_PER_SLICE = 4096;
 
 const NO_BLOCK = Buffer.alloc(0);
 /** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
 const VIEW_CHECKPOINTS_MAX = 16;
 
-interface Rewriting {
+interface RewriteContext {
   readonly batch: ListBatch;
   readonly emptied: Set<string>;
-  readonly rests: SlabArena;
+  readonly arena: SlabArena;
   /** The current state. Blocks may have been rewritten since the shared read view was taken. */
   readonly snapshot: EngineSnapshot;
 }
@@ -52,7 +52,7 @@ export class BlockStore {
   /** Loads the block directory and repairs any corrupt pages in it. Throws `CorruptionError`. */
   static async open(engine: Engine): Promise<BlockStore> {
     const store = new BlockStore(engine);
-    const iterator = iterateBucket(engine, keyValueBlocks, { damagedAsEmpty: true });
+    const iterator = iterateBucket(engine, keyValueBlocks, { corruptAsEmpty: true });
     try {
       for (;;) {
         const pages = await iterator.next(PAGES_PER_READ);
@@ -61,7 +61,7 @@ export class BlockStore {
           return store;
         }
         if (pages.some(([, page]) => page.length === 0)) {
-          await mendDirectory(engine);
+          await repairDirectory(engine);
           return await BlockStore.open(engine);
         }
         for (const [key, page] of pages) {
@@ -74,7 +74,7 @@ export class BlockStore {
   }
 
   /** Registers a new highest block, which the next checkpoint will write. */
-  added(key: Uint8Array, beginsPage: boolean): void {
+  addBlock(key: Uint8Array, beginsPage: boolean): void {
     this.#directory.add(key, beginsPage);
   }
 
@@ -84,7 +84,7 @@ export class BlockStore {
   }
 
   /** Call this when a checkpoint that includes all blocks up to `last` is durable. */
-  async written(last: string): Promise<void> {
+  async markDurable(last: string): Promise<void> {
     this.#durable = last;
     if (this.#view !== undefined && ++this.#viewCheckpoints === VIEW_CHECKPOINTS_MAX) {
       await this.retireView();
@@ -120,31 +120,31 @@ export class BlockStore {
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]> {
-    const places = new Map<string, number>();
-    const wanted = keys.map((key) => {
+    const blockIndexes = new Map<string, number>();
+    const blockIndexByKey = keys.map((key) => {
       const blockKey = this.#directory.blockOf(key);
       if (blockKey === undefined) return -1;
-      const place = places.get(blockKey) ?? places.size;
-      places.set(blockKey, place);
-      return place;
+      const index = blockIndexes.get(blockKey) ?? blockIndexes.size;
+      blockIndexes.set(blockKey, index);
+      return index;
     });
-    const names = [...places.keys()];
+    const names = [...blockIndexes.keys()];
     const values = keys.map((): Uint8Array | undefined => undefined);
     const find = (blocks: readonly (Uint8Array | undefined)[]): void =>
       keys.forEach((key, at) => {
-        const block = blocks[wanted[at]!];
+        const block = blocks[blockIndexByKey[at]!];
         if (block !== undefined) values[at] ??= findInBlock(block, key);
       });
-    if (memory !== undefined && this.#engine.getFormer !== undefined) {
+    if (memory !== undefined && this.#engine.getManyStale !== undefined) {
       // Records are immutable, so a stale version of the block is sufficient. Records that are corrupt or
       // missing there are read from the current state.
-      find(await this.#engine.getFormer(names.map(blockKeyOf), memory));
+      find(await this.#engine.getManyStale(names.map(blockKeyOf), memory));
     }
-    const missing = new Set(wanted.filter((place, at) => place >= 0 && values[at] === undefined));
+    const missing = new Set(blockIndexByKey.filter((index, at) => index >= 0 && values[at] === undefined));
     const rest = [...missing];
-    const blocks = await this.#readShared(rest.map((place) => names[place]!));
+    const blocks = await this.#readShared(rest.map((index) => names[index]!));
     const current: (Uint8Array | undefined)[] = [];
-    for (const [at, place] of rest.entries()) current[place] = blocks[at];
+    for (const [at, index] of rest.entries()) current[index] = blocks[at];
     find(current);
     return values;
   }
@@ -155,17 +155,17 @@ export class BlockStore {
    * written, and must come after the directory pages that it modifies. Rewritten blocks are allocated in
    * `arena`.
    */
-  async dropping(
+  async buildDeleteBatch(
     keys: ReadonlySet<string>,
     unwritten: ReadonlySet<string>,
-    rests: SlabArena,
+    arena: SlabArena,
   ): Promise<EngineBatch> {
     const batch = new ListBatch();
     if (keys.size + unwritten.size === 0) return batch;
     const emptied = new Set(unwritten);
     const snapshot = this.#engine.snapshot();
     try {
-      await this.#rewriteAll(keys, { batch, emptied, rests, snapshot });
+      await this.#rewriteAll(keys, { batch, emptied, arena, snapshot });
     } finally {
       await snapshot.close();
     }
@@ -180,7 +180,7 @@ export class BlockStore {
     return batch;
   }
 
-  async #rewriteAll(keys: ReadonlySet<string>, rewriting: Rewriting): Promise<void> {
+  async #rewriteAll(keys: ReadonlySet<string>, ctx: RewriteContext): Promise<void> {
     const seen = new Set<string>();
     let found: string[] = [];
     let count = 0;
@@ -191,25 +191,25 @@ export class BlockStore {
         found.push(blockKey);
       }
       // The engine reads yield to the event loop.
-      if (++count % KEYS_PER_TURN === 0) {
-        await this.#rewrite(found, keys, rewriting);
+      if (++count % KEYS_PER_SLICE === 0) {
+        await this.#rewrite(found, keys, ctx);
         found = [];
       }
     }
-    await this.#rewrite(found, keys, rewriting);
+    await this.#rewrite(found, keys, ctx);
   }
 
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
   async #rewrite(
     blockKeys: readonly string[],
     dropped: ReadonlySet<string>,
-    { batch, emptied, rests, snapshot }: Rewriting,
+    { batch, emptied, arena, snapshot }: RewriteContext,
   ): Promise<void> {
     for (let start = 0; start < blockKeys.length; start += BLOCKS_PER_READ) {
-      const some = blockKeys.slice(start, start + BLOCKS_PER_READ);
-      const blocks = await readBlocks(this.#engine, some.map(blockKeyOf), snapshot);
-      for (const [at, blockKey] of some.entries()) {
-        const rest = withoutRecords(blocks[at] ?? NO_BLOCK, dropped, rests);
+      const chunk = blockKeys.slice(start, start + BLOCKS_PER_READ);
+      const blocks = await readBlocks(this.#engine, chunk.map(blockKeyOf), snapshot);
+      for (const [at, blockKey] of chunk.entries()) {
+        const rest = withoutRecords(blocks[at] ?? NO_BLOCK, dropped, arena);
         const stored = engineKey(keyValue, keyToBytes(blockKey));
         if (rest.length > 0) {
           batch.put(stored, rest);
@@ -224,12 +224,12 @@ export class BlockStore {
   async #readShared(blocks: readonly string[]): Promise<(Uint8Array | undefined)[]> {
     const highest = blocks.reduce((one, other) => (one > other ? one : other), "");
     if (highest === "") return [];
-    const former = this.#view;
-    if (former?.has(highest) === true) return former.read(blocks.map(blockKeyOf));
+    const previous = this.#view;
+    if (previous?.has(highest) === true) return previous.read(blocks.map(blockKeyOf));
     const view = new BlockView(this.#engine, this.#durable);
     this.#view = view;
     this.#viewCheckpoints = 0;
-    const [values] = await Promise.all([view.read(blocks.map(blockKeyOf)), former?.retire()]);
+    const [values] = await Promise.all([view.read(blocks.map(blockKeyOf)), previous?.retire()]);
     return values;
   }
 }

@@ -45,9 +45,9 @@ async function setUp(): Promise<Fixture> {
         fixture.viewless += 1;
         return getMany(keys);
       }
-      const behind = fixture.open.get(view);
-      assert.ok(behind !== undefined, "a view is read after its end");
-      return getMany(keys, behind);
+      const underlying = fixture.open.get(view);
+      assert.ok(underlying !== undefined, "a view is read after its end");
+      return getMany(keys, underlying);
     },
   });
   return Object.assign(fixture, { backend: await openBackend(counted) });
@@ -70,7 +70,7 @@ function checkpoint(backend: Backend): Promise<void> {
   return backend.checkpoint(() => ({ index: 1, term: 1, confState: new Uint8Array(0) }));
 }
 
-async function assertThere(backend: Backend, numbers: readonly number[]): Promise<void> {
+async function assertPresent(backend: Backend, numbers: readonly number[]): Promise<void> {
   const found = await backend.getMany(keyValue, numbers.map(keyAt));
   for (const [at, number] of numbers.entries()) {
     assert.deepEqual(Buffer.from(found[at]!), valueAt(number), `record ${number}`);
@@ -82,10 +82,10 @@ test("reads share a view across checkpoints as long as it contains the requested
   await append(t.backend, 0, 100);
   for (let round = 1; round <= 10; round++) {
     await append(t.backend, round * 100, round * 100 + 100);
-    await Promise.all([assertThere(t.backend, [0, 99]), assertThere(t.backend, [50])]);
+    await Promise.all([assertPresent(t.backend, [0, 99]), assertPresent(t.backend, [50])]);
   }
   assert.deepEqual([t.taken, t.open.size, t.viewless], [1, 1, 0]);
-  await assertThere(t.backend, [3, 1099]);
+  await assertPresent(t.backend, [3, 1099]);
   assert.deepEqual([t.taken, t.open.size, t.viewless], [2, 1, 0]);
   await t.backend.close();
 });
@@ -93,13 +93,13 @@ test("reads share a view across checkpoints as long as it contains the requested
 test("a view is closed after several checkpoints, but not during a read", async () => {
   const t = await setUp();
   await append(t.backend, 0, 100);
-  await assertThere(t.backend, [7]);
+  await assertPresent(t.backend, [7]);
   for (let round = 1; round < 16; round++) await append(t.backend, round * 100, round * 100 + 1);
   assert.equal(t.open.size, 1);
-  const reading = assertThere(t.backend, [8, 42]);
+  const reading = assertPresent(t.backend, [8, 42]);
   await Promise.all([append(t.backend, 1600, 1601), reading]);
   assert.deepEqual([t.taken, t.open.size], [1, 0]);
-  await assertThere(t.backend, [1600, 0]);
+  await assertPresent(t.backend, [1600, 0]);
   assert.deepEqual([t.taken, t.open.size, t.viewless], [2, 1, 0]);
   await t.backend.close();
 });
@@ -107,11 +107,11 @@ test("a view is closed after several checkpoints, but not during a read", async 
 test("records deleted by one checkpoint do not reappear when the next rewrites their block", async () => {
   const t = await setUp();
   await append(t.backend, 0, 100);
-  await assertThere(t.backend, [0, 1, 2]);
-  for (const gone of [0, 2, 1]) {
-    t.backend.delete(keyValue, keyAt(gone));
+  await assertPresent(t.backend, [0, 1, 2]);
+  for (const deleted of [0, 2, 1]) {
+    t.backend.delete(keyValue, keyAt(deleted));
     await checkpoint(t.backend);
-    await assertThere(t.backend, [3, 4]);
+    await assertPresent(t.backend, [3, 4]);
   }
   let records = 0;
   for await (const entries of entryBatches(t.backend.iterate(keyValue))) records += entries.length;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import { AppendedBlocks, blockSlabs } from "./appended-blocks.ts";
-import { FilledBlocks } from "./filled-blocks.ts";
+import { BulkBlocks } from "./filled-blocks.ts";
 
 /** Builds records with increasing keys in one buffer, as in a page of a snapshot file. */
 function pageOf(first: number, valueLengths: readonly number[]): EntrySlice[] {
@@ -21,19 +21,19 @@ function pageOf(first: number, valueLengths: readonly number[]): EntrySlice[] {
 }
 
 test("bulk loading produces the same blocks as normal appends", () => {
-  const filled = new FilledBlocks();
+  const bulk = new BulkBlocks();
   for (const valueLength of [0, 5, 300, 3900, 4032, 70_000, 600_000]) {
     const appended = new AppendedBlocks(blockSlabs());
     for (let page = 0; page < 20; page++) {
       for (const record of pageOf(page * 3, [valueLength, 20, valueLength])) {
-        assert.equal(filled.add(record), appended.add(record.key, record.value));
+        assert.equal(bulk.add(record), appended.add(record.key, record.value));
       }
     }
-    assert.equal(filled.size, appended.size);
-    for (let at = 0; at < filled.size; at++) {
-      assert.deepEqual(filled.keyAt(at), appended.keyAt(at));
-      assert.ok(Buffer.from(appended.valueAt(at)).equals(filled.valueAt(at)), `block ${at}`);
+    assert.equal(bulk.size, appended.size);
+    for (let at = 0; at < bulk.size; at++) {
+      assert.deepEqual(bulk.keyAt(at), appended.keyAt(at));
+      assert.ok(Buffer.from(appended.valueAt(at)).equals(bulk.valueAt(at)), `block ${at}`);
     }
-    filled.clear();
+    bulk.clear();
   }
 });

@@ -28,7 +28,7 @@ interface Block {
   end: number;
 }
 
-export class FilledBlocks implements EngineBatch {
+export class BulkBlocks implements EngineBatch {
   readonly #pool = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
   readonly #slabs: Buffer[] = [];
   #blocks: Block[] = [];
@@ -48,12 +48,12 @@ export class FilledBlocks implements EngineBatch {
   add(record: EntrySlice): boolean {
     const bytes = RECORD_OVERHEAD_BYTES + record.end - record.start;
     const last = this.#last;
-    const hasRoom = last !== undefined && last.end + bytes - last.start <= BLOCK_BYTES;
-    const block = hasRoom ? last : this.#begin(record, bytes);
+    const fits = last !== undefined && last.end + bytes - last.start <= BLOCK_BYTES;
+    const block = fits ? last : this.#beginBlock(record, bytes);
     const contentAt = writeHeader(block.slab, block.end, record.keyLength, record.valueLength);
     this.#copy(record, block.slab, contentAt);
     block.end = sealRecord(block.slab, block.end);
-    return !hasRoom;
+    return !fits;
   }
 
   keyAt(block: number): Uint8Array {
@@ -67,18 +67,18 @@ export class FilledBlocks implements EngineBatch {
 
   /** Discards all blocks and recycles their memory. */
   clear(): void {
-    this.#pool.giveAll(this.#slabs);
+    this.#pool.releaseAll(this.#slabs);
     this.#blocks = [];
     this.#last = undefined;
   }
 
   /** Starts a new block. A block never spans slabs. */
-  #begin({ key }: EntrySlice, firstBytes: number): Block {
+  #beginBlock({ key }: EntrySlice, firstBytes: number): Block {
     const bytes = Math.max(firstBytes, BLOCK_BYTES);
     const last = this.#last;
-    const hasRoom = last !== undefined && last.end + bytes <= last.slab.length;
-    const slab = hasRoom ? last.slab : this.#addSlab(bytes);
-    const start = hasRoom ? last.end : STAGED_BYTES;
+    const fits = last !== undefined && last.end + bytes <= last.slab.length;
+    const slab = fits ? last.slab : this.#addSlab(bytes);
+    const start = fits ? last.end : STAGED_BYTES;
     const block = { key: engineKey(buckets.keyValue, key), slab, start, end: start };
     this.#blocks.push(block);
     this.#last = block;
@@ -86,7 +86,7 @@ export class FilledBlocks implements EngineBatch {
   }
 
   #addSlab(blockBytes: number): Buffer {
-    const slab = this.#pool.take(STAGED_BYTES + blockBytes);
+    const slab = this.#pool.acquire(STAGED_BYTES + blockBytes);
     this.#slabs.push(slab);
     this.#staged = undefined;
     return slab;

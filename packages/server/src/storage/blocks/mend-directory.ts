@@ -8,16 +8,16 @@ import { entryBatches } from "../entry-batches.ts";
 const { keyValue, keyValueBlocks } = buckets;
 
 /** Rebuilds each corrupt `keyValueBlocks` page from the keys of the blocks between it and the next page. */
-export async function mendDirectory(engine: Engine): Promise<void> {
-  const pages: { readonly key: Uint8Array; readonly isDamaged: boolean }[] = [];
+export async function repairDirectory(engine: Engine): Promise<void> {
+  const pages: { readonly key: Uint8Array; readonly isCorrupt: boolean }[] = [];
   for await (const entries of entryBatches(
-    iterateBucket(engine, keyValueBlocks, { damagedAsEmpty: true }),
+    iterateBucket(engine, keyValueBlocks, { corruptAsEmpty: true }),
   )) {
-    pages.push(...entries.map(([key, page]) => ({ key, isDamaged: page.length === 0 })));
+    pages.push(...entries.map(([key, page]) => ({ key, isCorrupt: page.length === 0 })));
   }
   const batch = new ListBatch();
-  for (const [at, { key, isDamaged }] of pages.entries()) {
-    if (!isDamaged) continue;
+  for (const [at, { key, isCorrupt }] of pages.entries()) {
+    if (!isCorrupt) continue;
     const next = pages[at + 1]?.key;
     const stored = engineKey(keyValueBlocks, key);
     const entries = await entriesOf(engine, key, next);

@@ -96,7 +96,7 @@ export class PackedPages implements EngineBatch {
 
   /** Releases the memory. Neither this object nor its records may be used afterward. */
   release(): void {
-    this.#pool.giveAll(this.#slabs);
+    this.#pool.releaseAll(this.#slabs);
   }
 
   /** Reserves space for a record and writes its key. Returns the value's offset in the last slab. */
@@ -104,7 +104,7 @@ export class PackedPages implements EngineBatch {
     const bytes = BUCKET_BYTES + key.length + valueBytes + CHECKSUM_BYTES;
     let slab = this.#slabs.at(-1);
     if (slab === undefined || this.#used + bytes > slab.length) {
-      slab = this.#pool.take(bytes);
+      slab = this.#pool.acquire(bytes);
       this.#slabs.push(slab);
       this.#used = 0;
     }

@@ -12,15 +12,15 @@ const DELETED: PendingChange = { value: undefined };
 export class PendingBlocks {
   readonly #appended: AppendedBlocks;
   /** Holds the blocks that were rewritten without their deleted records. */
-  readonly #rests: SlabArena;
+  readonly #arena: SlabArena;
   readonly #deleted = new Set<string>();
   /** Deleted records that are still pending. The records in `#deleted` are already in the engine. */
-  readonly #deletedHere = new Set<string>();
+  readonly #deletedPending = new Set<string>();
   readonly #emptied = new Set<string>();
 
   constructor(pool: SlabPool) {
     this.#appended = new AppendedBlocks(pool);
-    this.#rests = new SlabArena(pool);
+    this.#arena = new SlabArena(pool);
   }
 
   /** Copies a record whose key must be greater than all others. Returns true if it started a new block. */
@@ -30,8 +30,8 @@ export class PendingBlocks {
 
   /** `text` is the key as a latin1 string. */
   delete(key: Uint8Array, text: string): void {
-    const isHere = this.#appended.has(key);
-    (isHere ? this.#deletedHere : this.#deleted).add(text);
+    const isPending = this.#appended.has(key);
+    (isPending ? this.#deletedPending : this.#deleted).add(text);
   }
 
   /** Returns the pending change to `key`, if any. */
@@ -44,18 +44,18 @@ export class PendingBlocks {
   /** Returns the new blocks. No records may be added afterward. */
   batch(): EngineBatch {
     const appended = this.#appended;
-    if (this.#deletedHere.size === 0) return appended;
-    const rests = new ListBatch();
+    if (this.#deletedPending.size === 0) return appended;
+    const rewritten = new ListBatch();
     for (let at = 0; at < appended.size; at++) {
-      const rest = withoutRecords(appended.valueAt(at), this.#deletedHere, this.#rests);
+      const rest = withoutRecords(appended.valueAt(at), this.#deletedPending, this.#arena);
       const key = appended.keyAt(at);
       if (rest.length > 0) {
-        rests.put(key, rest);
+        rewritten.put(key, rest);
       } else {
         this.#emptied.add(bytesToKey(key.subarray(1)));
       }
     }
-    return rests;
+    return rewritten;
   }
 
   /** Keys of the records to delete from the engine. */
@@ -71,12 +71,12 @@ export class PendingBlocks {
   /** Releases the memory. Neither this object nor its batch may be used afterward. */
   release(): void {
     this.#appended.release();
-    this.#rests.release();
+    this.#arena.release();
   }
 
   #isDeleted(key: Uint8Array): boolean {
-    if (this.#deleted.size + this.#deletedHere.size === 0) return false;
+    if (this.#deleted.size + this.#deletedPending.size === 0) return false;
     const text = bytesToKey(key);
-    return this.#deleted.has(text) || this.#deletedHere.has(text);
+    return this.#deleted.has(text) || this.#deletedPending.has(text);
   }
 }

@@ -14,7 +14,7 @@ export async function readBlocks(
   if (blocks !== undefined && !blocks.includes(undefined)) return blocks;
   const found: (Uint8Array | undefined)[] = [];
   for (const [at, key] of keys.entries()) {
-    found.push(blocks?.[at] ?? (await unlessCorrupt(walkTo(engine, key, snapshot))));
+    found.push(blocks?.[at] ?? (await unlessCorrupt(readWithIterator(engine, key, snapshot))));
   }
   return found;
 }
@@ -29,7 +29,7 @@ export function readBlock(engine: Engine, key: Uint8Array): Uint8Array | undefin
   }
 }
 
-async function walkTo(
+async function readWithIterator(
   engine: Engine,
   key: Uint8Array,
   snapshot: EngineSnapshot,

@@ -100,7 +100,7 @@ export function recordValue(bytes: Uint8Array, start: number): Uint8Array {
  */
 export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | undefined {
   for (let at = 0; at + RECORD_OVERHEAD_BYTES <= block.length; at = recordEnd(block, at)) {
-    if (isKey(block, at, key) && soundEnd(block, at) > 0) {
+    if (isKey(block, at, key) && intactEnd(block, at) > 0) {
       const valueStart = at + HEADER_BYTES + keyLengthAt(block, at);
       return block.subarray(valueStart, recordEnd(block, at) - CHECKSUM_BYTES);
     }
@@ -114,16 +114,16 @@ export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | un
 }
 
 /** True if every record of the block is intact. */
-export function isSoundBlock(block: Uint8Array): boolean {
+export function isIntactBlock(block: Uint8Array): boolean {
   let at = 0;
-  for (let end = soundEnd(block, at); end > 0; end = soundEnd(block, at)) at = end;
+  for (let end = intactEnd(block, at); end > 0; end = intactEnd(block, at)) at = end;
   return at === block.length;
 }
 
 /** Iterates over the intact records of a block. */
 export class BlockReader {
   /** True if any corrupt record has been skipped. */
-  hasDamaged = false;
+  hasCorrupt = false;
   readonly #bytes: Buffer;
   #at = 0;
 
@@ -135,12 +135,12 @@ export class BlockReader {
   next(): EntrySlice | undefined {
     const bytes = this.#bytes;
     let start = this.#at;
-    let end = soundEnd(bytes, start);
+    let end = intactEnd(bytes, start);
     while (end === 0) {
       if (start === bytes.length) return undefined;
-      this.hasDamaged = true;
-      start = damagedEnd(bytes, start);
-      end = soundEnd(bytes, start);
+      this.hasCorrupt = true;
+      start = corruptEnd(bytes, start);
+      end = intactEnd(bytes, start);
     }
     this.#at = end;
     const keyStart = start + HEADER_BYTES;
@@ -156,14 +156,14 @@ export class BlockReader {
 export function withoutRecords(
   block: Uint8Array,
   dropped: ReadonlySet<string>,
-  rests: SlabArena,
+  arena: SlabArena,
 ): Uint8Array {
   const bytes = asBuffer(block);
   /** Start and end offsets of each run of surviving records. */
   const kept: number[] = [];
   let keptBytes = 0;
   for (let at = 0; at < bytes.length; ) {
-    const end = soundEnd(bytes, at) || damagedEnd(bytes, at);
+    const end = intactEnd(bytes, at) || corruptEnd(bytes, at);
     const keyStart = at + HEADER_BYTES;
     if (!dropped.has(bytes.toString("latin1", keyStart, keyStart + keyLengthAt(bytes, at)))) {
       if (kept.at(-1) === at) {
@@ -175,11 +175,11 @@ export function withoutRecords(
     }
     at = end;
   }
-  const rest = rests.allot(keptBytes);
+  const rewritten = arena.allocate(keptBytes);
   for (let run = 0, at = 0; run < kept.length; run += 2) {
-    at += bytes.copy(rest, at, kept[run], kept[run + 1]);
+    at += bytes.copy(rewritten, at, kept[run], kept[run + 1]);
   }
-  return rest;
+  return rewritten;
 }
 
 function keyLengthAt(bytes: Uint8Array, start: number): number {
@@ -187,7 +187,7 @@ function keyLengthAt(bytes: Uint8Array, start: number): number {
 }
 
 /** Returns the end offset of the record at `start`, or 0 if it is corrupt or absent. */
-function soundEnd(block: Uint8Array, start: number): number {
+function intactEnd(block: Uint8Array, start: number): number {
   if (start + RECORD_OVERHEAD_BYTES > block.length) return 0;
   const end = recordEnd(block, start);
   if (end > block.length) return 0;
@@ -196,14 +196,14 @@ function soundEnd(block: Uint8Array, start: number): number {
 }
 
 /** Returns the end of a corrupt record: the start of the next intact one, or the end of the block. */
-function damagedEnd(block: Uint8Array, start: number): number {
+function corruptEnd(block: Uint8Array, start: number): number {
   // A block this large has only one record.
   if (block.length > BLOCK_BYTES) return block.length;
   // The lengths in a corrupt record are usually still correct.
   const end = start + RECORD_OVERHEAD_BYTES > block.length ? 0 : recordEnd(block, start);
-  if (end > 0 && (end === block.length || soundEnd(block, end) > 0)) return end;
+  if (end > 0 && (end === block.length || intactEnd(block, end) > 0)) return end;
   let at = start + 1;
-  while (at < block.length && (keyLengthAt(block, at) === 0 || soundEnd(block, at) === 0)) {
+  while (at < block.length && (keyLengthAt(block, at) === 0 || intactEnd(block, at) === 0)) {
     at++;
   }
   return at;

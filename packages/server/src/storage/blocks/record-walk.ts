@@ -1,5 +1,5 @@
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import type { RecordWalk } from "../backend.ts";
+import type { RecordScanner } from "../backend.ts";
 import type { EngineEntry, EngineIterator } from "../engine.ts";
 import { BlockReader } from "./record-block.ts";
 
@@ -7,33 +7,33 @@ import { BlockReader } from "./record-block.ts";
 const BLOCKS_PER_READ = 256;
 
 /** Scans the key-value bucket, prefetching the next blocks while the current ones are decoded. */
-export class EngineRecordWalk implements RecordWalk {
+export class EngineRecordScanner implements RecordScanner {
   /** Returns blocks without their keys. */
   readonly #inner: EngineIterator;
   #blocks: readonly EngineEntry[] = [];
-  #hasDamaged = false;
+  #hasCorrupt = false;
   /** Index of the block after the current one. */
   #next = 0;
   #records = new BlockReader(new Uint8Array(0));
   /** The in-flight prefetch for the next call. */
-  #ahead: Promise<readonly EngineEntry[]> | undefined = undefined;
+  #prefetch: Promise<readonly EngineEntry[]> | undefined = undefined;
 
   constructor(inner: EngineIterator) {
     this.#inner = inner;
   }
 
-  get hasDamaged(): boolean {
-    return this.#hasDamaged || this.#records.hasDamaged;
+  get hasCorrupt(): boolean {
+    return this.#hasCorrupt || this.#records.hasCorrupt;
   }
 
   async read(): Promise<boolean> {
-    this.#blocks = await (this.#ahead ?? this.#inner.next(BLOCKS_PER_READ));
+    this.#blocks = await (this.#prefetch ?? this.#inner.next(BLOCKS_PER_READ));
     this.#next = 0;
-    this.#ahead = undefined;
+    this.#prefetch = undefined;
     if (this.#blocks.length === 0) return false;
-    this.#ahead = this.#inner.next(BLOCKS_PER_READ);
+    this.#prefetch = this.#inner.next(BLOCKS_PER_READ);
     // Any error is reported by the next call, if there is one.
-    this.#ahead.catch(() => undefined);
+    this.#prefetch.catch(() => undefined);
     return true;
   }
 
@@ -43,13 +43,13 @@ export class EngineRecordWalk implements RecordWalk {
       const block = this.#blocks[this.#next];
       if (record !== undefined || block === undefined) return record;
       this.#next++;
-      this.#hasDamaged = this.hasDamaged;
+      this.#hasCorrupt = this.hasCorrupt;
       this.#records = new BlockReader(block[1]);
     }
   }
 
   async close(): Promise<void> {
-    await this.#ahead?.catch(() => undefined);
+    await this.#prefetch?.catch(() => undefined);
     await this.#inner.close();
   }
 }

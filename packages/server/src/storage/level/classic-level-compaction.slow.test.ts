@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { ClassicLevel } from "classic-level";
-import { DiskRoom } from "../../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../../env/disk-room.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
@@ -13,14 +13,14 @@ import { buckets } from "../buckets.ts";
 import { type Engine, ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
-import { NOT_SHARED_FURTHER } from "./classic-level.ts";
+import { SECONDARY_HANDLE } from "./classic-level.ts";
 import { classicLevels } from "./level-twin.ts";
 import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
 
 const root = await mkdtemp(join(tmpdir(), "kvorum-compaction-"));
 after(() => rm(root, { recursive: true }));
 const env = { clock: nodeClock, fs: new NodeFileSystem(), log: silentLog, random: nodeRandom };
-const engines = classicLevels({ ...env, sharing: NOT_SHARED_FURTHER });
+const engines = classicLevels({ ...env, sharing: SECONDARY_HANDLE });
 const keyOf = (at: number): Buffer => Buffer.from(`k${String(at).padStart(8, "0")}`);
 
 /** Puts the keys below `count`, or deletes them if `valueBytes` is undefined. */
@@ -102,7 +102,7 @@ test("a deleted key stays deleted when its tombstone and its value were split be
 
 test("an oversized manifest is replaced while views and writes continue", async () => {
   const dataDir = join(root, "rotation");
-  const options = { env, dataDir, engines, room: new DiskRoom({ env, directory: root }) };
+  const options = { env, dataDir, engines, diskSpace: new DiskSpaceMonitor({ env, directory: root }) };
   const applied = () => ({ index: 1, term: 1, confState: new Uint8Array(0) });
   const store = await openStoreDir(options);
   await store.accept();

@@ -79,10 +79,10 @@ async function outcomeOf(directory: string, isTable: boolean): Promise<number | 
   }
 }
 
-async function damageEach(
+async function corruptEach(
   compact: boolean,
-  ending: RegExp,
-  damage: (bytes: Buffer, round: number) => void,
+  suffix: RegExp,
+  corrupt: (bytes: Buffer, round: number) => void,
 ): Promise<(number | string)[]> {
   const root = await mkdtemp(join(tmpdir(), "kvorum-damage-"));
   const outcomes: (number | string)[] = [];
@@ -90,9 +90,9 @@ async function damageEach(
   for (let round = 0; round < ROUNDS; round++) {
     const copy = join(root, `copy${round}`);
     await cp(join(root, "good"), copy, { recursive: true });
-    const name = (await readdir(copy)).find((each) => ending.test(each))!;
+    const name = (await readdir(copy)).find((each) => suffix.test(each))!;
     const bytes = await readFile(join(copy, name));
-    damage(bytes, round);
+    corrupt(bytes, round);
     await writeFile(join(copy, name), bytes);
     outcomes.push(await outcomeOf(copy, compact));
   }
@@ -101,7 +101,7 @@ async function damageEach(
 }
 
 test("a page lost from the engine's log never causes a gap in the loaded data", async () => {
-  const outcomes = await damageEach(false, /\.log$/, (bytes, round) => {
+  const outcomes = await corruptEach(false, /\.log$/, (bytes, round) => {
     const pages = Math.floor(bytes.length / 4096);
     const page = Math.floor((round * pages) / ROUNDS);
     bytes.fill(0, page * 4096, (page + 1) * 4096);
@@ -111,7 +111,7 @@ test("a page lost from the engine's log never causes a gap in the loaded data", 
 
 test("a bit flip in the engine's log never causes a gap in the loaded data", async () => {
   const prng = new Prng(3);
-  const outcomes = await damageEach(false, /\.log$/, (bytes) => {
+  const outcomes = await corruptEach(false, /\.log$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
   });
   assert.ok(outcomes.includes("CorruptionError"), outcomes.join(" "));
@@ -119,7 +119,7 @@ test("a bit flip in the engine's log never causes a gap in the loaded data", asy
 
 test("a bit flip in a table is never returned as data", async () => {
   const prng = new Prng(4);
-  const outcomes = await damageEach(true, /\.ldb$/, (bytes) => {
+  const outcomes = await corruptEach(true, /\.ldb$/, (bytes) => {
     bytes[prng.nextInt(bytes.length)]! ^= 1 << prng.nextInt(8);
   });
   assert.ok(outcomes.includes("records are lost"), outcomes.join(" "));

@@ -12,7 +12,7 @@ import type { Iterator as ClassicIterator } from "classic-level";
 import type { Clock, Log } from "../../env/env.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { isLackOfRoom } from "../../env/lack-of-room.ts";
+import { isOutOfSpace } from "../../env/lack-of-room.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/open-files.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
@@ -37,7 +37,7 @@ import { compactionMarkers } from "./compaction-markers.ts";
 import { DirectorySize } from "./directory-size.ts";
 import { expunge, obsoleteAmong } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
-import { checkLevelFiles, type LiveFile, REFUSED_WRITE } from "./level-check.ts";
+import { checkLevelFiles, type LiveFile, ENOSPC_MARKER } from "./level-check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
 import { RenewingIterator } from "./renewing-iterator.ts";
 import { SplitKeys } from "./split-keys.ts";
@@ -59,7 +59,7 @@ const READ_AHEAD_BYTES = 256 * 1024;
  * Interval between directory scans. Even under heavy write load, a table lives longer than this before it is
  * compacted.
  */
-const LOOK_MS = 250;
+const SCAN_INTERVAL_MS = 250;
 
 const FIRST_KEY: Uint8Array = new Uint8Array([0]);
 const LAST_KEY: Uint8Array = new Uint8Array(64).fill(255);
@@ -84,7 +84,7 @@ export interface EngineSharing {
 }
 
 /** For threads that open another thread's database and close it before the owner does. */
-export const NOT_SHARED_FURTHER: EngineSharing = {
+export const SECONDARY_HANDLE: EngineSharing = {
   opened: () => undefined,
   closing: () => Promise.resolve(),
 };
@@ -102,13 +102,13 @@ export function classicLevelOpener(options: ClassicLevelOptions): EngineOpener {
   const open = checkedLevelOpener(options);
   return async (directory) => {
     if ((await tryStat(options.fs, directory)) !== undefined) {
-      refusePatched(directory, await checkLevelFiles(options.fs, directory));
+      rejectIfPatched(directory, await checkLevelFiles(options.fs, directory));
     }
     return open(directory);
   };
 }
 
-function refusePatched(directory: string, files: readonly LiveFile[]): void {
+function rejectIfPatched(directory: string, files: readonly LiveFile[]): void {
   for (const { name, patches: [patch] = [] } of files) {
     if (patch === undefined) continue;
     throw new CorruptionError(`${directory}/${name}`, patch.offset, patch.reason);
@@ -118,7 +118,7 @@ function refusePatched(directory: string, files: readonly LiveFile[]): void {
 /** Opens databases whose files have been verified, or that another thread has open. */
 export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
   return async (directory) => {
-    await keepNoDiary(options.fs, directory);
+    await disableInfoLog(options.fs, directory);
     const db: Level = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
       keyEncoding: "buffer",
       valueEncoding: "buffer",
@@ -138,7 +138,7 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
     try {
       await db.open();
     } catch (error) {
-      throw translate(error, directory);
+      throw toEngineError(error, directory);
     }
     options.sharing?.opened(directory);
     return new ClassicLevelEngine(db, directory, options);
@@ -150,19 +150,19 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
  * it if it can neither rename nor write `LOG`, so a directory is created under that name. A database that
  * already has a `LOG` is left unchanged.
  */
-async function keepNoDiary(fs: FileSystem, directory: string): Promise<void> {
-  const [diary, former] = [`${directory}/LOG`, `${directory}/LOG.old`];
+async function disableInfoLog(fs: FileSystem, directory: string): Promise<void> {
+  const [infoLog, oldInfoLog] = [`${directory}/LOG`, `${directory}/LOG.old`];
   if ((await tryStat(fs, directory)) === undefined) return;
-  if ((await tryStat(fs, diary)) !== undefined || (await tryStat(fs, former)) !== undefined) return;
-  await (await fs.open(former, { access: "read-write", create: "may" })).close();
-  await fs.mkdir(diary, 0o700);
+  if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined) return;
+  await (await fs.open(oldInfoLog, { access: "read-write", create: "may" })).close();
+  await fs.mkdir(infoLog, 0o700);
 }
 
 /** Creates the ENOSPC marker file, which works on most full disks because it is empty. Never rejects. */
-export async function noteRefusedWrite(fs: FileSystem, directory: string): Promise<void> {
+export async function writeEnospcMarker(fs: FileSystem, directory: string): Promise<void> {
   try {
-    const note = `${directory}/${REFUSED_WRITE}`;
-    await (await fs.open(note, { access: "read-write", create: "may" })).close();
+    const marker = `${directory}/${ENOSPC_MARKER}`;
+    await (await fs.open(marker, { access: "read-write", create: "may" })).close();
   } catch {
     // Without the marker, the next startup may mistake the missing write for corruption.
   }
@@ -178,7 +178,7 @@ const codes: Readonly<Record<string, EngineErrorCode>> = {
 };
 
 /** Converts a LevelDB error. For a failed open, the actual reason is in `cause`. */
-function translate(thrown: unknown, directory: string): EngineError {
+function toEngineError(thrown: unknown, directory: string): EngineError {
   if (thrown instanceof EngineError) return thrown;
   const error = toError(thrown);
   const inner = error.cause === undefined ? error : toError(error.cause);
@@ -229,7 +229,7 @@ class ClassicLevelIterator implements EngineIterator {
         ? entries.map(([key = NOTHING, value = NOTHING]) => [key, value])
         : (entries as readonly EngineEntry[]);
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
@@ -249,7 +249,7 @@ class ClassicLevelEngine implements Engine {
   readonly #manifest: ManifestFollower;
   readonly #splitKeys = new SplitKeys(this);
   readonly #openSnapshots = new Set<Promise<void>>();
-  #lookedMs = -Infinity;
+  #lastScanMs = -Infinity;
   readonly #sharing: EngineSharing | undefined;
   readonly #writes = new Mutex();
   #failure: EngineError | undefined;
@@ -271,7 +271,7 @@ class ClassicLevelEngine implements Engine {
     try {
       return this.#db.getSync(key, viewOf(snapshot));
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
@@ -282,21 +282,21 @@ class ClassicLevelEngine implements Engine {
     try {
       return await this.#db.getMany([...keys], viewOf(snapshot));
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
-  getFormer(keys: readonly Uint8Array[], memory: SlabArena): Promise<(Uint8Array | undefined)[]> {
+  getManyStale(keys: readonly Uint8Array[], memory: SlabArena): Promise<(Uint8Array | undefined)[]> {
     return this.#tableReads.read(keys, memory);
   }
 
   write(batch: EngineBatch): Promise<void> {
     return this.#writes.run(async () => {
       await this.#write(batch);
-      if (this.#clock.monotonicMs() < this.#lookedMs + LOOK_MS) return;
+      if (this.#clock.monotonicMs() < this.#lastScanMs + SCAN_INTERVAL_MS) return;
       // If the scan fails, new files are not held open. The batch is still written, and `sizeBytes` reports
       // the error.
-      await this.#look().catch(() => undefined);
+      await this.#scanDirectory().catch(() => undefined);
     });
   }
 
@@ -304,7 +304,7 @@ class ClassicLevelEngine implements Engine {
     try {
       return new ClassicLevelSnapshot(this.#db.snapshot(), this.#openSnapshots);
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
@@ -328,7 +328,7 @@ class ClassicLevelEngine implements Engine {
       });
       return new ClassicLevelIterator(inner, this.#directory, withoutKeys || withoutValues);
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
@@ -362,7 +362,7 @@ class ClassicLevelEngine implements Engine {
 
   async obsoleteFiles(): Promise<string[]> {
     await this.flush();
-    const names = await this.#look();
+    const names = await this.#scanDirectory();
     // LevelDB does not sync its deletions, so a power failure could bring the files back.
     await this.#fs.syncDirectory(this.#directory);
     return obsoleteAmong(names, this.#manifest.tables);
@@ -372,7 +372,7 @@ class ClassicLevelEngine implements Engine {
     try {
       await this.#db.compactRange(first, last);
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
@@ -380,7 +380,7 @@ class ClassicLevelEngine implements Engine {
   #followManifest(): Promise<void> {
     return this.#writes.run(async () => {
       if (this.#failure !== undefined) return;
-      for (const tables of await this.#manifest.advance()) this.#splitKeys.noteTables(tables);
+      for (const tables of await this.#manifest.advance()) this.#splitKeys.detectSplits(tables);
       const repairs = await this.#splitKeys.repairs();
       if (repairs.size > 0) await this.#write(repairs);
     });
@@ -392,7 +392,7 @@ class ClassicLevelEngine implements Engine {
   }
 
   async sizeBytes(): Promise<number> {
-    const names = await this.#look();
+    const names = await this.#scanDirectory();
     return this.#size.measure(names);
   }
 
@@ -400,13 +400,13 @@ class ClassicLevelEngine implements Engine {
     try {
       return await this.#db.approximateSize(gte, lt);
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
   async close(): Promise<void> {
     // The next open starts a new manifest. A read-only handle, such as a backup's, must not write.
-    if (this.#lookedMs > -Infinity) await this.#followManifest().catch(() => undefined);
+    if (this.#lastScanMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;
     await this.#sharing?.closing(this.#directory);
@@ -414,13 +414,13 @@ class ClassicLevelEngine implements Engine {
     try {
       await this.#db.close();
     } catch (error) {
-      throw translate(error, this.#directory);
+      throw toEngineError(error, this.#directory);
     }
   }
 
   /** Lists the directory, updates the held files and follows the manifest. */
-  async #look(): Promise<readonly string[]> {
-    this.#lookedMs = this.#clock.monotonicMs();
+  async #scanDirectory(): Promise<readonly string[]> {
+    this.#lastScanMs = this.#clock.monotonicMs();
     const names = await this.#fs.readdir(this.#directory);
     void this.#heldFiles.update(names);
     // The next scan retries a failed read, and the next write reports a failed repair.
@@ -444,8 +444,8 @@ class ClassicLevelEngine implements Engine {
       // LevelDB may have switched to a new log file, and it does not sync the directory itself.
       await this.#fs.syncDirectory(this.#directory);
     } catch (error) {
-      this.#failure = translate(error, this.#directory);
-      if (isLackOfRoom(error)) await noteRefusedWrite(this.#fs, this.#directory);
+      this.#failure = toEngineError(error, this.#directory);
+      if (isOutOfSpace(error)) await writeEnospcMarker(this.#fs, this.#directory);
       throw this.#failure;
     }
   }
@@ -459,10 +459,10 @@ class ClassicLevelEngine implements Engine {
       const value = batch.valueAt(at);
       if (value === undefined) {
         chained.del(key);
-        this.#splitKeys.noteDelete(key);
+        this.#splitKeys.trackDelete(key);
       } else {
         chained.put(key, value);
-        this.#splitKeys.notePut(key);
+        this.#splitKeys.trackPut(key);
         bytes += value.length;
       }
     }

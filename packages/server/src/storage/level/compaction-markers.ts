@@ -14,7 +14,7 @@ export async function compactionMarkers(
   { gte, lt }: { readonly gte: Uint8Array; readonly lt: Uint8Array },
 ): Promise<EngineBatch> {
   const keys: Uint8Array[] = [];
-  const repeated: Uint8Array[] = [];
+  const toRewrite: Uint8Array[] = [];
   for (const table of tables) {
     const { firstKey, lastKey } = table;
     const [first, last] = [userKey(firstKey), userKey(lastKey)];
@@ -24,7 +24,7 @@ export async function compactionMarkers(
     } else if (isTombstone(firstKey)) {
       keys.push(first);
     } else if (!isSingleValue(table)) {
-      repeated.push(first);
+      toRewrite.push(first);
     }
   }
   const values = await engine.getMany(keys);
@@ -32,9 +32,9 @@ export async function compactionMarkers(
   for (const [at, key] of keys.entries()) if (values[at] === undefined) markers.delete(key);
   // No other key can overlap a table that holds only versions of one key, so rewrite that key's current
   // state.
-  for (const [at, value] of (await engine.getMany(repeated)).entries()) {
-    if (value === undefined) markers.delete(repeated[at]!);
-    else markers.put(repeated[at]!, value);
+  for (const [at, value] of (await engine.getMany(toRewrite)).entries()) {
+    if (value === undefined) markers.delete(toRewrite[at]!);
+    else markers.put(toRewrite[at]!, value);
   }
   return markers;
 }

@@ -23,17 +23,17 @@ test("an empty store has a nonzero size", async () => {
 test("only tables and logs count, and complete tables are not measured again", async () => {
   const memory = new MemoryFileSystem({ clock: nodeClock });
   await memory.mkdir("store", 0o700);
-  let asked: string[] = [];
+  let statted: string[] = [];
   const stat = memory.stat.bind(memory);
   memory.stat = (path) => {
-    asked.push(path.slice("store/".length));
+    statted.push(path.slice("store/".length));
     return stat(path);
   };
   const size = new DirectorySize(memory, "store");
   const measure = async (): Promise<[number, string[]]> => {
-    asked = [];
+    statted = [];
     const sum = await size.measure(await memory.readdir("store"));
-    return [sum, asked.sort()];
+    return [sum, statted.sort()];
   };
   await write(memory, "1.ldb", 1000);
   await write(memory, "2.log", 10);

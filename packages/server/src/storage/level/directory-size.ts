@@ -16,7 +16,7 @@ interface Table {
    * True if the table has not grown since the last measurement. LevelDB writes a table without pausing, so it
    * is then complete.
    */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /**
@@ -40,10 +40,10 @@ export class DirectorySize {
     for (const name of names) {
       if (!COUNTED.test(name)) continue;
       const known = this.#tables.get(name);
-      const bytes = known?.isWhole === true ? known.bytes : await this.#fileBytes(name);
+      const bytes = known?.isComplete === true ? known.bytes : await this.#fileBytes(name);
       sum += bytes;
       if (name.endsWith(TABLE_SUFFIX)) {
-        tables.set(name, { bytes, isWhole: bytes > 0 && known?.bytes === bytes });
+        tables.set(name, { bytes, isComplete: bytes > 0 && known?.bytes === bytes });
       }
     }
     this.#tables = tables;

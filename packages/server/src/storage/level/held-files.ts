@@ -9,7 +9,7 @@ const FILES_MAX = 1000;
  * The fraction of the process's open-file limit to use. LevelDB uses as many, and the rest is for
  * connections.
  */
-const SHARE = 1 / 5;
+const FD_FRACTION = 1 / 5;
 
 const NO_DESCRIPTORS: ReadonlySet<string> = new Set(["EMFILE", "ENFILE"]);
 
@@ -23,7 +23,7 @@ interface Held {
 
 /** Returns how many files to hold, given the process's open-file limit. */
 export function heldFilesMax(openFilesMax: number): number {
-  return Math.min(FILES_MAX, Math.floor(openFilesMax * SHARE));
+  return Math.min(FILES_MAX, Math.floor(openFilesMax * FD_FRACTION));
 }
 
 /**
@@ -73,7 +73,7 @@ export class HeldFiles {
 
   /** Reads from a file synchronously (see `File.readNow`). Returns undefined if that is not possible. */
   readNow(name: string, buffer: Uint8Array, position: number): number | undefined {
-    return this.#files.get(name)?.file.readNow?.(buffer, position);
+    return this.#files.get(name)?.file.readSync?.(buffer, position);
   }
 
   /** Opens new files and closes deleted ones; `names` are the files in the directory. Never rejects. */

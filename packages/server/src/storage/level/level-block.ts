@@ -12,13 +12,13 @@ import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 
 /** The sequence number of all entries, as if a single write had added them. */
 export const SEQUENCE = 1;
-const KEY_TAIL: Uint8Array = Uint8Array.of(1, SEQUENCE, 0, 0, 0, 0, 0, 0);
+const KEY_TRAILER: Uint8Array = Uint8Array.of(1, SEQUENCE, 0, 0, 0, 0, 0, 0);
 
-const PLACE_BYTES = 4;
+const RESTART_BYTES = 4;
 const TRAILER_BYTES = 5;
 /** Upper bounds on the overhead per entry and per block. */
-const ENTRY_OVERHEAD_BYTES = 1 + 2 * VARINT_BYTES_MAX + KEY_TAIL.length + PLACE_BYTES;
-const BLOCK_OVERHEAD_BYTES = PLACE_BYTES + TRAILER_BYTES;
+const ENTRY_OVERHEAD_BYTES = 1 + 2 * VARINT_BYTES_MAX + KEY_TRAILER.length + RESTART_BYTES;
+const BLOCK_OVERHEAD_BYTES = RESTART_BYTES + TRAILER_BYTES;
 
 /** LevelDB masks its checksums, because the data may contain checksums of their own. */
 export function maskedCrc32c(bytes: Uint8Array, start: number, end: number): number {
@@ -33,15 +33,15 @@ export function unmaskedCrc32c(masked: number): number {
 }
 
 /** Converts a user key to a LevelDB internal key. */
-export function levelKey(key: Uint8Array): Buffer {
-  return Buffer.concat([key, KEY_TAIL]);
+export function internalKey(key: Uint8Array): Buffer {
+  return Buffer.concat([key, KEY_TRAILER]);
 }
 
 /** Builds a block in a buffer, which must be large enough. */
-export class LevelBlock {
+export class BlockBuilder {
   readonly start: number;
   readonly #into: Buffer;
-  readonly #places: number[] = [];
+  readonly #restarts: number[] = [];
   #end: number;
 
   constructor(into: Buffer, start: number) {
@@ -62,21 +62,21 @@ export class LevelBlock {
 
   /** Returns an upper bound on the block's end offset after adding this entry. */
   endWith(key: Uint8Array, value: Uint8Array): number {
-    const places = this.#places.length * PLACE_BYTES;
-    return this.#end + places + LevelBlock.bytesFor(1, key.length + value.length);
+    const restartBytes = this.#restarts.length * RESTART_BYTES;
+    return this.#end + restartBytes + BlockBuilder.bytesFor(1, key.length + value.length);
   }
 
   /** Copies an entry whose key must be greater than all others. */
   add(key: Uint8Array, value: Uint8Array): void {
     const into = this.#into;
-    this.#places.push(this.bytes);
+    this.#restarts.push(this.bytes);
     let at = this.#end;
     into[at++] = 0;
-    at = writeVarint(into, at, key.length + KEY_TAIL.length);
+    at = writeVarint(into, at, key.length + KEY_TRAILER.length);
     at = writeVarint(into, at, value.length);
     into.set(key, at);
-    into.set(KEY_TAIL, at + key.length);
-    at += key.length + KEY_TAIL.length;
+    into.set(KEY_TRAILER, at + key.length);
+    at += key.length + KEY_TRAILER.length;
     into.set(value, at);
     this.#end = at + value.length;
   }
@@ -85,10 +85,10 @@ export class LevelBlock {
   finish(): number {
     const into = this.#into;
     let at = this.#end;
-    for (const place of this.#places) {
-      at = into.writeUInt32LE(place, at);
+    for (const restart of this.#restarts) {
+      at = into.writeUInt32LE(restart, at);
     }
-    at = into.writeUInt32LE(this.#places.length, at);
+    at = into.writeUInt32LE(this.#restarts.length, at);
     into[at] = 0;
     into.writeUInt32LE(maskedCrc32c(into, this.start, at + 1), at + 1);
     return at;

@@ -46,16 +46,16 @@ async function createStore(): Promise<string> {
   return directory;
 }
 
-const good = await createStore();
-const names = await readdir(good);
-const nameOf = (ending: RegExp): string => names.find((name) => ending.test(name))!;
+const intact = await createStore();
+const names = await readdir(intact);
+const nameOf = (suffix: RegExp): string => names.find((name) => suffix.test(name))!;
 let copies = 0;
 
 /** Corrupts a copy of the store and returns the result of the check. */
-async function check(damage: (directory: string) => Promise<unknown>): Promise<string> {
+async function check(corrupt: (directory: string) => Promise<unknown>): Promise<string> {
   const directory = join(root, `copy${copies++}`);
-  await cp(good, directory, { recursive: true });
-  await damage(directory);
+  await cp(intact, directory, { recursive: true });
+  await corrupt(directory);
   try {
     const files = await checkLevelFiles(fs, directory);
     const [patched] = files.filter(({ patches = [] }) => patches.length > 0);
@@ -79,8 +79,8 @@ test("a complete store passes, and any missing file is reported by name", async 
   const [manifest, log, table] = [nameOf(/^MANIFEST/), nameOf(/log$/), nameOf(/ldb$/)];
   assert.match(await check(async () => undefined), /^[4-9] files$/);
   for (const name of [log, table]) {
-    const said = `${name}: the file is missing, but ${manifest} counts on it`;
-    assert.equal(await check((at) => unlink(join(at, name))), said);
+    const result = `${name}: the file is missing, but ${manifest} counts on it`;
+    assert.equal(await check((at) => unlink(join(at, name))), result);
   }
   assert.equal(
     await check((at) => unlink(join(at, manifest))),
@@ -100,29 +100,29 @@ test("a bit flip is detected everywhere except in key-value records", async () =
   const prng = new Prng(5);
   for (const name of [nameOf(/^MANIFEST/), nameOf(/log$/), "CURRENT"]) {
     for (let round = 0; round < 25; round++) {
-      const said = await check(
+      const result = await check(
         change(name, (bytes) => {
           // Skip the last record, which looks like a torn write if its length exceeds the file.
-          const place = prng.nextInt(Math.ceil(bytes.length * 0.9));
-          bytes[place]! ^= 1 << prng.nextInt(8);
+          const offset = prng.nextInt(Math.ceil(bytes.length * 0.9));
+          bytes[offset]! ^= 1 << prng.nextInt(8);
           return undefined;
         }),
       );
-      assert.match(said, /^(MANIFEST-\d+|\d+\.log|CURRENT): mended$/);
+      assert.match(result, /^(MANIFEST-\d+|\d+\.log|CURRENT): mended$/);
     }
   }
   const table = nameOf(/ldb$/);
-  const size = (await readFile(join(good, table))).length;
+  const size = (await readFile(join(intact, table))).length;
   // At the end are the footer, index and filters; at the start, the metadata and leases.
-  for (const place of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
-    const said = await check(change(table, (bytes) => void (bytes[place]! ^= 4)));
-    assert.match(said, /^\d+\.ldb: mended$/, `at ${place} of ${size}`);
+  for (const offset of [size - 1, size - 40, size - 60, size - 300, size - 900, 10, 5000]) {
+    const result = await check(change(table, (bytes) => void (bytes[offset]! ^= 4)));
+    assert.match(result, /^\d+\.ldb: mended$/, `at ${offset} of ${size}`);
   }
 });
 
 test("a torn last write is not corruption, but a hole before another write is", async () => {
   const log = nameOf(/log$/);
-  const size = (await readFile(join(good, log))).length;
+  const size = (await readFile(join(intact, log))).length;
   const lost = (start: number, end: number) =>
     change(log, (bytes) => void bytes.fill(0, start, end));
   assert.match(await check((at) => truncate(join(at, log), size - 700)), / files$/);
@@ -136,7 +136,7 @@ test("a torn last write is not corruption, but a hole before another write is", 
 test("a whole record missing from the log is detected", async () => {
   const log = nameOf(/log$/);
   // Keep the log well-formed but remove its second record.
-  const said = await check(
+  const result = await check(
     change(log, (bytes) => {
       const second = 7 + bytes.readUInt16LE(4);
       const third = second + 7 + bytes.readUInt16LE(second + 4);
@@ -146,7 +146,7 @@ test("a whole record missing from the log is detected", async () => {
       return Buffer.concat([moved, bytes.subarray(32 * 1024)]);
     }),
   );
-  assert.match(said, /^\d+\.log: /);
+  assert.match(result, /^\d+\.log: /);
 });
 
 const record = encodeRecords([Buffer.from(new Prng(1).bytes(2000))]);
@@ -161,12 +161,12 @@ const tornTails = {
 
 for (const [what, tail] of Object.entries(tornTails)) {
   test(`LevelDB opens with and without a clone after ${what} in manifest and log`, async () => {
-    const [directory, twin] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
-    await cp(good, directory, { recursive: true });
-    await mkdir(twin);
+    const [directory, clone] = [join(root, `copy${copies++}`), join(root, `copy${copies++}`)];
+    await cp(intact, directory, { recursive: true });
+    await mkdir(clone);
     for (const name of [/^MANIFEST/, /log$/]) await appendFile(join(directory, nameOf(name)), tail);
     const engines = classicLevels({ clock: nodeClock, fs });
-    for (const open of [() => engines.openTwin(directory, twin), () => engines.open(directory)]) {
+    for (const open of [() => engines.openClone(directory, clone), () => engines.open(directory)]) {
       const backend = await openBackend((await open())!);
       const applied = backend.loadApplied();
       await backend.close();
@@ -177,7 +177,7 @@ for (const [what, tail] of Object.entries(tornTails)) {
 
 test("corruption in a manifest record that has taken effect is rejected", async () => {
   const manifest = nameOf(/^MANIFEST/);
-  const size = (await readFile(join(good, manifest))).length;
+  const size = (await readFile(join(intact, manifest))).length;
   const overwrite = (at: number) =>
     check(change(manifest, (bytes) => bytes.fill(0x55, at, at + 8)));
   assert.match(await overwrite(10), /does not match its checksum/);

@@ -8,7 +8,7 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { buckets } from "../buckets.ts";
-import { entriesOfBatch, harmsOnlyRecords } from "./level-entries.ts";
+import { entriesOfBatch, hasOnlyCorruptRecords } from "./level-entries.ts";
 import { decodeManifest, type Manifest, type TableFile } from "./level-manifest.ts";
 import { readRecords } from "./level-records.ts";
 import type { Patch } from "./level-mend.ts";
@@ -28,16 +28,16 @@ const CURRENT = "CURRENT";
  * A marker file that exists if the last write failed with ENOSPC. LevelDB still assigns sequence numbers to
  * that write and may record them in the manifest. Clones do not include this file.
  */
-export const REFUSED_WRITE = "refused-write.tmp";
+export const ENOSPC_MARKER = "refused-write.tmp";
 const TABLE = /^(\d+)\.(?:ldb|sst)$/;
 const LOG = /^(\d+)\.log$/;
 const MANIFEST = /^MANIFEST-\d+$/;
 /** A log record starts with its first sequence number (u64) and its operation count (u32). */
 const BATCH_HEADER_BYTES = 12;
 /** Above this total table size, loading the native checksum implementation pays off. */
-const SMALL_BYTES = 64 * 1024 * 1024;
+const NATIVE_CHECKSUM_BYTES = 64 * 1024 * 1024;
 /** The size of Node's file I/O thread pool. */
-const TABLES_AT_ONCE = 4;
+const CHECK_CONCURRENCY = 4;
 
 /**
  * Returns the files of the database, or none if it has never held data. Throws `CorruptionError`, with file
@@ -51,7 +51,7 @@ export async function checkLevelFiles(
 ): Promise<readonly LiveFile[]> {
   const names = await fs.readdir(directory);
   if (!names.includes(CURRENT)) {
-    await refuseContent(fs, directory, names);
+    await requireNoData(fs, directory, names);
     return [];
   }
   const { manifestName, ...current } = await readCurrent(fs, directory, names);
@@ -67,7 +67,7 @@ export async function checkLevelFiles(
  * Throws if there is any data. LevelDB writes `CURRENT` and syncs the directory before it writes anything
  * else.
  */
-async function refuseContent(
+async function requireNoData(
   fs: FileSystem,
   directory: string,
   names: readonly string[],
@@ -95,9 +95,9 @@ async function readCurrent(
   const path = `${directory}/${CURRENT}`;
   const bytes = Buffer.from(await readFile(fs, path));
   const manifests = names.filter((each) => MANIFEST.test(each));
-  const mended = Buffer.from(`${manifests[0] ?? ""}\n`);
-  if (manifests.length === 1 && differByOneBit(bytes, mended)) {
-    const patch = { offset: 0, bytes: mended, reason: "a bit has flipped" };
+  const repaired = Buffer.from(`${manifests[0] ?? ""}\n`);
+  if (manifests.length === 1 && differByOneBit(bytes, repaired)) {
+    const patch = { offset: 0, bytes: repaired, reason: "a bit has flipped" };
     return { name: CURRENT, patches: [patch], manifestName: manifests[0]! };
   }
   const line = bytes.toString("latin1");
@@ -136,7 +136,7 @@ interface Database {
 }
 
 /** Either the file was lost or the manifest is corrupt. */
-function missing({ directory, manifestName }: Database, name: string): CorruptionError {
+function missingFileError({ directory, manifestName }: Database, name: string): CorruptionError {
   const reason = `the file is missing, but ${manifestName} references it`;
   return new CorruptionError(`${directory}/${name}`, 0, reason);
 }
@@ -150,20 +150,20 @@ async function checkTables(
   const { tables } = manifest;
   const needs = needsCheck(database.names, manifest);
   const present = numbered(database.names, TABLE);
-  const waiting = [...tables.values()];
-  if (waiting.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_BYTES) useNativeChecksums();
+  const pending = [...tables.values()];
+  if (pending.reduce((sum, { bytes }) => sum + bytes, 0) > NATIVE_CHECKSUM_BYTES) useNativeChecksums();
   const files: LiveFile[] = [];
   const check = async (): Promise<void> => {
-    for (let table = waiting.pop(); table !== undefined; table = waiting.pop()) {
+    for (let table = pending.pop(); table !== undefined; table = pending.pop()) {
       const name = nameOf(table, present);
       files.push(liveFile(name, await checkTable(fs, `${directory}/${name}`, table, needs)));
     }
   };
-  for (const table of waiting) {
-    if (!present.has(table.number)) throw missing(database, nameOf(table, present));
+  for (const table of pending) {
+    if (!present.has(table.number)) throw missingFileError(database, nameOf(table, present));
   }
-  if (isOpen) return waiting.map((table) => ({ name: nameOf(table, present) }));
-  await Promise.all(Array.from({ length: TABLES_AT_ONCE }, check));
+  if (isOpen) return pending.map((table) => ({ name: nameOf(table, present) }));
+  await Promise.all(Array.from({ length: CHECK_CONCURRENCY }, check));
   return files;
 }
 
@@ -190,7 +190,7 @@ async function checkLogs(
   const { fs, directory } = database;
   const logs = [...numbered(database.names, LOG)].filter(([number]) => number >= logNumber);
   if (logNumber > 0 && logs[0]?.[0] !== logNumber) {
-    throw missing(database, `${String(logNumber).padStart(6, "0")}.log`);
+    throw missingFileError(database, `${String(logNumber).padStart(6, "0")}.log`);
   }
   const files: LiveFile[] = [];
   /** End offset of the last log. */
@@ -209,7 +209,7 @@ async function checkLogs(
       return first !== undefined && first > (next ?? 0) && first <= expected + bytes.length;
     };
     const patches: Patch[] = [];
-    const isHarmless = (record: Buffer): boolean => harmsOnlyRecords(entriesOfBatch(record));
+    const isHarmless = (record: Buffer): boolean => hasOnlyCorruptRecords(entriesOfBatch(record));
     // Dropping any other tail is safe: either the WAL replays the batch or startup fails.
     const isComplete = (tail: Buffer): boolean =>
       sequenceOf(tail) === (next ?? expected) && tail.at(-1) !== 0;
@@ -226,7 +226,7 @@ async function checkLogs(
     files.push(liveFile(name, patches, isTorn ? end : undefined));
   }
   const lacksLast = next !== undefined && next <= lastSequence;
-  if (lacksLast && !database.names.includes(REFUSED_WRITE)) {
+  if (lacksLast && !database.names.includes(ENOSPC_MARKER)) {
     throw new CorruptionError(`${directory}/${files.at(-1)!.name}`, end, "it is truncated");
   }
   return files;
@@ -242,6 +242,6 @@ const OWN_NAMES: ReadonlySet<string> = new Set([CURRENT, "LOCK", "LOG", "LOG.old
 const TEMPORARY = /^\d+\.dbtmp$/;
 
 /** True if LevelDB creates files with such a name. */
-export function isOfLevel(name: string): boolean {
+export function isLevelFileName(name: string): boolean {
   return OWN_NAMES.has(name) || [TABLE, LOG, MANIFEST, TEMPORARY].some((each) => each.test(name));
 }

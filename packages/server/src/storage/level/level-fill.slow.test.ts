@@ -9,7 +9,7 @@ import { FaultFileSystem, type Operation } from "../../env/testing/fault-file-sy
 import { Prng } from "../../lib/prng.ts";
 import { type Engine, type EngineEntry, ListBatch } from "../engine.ts";
 import { classicLevelOpener } from "./classic-level.ts";
-import { LevelFill } from "./level-fill.ts";
+import { LevelBulkLoader } from "./level-fill.ts";
 
 const disk = new NodeFileSystem();
 const openEngine = classicLevelOpener({ clock: nodeClock, fs: disk });
@@ -27,14 +27,14 @@ function batchOf(entries: readonly EngineEntry[]): ListBatch {
 }
 
 /** Bulk-loads the directory and opens it. */
-async function filled(
+async function bulkLoad(
   directory: string,
   batches: readonly (readonly EngineEntry[])[],
 ): Promise<Engine> {
-  const fill = new LevelFill(disk, directory);
-  for (const entries of batches) await fill.write(batchOf(entries));
-  await fill.finish();
-  await fill.close();
+  const loader = new LevelBulkLoader(disk, directory);
+  for (const entries of batches) await loader.write(batchOf(entries));
+  await loader.finish();
+  await loader.close();
   return openEngine(directory);
 }
 
@@ -65,7 +65,7 @@ test("LevelDB finds every entry, both after opening and after a full compaction"
   const rounds = [0, 500, 1000].map((start) =>
     parts.flatMap((entries) => entries.slice(start, start + 500)),
   );
-  const engine = await filled(await emptyDirectory(t), rounds);
+  const engine = await bulkLoad(await emptyDirectory(t), rounds);
   const expected = parts.flat().sort(([one], [other]) => Buffer.compare(one, other));
   assert.deepEqual(await contentOf(engine), expected);
   for (const [key, value] of expected.slice(0, 2000)) {
@@ -81,7 +81,7 @@ test("LevelDB finds every entry, both after opening and after a full compaction"
 test("later writes and deletes take effect and survive a reopen", async (t) => {
   const directory = await emptyDirectory(t);
   const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.from(text)) as [Buffer, Buffer, Buffer];
-  const engine = await filled(directory, [
+  const engine = await bulkLoad(directory, [
     [
       [a, a],
       [b, b],
@@ -103,7 +103,7 @@ test("later writes and deletes take effect and survive a reopen", async (t) => {
 test("a table is identical to one written by LevelDB, except for the filter", async (t) => {
   const entry: EngineEntry = [Buffer.from("key"), Buffer.alloc(3000, "value")];
   const [ours, theirs] = [await emptyDirectory(t), await emptyDirectory(t)];
-  await (await filled(ours, [[entry]])).close();
+  await (await bulkLoad(ours, [[entry]])).close();
   const engine = await openEngine(theirs);
   await engine.write(batchOf([entry]));
   await engine.compact();
@@ -125,13 +125,13 @@ test("a manifest may span several of LevelDB's log blocks", async (t) => {
     const key = Buffer.alloc(300 + first, first);
     return [key, Buffer.from([first])];
   });
-  const engine = await filled(await emptyDirectory(t), [entries]);
+  const engine = await bulkLoad(await emptyDirectory(t), [entries]);
   assert.deepEqual(await contentOf(engine), entries);
   await engine.close();
 });
 
 test("an empty bulk load produces an empty engine", async (t) => {
-  const engine = await filled(await emptyDirectory(t), []);
+  const engine = await bulkLoad(await emptyDirectory(t), []);
   assert.deepEqual(await contentOf(engine), []);
   await engine.close();
 });
@@ -140,9 +140,9 @@ test("all files are synced before CURRENT is created", async (t) => {
   const directory = await emptyDirectory(t);
   const operations: Operation[] = [];
   const fs = new FaultFileSystem(disk, (operation) => void operations.push(operation));
-  const fill = new LevelFill(fs, directory);
-  await fill.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
-  await fill.finish();
+  const loader = new LevelBulkLoader(fs, directory);
+  await loader.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
+  await loader.finish();
   const until = operations.findIndex(({ kind }) => kind === "rename");
   const pathsOf = (wanted: string) =>
     operations.slice(0, until).flatMap(({ kind, path }) => (kind === wanted ? [path] : []));
@@ -157,21 +157,21 @@ test("a failed table write fails the bulk load and leaves no database", async (t
   const fs = new FaultFileSystem(disk, ({ kind, path }) =>
     kind === "sync" && path.endsWith("000003.ldb") ? { kind: "error", code: "EIO" } : undefined,
   );
-  const fill = new LevelFill(fs, directory);
-  const filling = async (): Promise<void> => {
-    await fill.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
-    await fill.finish();
+  const loader = new LevelBulkLoader(fs, directory);
+  const loading = async (): Promise<void> => {
+    await loader.write(batchOf(randomEntries(new Prng(1), 13, 2000)));
+    await loader.finish();
   };
-  await assert.rejects(filling(), { code: "EIO" });
-  await fill.close();
+  await assert.rejects(loading(), { code: "EIO" });
+  await loader.close();
   assert.ok(!(await readdir(directory)).includes("CURRENT"));
 });
 
 test("out-of-order keys fail an assertion", async (t) => {
-  const fill = new LevelFill(disk, await emptyDirectory(t));
+  const loader = new LevelBulkLoader(disk, await emptyDirectory(t));
   const one = Buffer.from("a1");
   await assert.rejects(
-    fill.write(
+    loader.write(
       batchOf([
         [one, one],
         [one, one],
@@ -179,5 +179,5 @@ test("out-of-order keys fail an assertion", async (t) => {
     ),
     /must rise/,
   );
-  await fill.close();
+  await loader.close();
 });

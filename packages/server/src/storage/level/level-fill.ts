@@ -7,9 +7,9 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { assert } from "../../lib/assert.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
-import type { EngineBatch, EngineFill } from "../engine.ts";
+import type { EngineBatch, EngineBulkLoader } from "../engine.ts";
 import { encodeManifest, type TableFile } from "./level-manifest.ts";
-import { LevelTable } from "./level-table.ts";
+import { TableBuilder } from "./level-table.ts";
 
 /** A larger entry gets its own table. */
 const TABLE_BYTES = 2 * 1024 * 1024;
@@ -20,10 +20,10 @@ const MANIFEST = "MANIFEST-000001";
 
 interface OpenTable {
   readonly memory: Buffer;
-  readonly table: LevelTable;
+  readonly table: TableBuilder;
 }
 
-export class LevelFill implements EngineFill {
+export class LevelBulkLoader implements EngineBulkLoader {
   readonly #fs: FileSystem;
   readonly #directory: string;
   readonly #pool = new SlabPool(TABLE_BYTES, WRITES_MAX + 1);
@@ -72,8 +72,8 @@ export class LevelFill implements EngineFill {
   async #addToNext(key: Uint8Array, value: Uint8Array): Promise<void> {
     const full = this.#open.get(key[0]!);
     if (full !== undefined) await this.#startWrite(full);
-    const memory = this.#pool.take(LevelTable.bytesFor(key, value));
-    const table = new LevelTable(memory);
+    const memory = this.#pool.acquire(TableBuilder.bytesFor(key, value));
+    const table = new TableBuilder(memory);
     assert(table.tryAdd(key, value), "an entry does not fit in a table sized for it");
     this.#open.set(key[0]!, { memory, table });
   }
@@ -90,7 +90,7 @@ export class LevelFill implements EngineFill {
     const bytes = parts[0].length + parts[1].length;
     this.#written.push({ number, bytes, firstKey, lastKey });
     const name = `${String(number).padStart(6, "0")}.ldb`;
-    const writing = this.#writeFile(name, parts).then(() => this.#pool.give(memory));
+    const writing = this.#writeFile(name, parts).then(() => this.#pool.release(memory));
     // The error is handled when the write is awaited. Until then it must not count as an unhandled rejection.
     writing.catch(() => undefined);
     this.#writes.push(writing);

@@ -5,7 +5,7 @@
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
-import { levelKey, SEQUENCE } from "./level-block.ts";
+import { internalKey, SEQUENCE } from "./level-block.ts";
 import type { Patch } from "./level-mend.ts";
 import { encodeRecords, readRecords } from "./level-records.ts";
 
@@ -62,8 +62,8 @@ export function encodeManifest(tables: readonly TableFile[], nextFileNumber: num
   const files = tables.map(({ number, bytes, firstKey, lastKey }) =>
     Buffer.concat([
       varints(TAG.newFile, level, number, bytes),
-      withLength(levelKey(firstKey)),
-      withLength(levelKey(lastKey)),
+      withLength(internalKey(firstKey)),
+      withLength(internalKey(lastKey)),
     ]),
   );
   return encodeRecords([numbers, ...files]);
@@ -101,7 +101,7 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
   const tables = new Map<number, TableFile>();
   const numbers = new Map<number, number>();
   const visit = (record: Buffer, offset: number): void => {
-    if (!applyChange(record, tables, numbers)) {
+    if (!applyEdit(record, tables, numbers)) {
       throw new CorruptionError(path, offset, "malformed version edit");
     }
   };
@@ -121,7 +121,7 @@ export function decodeManifest(path: string, bytes: Buffer): Manifest {
 }
 
 /** Applies a version edit. Returns false if it is malformed. */
-export function applyChange(
+export function applyEdit(
   record: Buffer,
   tables: Map<number, TableFile>,
   numbers: Map<number, number>,

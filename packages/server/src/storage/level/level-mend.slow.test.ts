@@ -15,8 +15,8 @@ import { classicLevels } from "./level-twin.ts";
 const RECORDS = 30;
 const ROUNDS = 40;
 const applied = { index: 1, term: 1, confState: new Uint8Array(0) };
-const mended: unknown[] = [];
-const log = { warn: (_message: string, fields?: object) => void mended.push(fields) };
+const repaired: unknown[] = [];
+const log = { warn: (_message: string, fields?: object) => void repaired.push(fields) };
 const levels = classicLevels({ clock: nodeClock, fs: new NodeFileSystem(), log });
 const root = await mkdtemp(join(tmpdir(), "kvorum-mend-"));
 after(() => rm(root, { recursive: true }));
@@ -36,7 +36,7 @@ async function createStore(directory: string, isInTable: boolean): Promise<void>
 async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
   const iterator = backend.iterate(
     bucket,
-    bucket === buckets.keyValue ? {} : { damagedAsEmpty: true },
+    bucket === buckets.keyValue ? {} : { corruptAsEmpty: true },
   );
   const entries = await iterator.next(1000);
   await iterator.close();
@@ -44,10 +44,10 @@ async function contentOf(backend: Backend, bucket: Bucket): Promise<string[]> {
 }
 
 /** Returns the contents of the store's clone, after a compaction that has read all of it. */
-async function contentOfTwin(directory: string): Promise<[records: string[], others: string[]]> {
+async function contentOfClone(directory: string): Promise<[records: string[], others: string[]]> {
   const into = `${directory}-twin`;
   await mkdir(into);
-  const engine = await levels.openTwin(directory, into);
+  const engine = await levels.openClone(directory, into);
   assert.ok(engine !== undefined);
   const backend = await openBackend(engine);
   await backend.defragment();
@@ -59,8 +59,8 @@ async function contentOfTwin(directory: string): Promise<[records: string[], oth
 }
 
 test("garbage in a block loses only the affected records or page, and LevelDB reads the rest", async () => {
-  const good = join(root, "garbage");
-  const backend = await openBackend(await levels.open(good));
+  const intact = join(root, "garbage");
+  const backend = await openBackend(await levels.open(intact));
   for (let n = 1; n <= 200; n++) {
     backend.append(Buffer.from([n]), Buffer.alloc(1000, n));
     backend.pack(buckets.keyMeta, Buffer.from([n]), Buffer.alloc(200, n));
@@ -68,26 +68,26 @@ test("garbage in a block loses only the affected records or page, and LevelDB re
   }
   await backend.defragment();
   await backend.close();
-  const name = (await readdir(good)).find((each) => each.endsWith(".ldb"))!;
+  const name = (await readdir(intact)).find((each) => each.endsWith(".ldb"))!;
   // A leftover from an unfinished compaction makes the check verify all blocks.
-  await writeFile(join(good, "009999.ldb"), "");
-  const [records, others] = await contentOfTwin(good);
+  await writeFile(join(intact, "009999.ldb"), "");
+  const [records, others] = await contentOfClone(intact);
   const prng = new Prng(5);
   const lost = { records: 0, pages: 0 };
   for (let round = 0; round < 30; round++) {
     const copy = join(root, `garbage${round}`);
-    await cp(good, copy, { recursive: true });
+    await cp(intact, copy, { recursive: true });
     const bytes = await readFile(join(copy, name));
     // The index is in the last 4 KB.
     const at = prng.nextInt(bytes.length - 4096);
     for (let i = at; i < at + 40; i++) bytes[i] = prng.nextInt(256);
     await writeFile(join(copy, name), bytes);
-    const [left, othersLeft] = await contentOfTwin(copy);
-    const pages = othersLeft.filter((page) => !others.includes(page)).length;
-    assert.equal(othersLeft.length, others.length);
-    assert.ok(left.every((record) => records.includes(record)));
-    assert.ok(records.length - left.length + pages <= 6, `at ${at} of ${bytes.length}`);
-    lost.records += records.length - left.length;
+    const [remaining, othersRemaining] = await contentOfClone(copy);
+    const pages = othersRemaining.filter((page) => !others.includes(page)).length;
+    assert.equal(othersRemaining.length, others.length);
+    assert.ok(remaining.every((record) => records.includes(record)));
+    assert.ok(records.length - remaining.length + pages <= 6, `at ${at} of ${bytes.length}`);
+    lost.records += records.length - remaining.length;
     lost.pages += pages;
   }
   assert.ok(lost.records > 0 && lost.pages > 0, JSON.stringify(lost));
@@ -95,33 +95,33 @@ test("garbage in a block loses only the affected records or page, and LevelDB re
 
 for (const place of ["table", "log"]) {
   test(`a bit flip in a store that is one ${place} corrupts at most a few records`, async () => {
-    const good = join(root, place);
-    await createStore(good, place === "table");
-    const names = (await readdir(good)).filter((name) => /^(CURRENT|MANIFEST|\d)/.test(name));
-    const [records, others] = await contentOfTwin(good);
+    const intact = join(root, place);
+    await createStore(intact, place === "table");
+    const names = (await readdir(intact)).filter((name) => /^(CURRENT|MANIFEST|\d)/.test(name));
+    const [records, others] = await contentOfClone(intact);
     const prng = new Prng(8);
     let lost = 0;
-    mended.length = 0;
+    repaired.length = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const copy = join(root, `${place}${round}`);
-      await cp(good, copy, { recursive: true });
+      await cp(intact, copy, { recursive: true });
       const name = names[round % names.length]!;
       const bytes = await readFile(join(copy, name));
       if (bytes.length === 0) continue;
       const at = prng.nextInt(bytes.length);
       bytes[at]! ^= 1 << prng.nextInt(8);
       await writeFile(join(copy, name), bytes);
-      const [left, othersLeft] = await contentOfTwin(copy);
-      const damage = `${name} at ${at} of ${bytes.length}`;
-      assert.deepEqual(othersLeft, others, damage);
+      const [remaining, othersRemaining] = await contentOfClone(copy);
+      const corrupt = `${name} at ${at} of ${bytes.length}`;
+      assert.deepEqual(othersRemaining, others, corrupt);
       assert.ok(
-        left.every((record) => records.includes(record)),
-        damage,
+        remaining.every((record) => records.includes(record)),
+        corrupt,
       );
-      assert.ok(left.length >= RECORDS - 1, damage);
+      assert.ok(remaining.length >= RECORDS - 1, corrupt);
       assert.deepEqual(await readFile(join(copy, name)), bytes, "the store itself has changed");
-      lost += RECORDS - left.length;
+      lost += RECORDS - remaining.length;
     }
-    assert.ok(lost > 0 && mended.length > lost, `${lost} records lost, ${mended.length} mended`);
+    assert.ok(lost > 0 && repaired.length > lost, `${lost} records lost, ${repaired.length} mended`);
   });
 }

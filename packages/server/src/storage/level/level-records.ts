@@ -6,7 +6,7 @@
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { maskedCrc32c } from "./level-block.ts";
-import { flipBack, type Patch } from "./level-mend.ts";
+import { repairBitFlip, type Patch } from "./level-mend.ts";
 
 export const PAGE_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
@@ -16,19 +16,19 @@ const SECTOR_BYTES = 512;
 
 export function encodeRecords(records: readonly Buffer[]): Buffer {
   const parts: Buffer[] = [];
-  let room = PAGE_BYTES;
+  let remaining = PAGE_BYTES;
   for (const record of records) {
     let at = 0;
     for (let isFirst = true; isFirst || at < record.length; isFirst = false) {
-      if (room < HEADER_BYTES) {
-        parts.push(Buffer.alloc(room));
-        room = PAGE_BYTES;
+      if (remaining < HEADER_BYTES) {
+        parts.push(Buffer.alloc(remaining));
+        remaining = PAGE_BYTES;
       }
-      const end = Math.min(record.length, at + room - HEADER_BYTES);
+      const end = Math.min(record.length, at + remaining - HEADER_BYTES);
       const isLast = end === record.length;
       const kind = isFirst ? (isLast ? "whole" : "first") : isLast ? "last" : "middle";
       parts.push(encodeFragment(KIND[kind], record.subarray(at, end)));
-      room -= HEADER_BYTES + end - at;
+      remaining -= HEADER_BYTES + end - at;
       at = end;
     }
   }
@@ -61,7 +61,7 @@ export interface RecordFile {
 interface FoundRecord {
   readonly content: Buffer;
   /** The offsets of its fragments. */
-  readonly places: readonly number[];
+  readonly offsets: readonly number[];
   readonly end: number;
   /** Offset of the first missing or corrupt fragment. */
   readonly brokenAt: number | undefined;
@@ -84,12 +84,12 @@ export function readRecords(
     if (start >= bytes.length) return end;
     let record = recordAt(bytes, start, fragmentAt);
     while (record.brokenAt !== undefined) {
-      const mended = mend(file, start, record.brokenAt);
-      if (mended.length === 0) {
-        refuseDamage(file, start, record.brokenAt);
+      const repairs = repair(file, start, record.brokenAt);
+      if (repairs.length === 0) {
+        throwUnlessTorn(file, start, record.brokenAt);
         return end;
       }
-      patches.push(...mended);
+      patches.push(...repairs);
       record = recordAt(bytes, start, fragmentAt);
     }
     visit(record.content, start);
@@ -99,13 +99,13 @@ export function readRecords(
 
 /** Skips the end of a page if it is too short for a fragment header. */
 function skipPadding(at: number): number {
-  const room = PAGE_BYTES - (at % PAGE_BYTES);
-  return room < HEADER_BYTES ? at + room : at;
+  const remaining = PAGE_BYTES - (at % PAGE_BYTES);
+  return remaining < HEADER_BYTES ? at + remaining : at;
 }
 
 function recordAt(bytes: Buffer, start: number, read: typeof fragmentAt): FoundRecord {
   const parts: Buffer[] = [];
-  const places: number[] = [];
+  const offsets: number[] = [];
   let end = start;
   for (;;) {
     const at = skipPadding(end);
@@ -115,12 +115,12 @@ function recordAt(bytes: Buffer, start: number, read: typeof fragmentAt): FoundR
     const isBroken = part === undefined || begins !== (parts.length === 0);
     if (!isBroken) {
       parts.push(part);
-      places.push(at);
+      offsets.push(at);
       end = at + HEADER_BYTES + part.length;
     }
     if (isBroken || kind === KIND.whole || kind === KIND.last) {
       const content = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
-      return { content, places, end, brokenAt: isBroken ? at : undefined };
+      return { content, offsets, end, brokenAt: isBroken ? at : undefined };
     }
   }
 }
@@ -149,32 +149,32 @@ function fragmentAt(bytes: Buffer, at: number): Buffer | undefined {
  * Repairs the record whose fragment at `at` is corrupt. Returns patches for its headers or for that fragment,
  * or none if it cannot be repaired.
  */
-function mend(file: RecordFile, start: number, at: number): Patch[] {
+function repair(file: RecordFile, start: number, at: number): Patch[] {
   const { bytes } = file;
   if (fragmentAt(bytes, at) !== undefined) return [];
-  const patch = (place: number, length: number): Patch => ({
-    offset: place,
-    bytes: Buffer.from(bytes.subarray(place, place + length)),
+  const patch = (offset: number, length: number): Patch => ({
+    offset,
+    bytes: Buffer.from(bytes.subarray(offset, offset + length)),
     reason: "a record does not match its checksum",
   });
-  if (mendLength(bytes, at)) return [patch(at, HEADER_BYTES)];
+  if (repairLength(bytes, at)) return [patch(at, HEADER_BYTES)];
   if (isTorn(file, start, at)) return [];
   const record = recordAt(bytes, start, anyFragmentAt);
   if (record.brokenAt === undefined && file.isHarmless?.(record.content) === true) {
-    return record.places.map((place) => {
-      const end = place + HEADER_BYTES + bytes.readUInt16LE(place + 4);
-      bytes.writeUInt32LE(maskedCrc32c(bytes, place + 6, end), place);
-      return patch(place, HEADER_BYTES);
+    return record.offsets.map((offset) => {
+      const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + 4);
+      bytes.writeUInt32LE(maskedCrc32c(bytes, offset + 6, end), offset);
+      return patch(offset, HEADER_BYTES);
     });
   }
   const end =
     at + HEADER_BYTES + (at + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt16LE(at + 4));
-  const isMended = end <= bytes.length && flipBack(bytes, at + 6, end, at);
-  return isMended && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
+  const isRepaired = end <= bytes.length && repairBitFlip(bytes, at + 6, end, at);
+  return isRepaired && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
 }
 
 /** Tries to repair a bit flip in the length, which the checksum does not cover. */
-function mendLength(bytes: Buffer, at: number): boolean {
+function repairLength(bytes: Buffer, at: number): boolean {
   if (at + HEADER_BYTES > bytes.length) return false;
   const stored = bytes.readUInt16LE(at + 4);
   for (let bit = 1; bit <= 0x8000; bit *= 2) {
@@ -189,10 +189,10 @@ function mendLength(bytes: Buffer, at: number): boolean {
  * Throws unless this is a torn tail. A file can grow before its data is on disk, so the tail may hold any
  * bytes.
  */
-function refuseDamage(file: RecordFile, start: number, at: number): void {
+function throwUnlessTorn(file: RecordFile, start: number, at: number): void {
   if (isTorn(file, start, at)) return;
   const isComplete = file.isComplete?.(file.bytes.subarray(start + HEADER_BYTES)) === true;
-  if (!isComplete && !hasRecordBehind(file, at)) return;
+  if (!isComplete && !hasRecordAfter(file, at)) return;
   throw new CorruptionError(file.path, at, "a record does not match its checksum");
 }
 
@@ -202,11 +202,11 @@ function refuseDamage(file: RecordFile, start: number, at: number): void {
  */
 function isTorn(file: RecordFile, start: number, at: number): boolean {
   const { bytes } = file;
-  const isUnwritten = isCutOff(bytes, at) || hasUnwrittenSector(bytes, start);
-  return isUnwritten && !hasRecordBehind(file, at);
+  const isUnwritten = isTruncated(bytes, at) || hasUnwrittenSector(bytes, start);
+  return isUnwritten && !hasRecordAfter(file, at);
 }
 
-function isCutOff(bytes: Buffer, at: number): boolean {
+function isTruncated(bytes: Buffer, at: number): boolean {
   const start = at + HEADER_BYTES;
   return start > bytes.length || start + bytes.readUInt16LE(at + 4) > bytes.length;
 }
@@ -228,7 +228,7 @@ function isZero(bytes: Buffer, start: number, end: number): boolean {
 }
 
 /** True if another record follows. LevelDB writes a record only after the previous one is on disk. */
-function hasRecordBehind({ bytes, mayFollow }: RecordFile, from: number): boolean {
+function hasRecordAfter({ bytes, mayFollow }: RecordFile, from: number): boolean {
   for (let at = from; at + HEADER_BYTES < bytes.length; at++) {
     const kind = bytes[at + 6];
     if (kind !== KIND.whole && kind !== KIND.first) continue;

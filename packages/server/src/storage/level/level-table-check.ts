@@ -11,11 +11,11 @@ import { buckets } from "../buckets.ts";
 import { maskedCrc32c } from "./level-block.ts";
 import type { TableFile } from "./level-manifest.ts";
 import {
-  emptyBlock,
-  flipBlockBack,
-  leavePages,
-  leaveRecords,
-  openFilters,
+  clearBlock,
+  repairBlockBitFlip,
+  acceptCorruptPages,
+  acceptCorruptRecords,
+  disableFilters,
   type Patch,
 } from "./level-mend.ts";
 import { FOOTER_BYTES, MAGIC } from "./level-table.ts";
@@ -26,7 +26,7 @@ const TAIL_BYTES = 32 * 1024;
 const RUN_BYTES_MAX = 1024 * 1024;
 const TRAILER_BYTES = 5;
 /** Size of the trailer of an internal key. */
-const LEVEL_BYTES = 8;
+const KEY_TRAILER_BYTES = 8;
 
 interface Handle {
   readonly offset: number;
@@ -40,11 +40,11 @@ interface Handle {
 export type NeedsCheck = (first: number, last: number) => boolean;
 
 /** Repair strategies for a block including its trailer, tried in order. See `Handle` for `recordsKey`. */
-type Mends = readonly ((block: Buffer, recordsKey: Uint8Array | undefined) => boolean)[];
+type Repairs = readonly ((block: Buffer, recordsKey: Uint8Array | undefined) => boolean)[];
 
-const INDEX_MENDS: Mends = [flipBlockBack];
-const FILTER_MENDS: Mends = [flipBlockBack, openFilters];
-const ENTRY_MENDS: Mends = [leaveRecords, flipBlockBack, leavePages, emptyBlock];
+const INDEX_REPAIRS: Repairs = [repairBlockBitFlip];
+const FILTER_REPAIRS: Repairs = [repairBlockBitFlip, disableFilters];
+const DATA_REPAIRS: Repairs = [acceptCorruptRecords, repairBlockBitFlip, acceptCorruptPages, clearBlock];
 
 /**
  * Verifies the size, the index, the filter and each data block selected by `needsCheck`. Resolves to the
@@ -83,58 +83,58 @@ class TableReader {
   async checkIndex(table: TableFile, needsCheck: NeedsCheck): Promise<Handle[]> {
     this.#tail = await this.#readTail();
     const { filters, index } = this.#readFooter();
-    for (const filter of handlesIn(await this.#block(filters, INDEX_MENDS), NO_KEYS, () => true)) {
-      await this.#block(filter, FILTER_MENDS);
+    for (const filter of handlesIn(await this.#block(filters, INDEX_REPAIRS), NO_KEYS, () => true)) {
+      await this.#block(filter, FILTER_REPAIRS);
     }
-    return handlesIn(await this.#block(index, INDEX_MENDS), table, needsCheck);
+    return handlesIn(await this.#block(index, INDEX_REPAIRS), table, needsCheck);
   }
 
   async checkRun(blocks: readonly Handle[]): Promise<void> {
     const { offset: start } = blocks[0]!;
     const bytes = await this.#read(start, endOf(blocks.at(-1)!));
-    for (const block of blocks) this.#check(bytes, block.offset - start, block, ENTRY_MENDS);
+    for (const block of blocks) this.#check(bytes, block.offset - start, block, DATA_REPAIRS);
   }
 
   /** The footer has no checksum, but the blocks that it references must end directly before it. */
   #readFooter(): Footer {
     const offset = this.#size - FOOTER_BYTES;
     const stored = this.#tail.subarray(-FOOTER_BYTES);
-    const footer = footerIn(stored, offset);
+    const footer = parseFooter(stored, offset);
     if (footer !== undefined) return footer;
     for (let bit = 0; bit < FOOTER_BYTES * 8; bit++) {
       const bytes = Buffer.from(stored);
       bytes[bit >>> 3]! ^= 1 << (bit & 7);
-      const mended = footerIn(bytes, offset);
-      if (mended === undefined) continue;
+      const repaired = parseFooter(bytes, offset);
+      if (repaired === undefined) continue;
       this.patches.push({ offset, bytes, reason: "the table footer is corrupt" });
-      return mended;
+      return repaired;
     }
-    return this.#refuse(offset, "the table footer is corrupt");
+    return this.#fail(offset, "the table footer is corrupt");
   }
 
-  async #block(handle: Handle, mends: Mends): Promise<Buffer> {
+  async #block(handle: Handle, repairs: Repairs): Promise<Buffer> {
     const end = endOf(handle);
     if (handle.offset < 0 || handle.bytes < 0 || end > this.#size - FOOTER_BYTES) {
-      this.#refuse(this.#size - FOOTER_BYTES, "it references a block outside the table");
+      this.#fail(this.#size - FOOTER_BYTES, "it references a block outside the table");
     }
     const tailStart = this.#size - this.#tail.length;
     const bytes =
       handle.offset < tailStart
         ? await this.#read(handle.offset, end)
         : this.#tail.subarray(handle.offset - tailStart, end - tailStart);
-    this.#check(bytes, 0, handle, mends);
+    this.#check(bytes, 0, handle, repairs);
     return bytes.subarray(0, handle.bytes);
   }
 
   /** Verifies the block at offset `start` of `bytes`, and repairs it in place if necessary. */
-  #check(bytes: Buffer, start: number, handle: Handle, mends: Mends): void {
+  #check(bytes: Buffer, start: number, handle: Handle, repairs: Repairs): void {
     const { offset, bytes: length, recordsKey } = handle;
     const end = start + length + 1;
     const block = bytes.subarray(start, end + 4);
-    const isWhole = block.length === length + TRAILER_BYTES;
-    if (isWhole && maskedCrc32c(bytes, start, end) === bytes.readUInt32LE(end)) return;
+    const isComplete = block.length === length + TRAILER_BYTES;
+    if (isComplete && maskedCrc32c(bytes, start, end) === bytes.readUInt32LE(end)) return;
     const reason = "a block does not match its checksum";
-    if (!isWhole || !mends.some((mend) => mend(block, recordsKey))) this.#refuse(offset, reason);
+    if (!isComplete || !repairs.some((repair) => repair(block, recordsKey))) this.#fail(offset, reason);
     this.patches.push({ offset, bytes: Buffer.from(block), reason });
   }
 
@@ -153,7 +153,7 @@ class TableReader {
     return bytes.subarray(0, await readFully(this.#file, bytes, start));
   }
 
-  #refuse(offset: number, reason: string): never {
+  #fail(offset: number, reason: string): never {
     throw new CorruptionError(this.#file.path, offset, reason);
   }
 }
@@ -167,7 +167,7 @@ interface Footer {
  * Parses the footer located at `offset`. Returns undefined unless the metaindex block, the index and the
  * footer are contiguous.
  */
-export function footerIn(bytes: Buffer, offset: number): Footer | undefined {
+export function parseFooter(bytes: Buffer, offset: number): Footer | undefined {
   const reader = new VarintReader(bytes);
   const [filters, index] = [handleAt(reader), handleAt(reader)];
   const isFooter =
@@ -191,18 +191,18 @@ function handlesIn(index: Buffer, table: TableKeys, needsCheck: NeedsCheck): Han
   const reader = new VarintReader(index);
   for (let above = table.firstKey[0]!; reader.at < end; ) {
     const shared = reader.next();
-    const own = reader.next();
+    const unshared = reader.next();
     const valueBytes = reader.next();
-    const key = index.subarray(reader.at, reader.at + own);
+    const key = index.subarray(reader.at, reader.at + unshared);
     const upTo = shared > 0 ? above : key[0]!;
-    reader.at += own;
+    reader.at += unshared;
     const next = reader.at + valueBytes;
     // The last index key may be above all keys of the table, so use the table's own last key instead.
     const last = next === end ? table.lastKey : key;
     const lastByte = next === end ? last[0]! : upTo;
     if (needsCheck(above, lastByte)) {
       const isRecords = above === buckets.keyValue && lastByte === above && shared === 0;
-      const recordsKey = isRecords ? last.subarray(0, -LEVEL_BYTES) : undefined;
+      const recordsKey = isRecords ? last.subarray(0, -KEY_TRAILER_BYTES) : undefined;
       handles.push({ ...handleAt(reader), recordsKey });
     }
     reader.at = next;
@@ -223,8 +223,8 @@ function runsOf<T extends Handle>(blocks: readonly T[]): T[][] {
   const runs: T[][] = [];
   for (const block of blocks) {
     const run = runs.at(-1);
-    const follows = run !== undefined && endOf(run.at(-1)!) === block.offset;
-    if (follows && endOf(block) - run[0]!.offset <= RUN_BYTES_MAX) run.push(block);
+    const isAdjacent = run !== undefined && endOf(run.at(-1)!) === block.offset;
+    if (isAdjacent && endOf(block) - run[0]!.offset <= RUN_BYTES_MAX) run.push(block);
     else runs.push([block]);
   }
   return runs;

@@ -9,7 +9,7 @@
 import { assert } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
-import { LevelBlock } from "./level-block.ts";
+import { BlockBuilder } from "./level-block.ts";
 
 /** A block is finished once it reaches this size. */
 const BLOCK_BYTES = 2048;
@@ -22,22 +22,22 @@ interface BlockHandle {
   readonly handle: Uint8Array;
 }
 
-export class LevelTable {
+export class TableBuilder {
   readonly #content: Buffer;
   readonly #blocks: BlockHandle[] = [];
-  #block: LevelBlock;
+  #block: BlockBuilder;
   #firstKey: Uint8Array | undefined = undefined;
   #lastKey: Uint8Array = new Uint8Array(0);
 
   /** Builds the table in `content`, which must not be reused until the table has been written. */
   constructor(content: Buffer) {
     this.#content = content;
-    this.#block = new LevelBlock(content, 0);
+    this.#block = new BlockBuilder(content, 0);
   }
 
   /** Returns the buffer size needed for a table with one entry. */
   static bytesFor(key: Uint8Array, value: Uint8Array): number {
-    return LevelBlock.bytesFor(1, key.length + value.length);
+    return BlockBuilder.bytesFor(1, key.length + value.length);
   }
 
   get firstKey(): Uint8Array {
@@ -57,7 +57,7 @@ export class LevelTable {
     this.#lastKey = copyBytes(key);
     this.#firstKey ??= this.#lastKey;
     if (this.#block.bytes >= BLOCK_BYTES) {
-      this.#block = new LevelBlock(this.#content, this.#endBlock());
+      this.#block = new BlockBuilder(this.#content, this.#endBlock());
     }
     return true;
   }
@@ -73,22 +73,22 @@ export class LevelTable {
     const { start } = this.#block;
     const trailer = this.#block.finish();
     this.#blocks.push({ lastKey: this.#lastKey, handle: encodeHandle(start, trailer - start) });
-    return LevelBlock.endOf(trailer);
+    return BlockBuilder.endOf(trailer);
   }
 
   /** Builds the part of the file that follows the data blocks and starts at `offset`. */
   #tail(offset: number): Buffer {
     const blocks = this.#blocks;
     const indexed = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);
-    const bytes = LevelBlock.bytesFor(0, 0) + LevelBlock.bytesFor(blocks.length, indexed);
+    const bytes = BlockBuilder.bytesFor(0, 0) + BlockBuilder.bytesFor(blocks.length, indexed);
     const tail = Buffer.alloc(bytes + FOOTER_BYTES);
-    const filtersTrailer = new LevelBlock(tail, 0).finish();
-    const index = new LevelBlock(tail, LevelBlock.endOf(filtersTrailer));
+    const filtersTrailer = new BlockBuilder(tail, 0).finish();
+    const index = new BlockBuilder(tail, BlockBuilder.endOf(filtersTrailer));
     for (const { lastKey, handle } of blocks) {
       index.add(lastKey, handle);
     }
     const indexTrailer = index.finish();
-    const footer = LevelBlock.endOf(indexTrailer);
+    const footer = BlockBuilder.endOf(indexTrailer);
     const handles = [
       encodeHandle(offset, filtersTrailer),
       encodeHandle(offset + index.start, indexTrailer - index.start),

@@ -7,14 +7,14 @@ import { ClassicLevel } from "classic-level";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { type FileSystem, noLinkCodes } from "../../env/file-system.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
-import { type Engine, EngineError, type Engines, type EngineTwinOpener } from "../engine.ts";
+import { type Engine, EngineError, type Engines, type EngineCloneOpener } from "../engine.ts";
 import {
   type ClassicLevelOptions,
   classicLevelOpener,
   checkedLevelOpener,
-  noteRefusedWrite,
+  writeEnospcMarker,
 } from "./classic-level.ts";
-import { isOfLevel, checkLevelFiles, type LiveFile } from "./level-check.ts";
+import { isLevelFileName, checkLevelFiles, type LiveFile } from "./level-check.ts";
 
 /** LevelDB locks this file, and thereby all hard links to it. */
 const LOCK = "LOCK";
@@ -22,8 +22,8 @@ const LOCK = "LOCK";
 export function classicLevels(options: ClassicLevelOptions): Engines {
   const { fs } = options;
   const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
-  const openJudged = checkedLevelOpener(options);
-  const openTwin: EngineTwinOpener = async (from, into) => {
+  const openVerified = checkedLevelOpener(options);
+  const openClone: EngineCloneOpener = async (from, into) => {
     await createLock(fs, from);
     const names = await fs.readdir(from);
     try {
@@ -31,26 +31,26 @@ export function classicLevels(options: ClassicLevelOptions): Engines {
       await addFiles(options, names, from, into);
     } catch (error) {
       if (noLinkCodes.has(errorCode(error))) return undefined;
-      throw (await isInUse(fs, from, into)) ? inUse(from) : error;
+      throw (await isInUse(fs, from, into)) ? inUseError(from) : error;
     }
-    const engine = await openJudged(into);
+    const engine = await openVerified(into);
     // Another process may have been using the database until the lock was acquired.
     if ((await fs.readdir(from)).join() === names.join()) return engine;
     await engine.close();
-    throw inUse(from);
+    throw inUseError(from);
   };
-  const openSuccessor: EngineTwinOpener = async (from, into) => {
+  const openLiveClone: EngineCloneOpener = async (from, into) => {
     // When the write failed, there may have been no space for the marker either.
-    await noteRefusedWrite(fs, from);
+    await writeEnospcMarker(fs, from);
     try {
       await addFiles(options, await fs.readdir(from), from, into, true);
     } catch (error) {
       if (noLinkCodes.has(errorCode(error))) return undefined;
       throw error;
     }
-    return openJudged(into);
+    return openVerified(into);
   };
-  return { open, openTwin, openSuccessor };
+  return { open, openClone, openLiveClone };
 }
 
 /**
@@ -75,7 +75,7 @@ async function openInPlace(options: ClassicLevelOptions, directory: string): Pro
       await file.close();
     }
   }
-  tellOfPatches(options.log, directory, files);
+  logPatches(options.log, directory, files);
   return open(directory);
 }
 
@@ -87,20 +87,20 @@ async function addFiles(
   into: string,
   isOpen = false,
 ): Promise<void> {
-  const others = names.filter((name) => !isOfLevel(name) && !name.endsWith(".tmp"));
+  const others = names.filter((name) => !isLevelFileName(name) && !name.endsWith(".tmp"));
   const files = await checkLevelFiles(fs, from, isOpen);
   const all: readonly LiveFile[] = [...files, ...others.map((name) => ({ name }))];
-  await allDone(all.map((file) => addFile(fs, file, from, into)));
-  tellOfPatches(log, from, files);
+  await settleAll(all.map((file) => addFile(fs, file, from, into)));
+  logPatches(log, from, files);
 }
 
 /** Like `Promise.all`, but rejects only after all work has settled, so that the caller can clean up. */
-async function allDone(work: readonly Promise<void>[]): Promise<void> {
+async function settleAll(work: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(work);
   await Promise.all(work);
 }
 
-function tellOfPatches(
+function logPatches(
   log: ClassicLevelOptions["log"],
   directory: string,
   files: readonly LiveFile[],
@@ -175,6 +175,6 @@ async function isInUse(fs: FileSystem, from: string, into: string): Promise<bool
   return false;
 }
 
-function inUse(directory: string): EngineError {
+function inUseError(directory: string): EngineError {
   return new EngineError("engine/locked", `${directory} is in use by another process`);
 }

@@ -4,7 +4,7 @@
  */
 import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { applyChange, type TableFile } from "./level-manifest.ts";
+import { applyEdit, type TableFile } from "./level-manifest.ts";
 import { HEADER_BYTES, KIND, PAGE_BYTES } from "./level-records.ts";
 
 /** An internal key ends with its kind (0 for a tombstone) and a sequence number. */
@@ -47,7 +47,7 @@ export class ManifestFollower {
     const edits: TableFile[][] = [];
     for (const record of this.#records(await this.#readTail())) {
       const added = new Map<number, TableFile>();
-      for (const tables of [added, this.#tables]) applyChange(record, tables, new Map());
+      for (const tables of [added, this.#tables]) applyEdit(record, tables, new Map());
       edits.push([...added.values()]);
     }
     return edits;

@@ -28,18 +28,18 @@ export class SplitKeys {
     this.#engine = engine;
   }
 
-  noteDelete(key: Uint8Array): void {
+  trackDelete(key: Uint8Array): void {
     const [young] = this.#deleted;
     young.add(bytesToKey(key));
     if (young.size === DELETIONS_PER_GENERATION) this.#deleted = [new Set(), young];
   }
 
-  notePut(key: Uint8Array): void {
+  trackPut(key: Uint8Array): void {
     for (const keys of this.#deleted) if (keys.size > 0) keys.delete(bytesToKey(key));
   }
 
   /** Checks the output tables of one compaction, in order, for split keys. */
-  noteTables(tables: readonly TableFile[]): void {
+  detectSplits(tables: readonly TableFile[]): void {
     for (const [at, { firstKey }] of tables.entries()) {
       const before = tables[at - 1]?.lastKey;
       if (before && userKey(before).equals(userKey(firstKey))) this.#splits.push(userKey(before));

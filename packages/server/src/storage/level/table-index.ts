@@ -9,15 +9,15 @@ import { VarintReader } from "../../lib/varint.ts";
 import { maskedCrc32c } from "./level-block.ts";
 import { entriesOfBlock } from "./level-entries.ts";
 import { FOOTER_BYTES } from "./level-table.ts";
-import { footerIn } from "./level-table-check.ts";
+import { parseFooter } from "./level-table-check.ts";
 
 /** Size of the trailer of an internal key: kind and sequence number. */
-const KEY_TAIL_BYTES = 8;
-const PLACE_BYTES = 4;
+const KEY_TRAILER_BYTES = 8;
+const RESTART_BYTES = 4;
 /** Size of a block trailer: compression type and checksum. */
 export const TRAILER_BYTES = 5;
 
-export interface BlockPlace {
+export interface BlockHandle {
   readonly offset: number;
   /** Excludes the trailer. */
   readonly bytes: number;
@@ -35,7 +35,7 @@ export class TableIndex {
 
   private constructor(index: Buffer, first: Uint8Array) {
     this.#index = index;
-    this.#count = index.readUInt32LE(index.length - PLACE_BYTES);
+    this.#count = index.readUInt32LE(index.length - RESTART_BYTES);
     this.first = first;
     this.#lowest = this.#entryOf(first);
     this.#common = this.#countCommon();
@@ -53,28 +53,28 @@ export class TableIndex {
     const { size } = await file.stat();
     const footerStart = size - FOOTER_BYTES;
     if (footerStart < 0) return "incomplete";
-    const footer = footerIn(await readAt(file, footerStart, FOOTER_BYTES), footerStart);
+    const footer = parseFooter(await readAt(file, footerStart, FOOTER_BYTES), footerStart);
     if (footer === undefined) return "incomplete";
     const { offset, bytes } = footer.index;
     const index = await readAt(file, offset, bytes + TRAILER_BYTES);
     if (maskedCrc32c(index, 0, bytes + 1) !== index.readUInt32LE(bytes + 1)) return undefined;
     const table = new TableIndex(index.subarray(0, bytes), from);
-    const place = table.find(from);
-    if (place === undefined) return undefined;
-    const entries = entriesOfBlock(await readAt(file, place.offset, place.bytes)) ?? [];
+    const handle = table.find(from);
+    if (handle === undefined) return undefined;
+    const entries = entriesOfBlock(await readAt(file, handle.offset, handle.bytes)) ?? [];
     const first = entries.find(({ key }) => compareBytes(key, from) >= 0);
     return first === undefined ? undefined : new TableIndex(table.#index, copyBytes(first.key));
   }
 
   /** Returns the only block that can contain the key, or undefined if all keys are below it. */
-  find(key: Uint8Array): BlockPlace | undefined {
+  find(key: Uint8Array): BlockHandle | undefined {
     const entry = this.#entryOf(key);
     if (entry === this.#count) return undefined;
-    const reader = new VarintReader(this.#index, this.#placeOf(entry));
+    const reader = new VarintReader(this.#index, this.#offsetOf(entry));
     reader.next();
-    const own = reader.next();
+    const unshared = reader.next();
     reader.next();
-    reader.at += own;
+    reader.at += unshared;
     return { offset: reader.next(), bytes: reader.next() };
   }
 
@@ -101,30 +101,30 @@ export class TableIndex {
    * match.
    */
   #compare(entry: number, key: Uint8Array, from: number): number {
-    const at = this.#placeOf(entry);
-    const own = this.#index[at + 1]!;
+    const at = this.#offsetOf(entry);
+    const unshared = this.#index[at + 1]!;
     // The three lengths are one byte each, unless the key is long.
-    if (own < 128) return compareAt(this.#index, at + 3, own - KEY_TAIL_BYTES, key, from);
+    if (unshared < 128) return compareAt(this.#index, at + 3, unshared - KEY_TRAILER_BYTES, key, from);
     const reader = new VarintReader(this.#index, at + 1);
-    const length = reader.next() - KEY_TAIL_BYTES;
+    const length = reader.next() - KEY_TRAILER_BYTES;
     reader.next();
     return compareAt(this.#index, reader.at, length, key, from);
   }
 
   #countCommon(): number {
-    const at = this.#placeOf(this.#count - 1);
+    const at = this.#offsetOf(this.#count - 1);
     // Skip this optimization for long keys.
     if (this.#index[at + 1]! >= 128) return 0;
-    return agreement(this.#index, at + 3, this.#index[at + 1]! - KEY_TAIL_BYTES, this.first, 0);
+    return commonPrefixLength(this.#index, at + 3, this.#index[at + 1]! - KEY_TRAILER_BYTES, this.first, 0);
   }
 
   /**
    * Returns an entry's offset. In an index block every entry is a restart point, so its key is stored in
    * full.
    */
-  #placeOf(entry: number): number {
-    const places = this.#index.length - PLACE_BYTES * (this.#count + 1);
-    return this.#index.readUInt32LE(places + PLACE_BYTES * entry);
+  #offsetOf(entry: number): number {
+    const restarts = this.#index.length - RESTART_BYTES * (this.#count + 1);
+    return this.#index.readUInt32LE(restarts + RESTART_BYTES * entry);
   }
 }
 
@@ -134,7 +134,7 @@ export class TableIndex {
  */
 export function valueInBlock(
   bytes: Buffer,
-  { offset: start, bytes: length }: BlockPlace,
+  { offset: start, bytes: length }: BlockHandle,
   key: Uint8Array,
 ): Uint8Array | undefined {
   const end = start + length;
@@ -142,17 +142,17 @@ export function valueInBlock(
   if (end >= bytes.length || bytes[end] !== 0) return undefined;
   const reader = new VarintReader(bytes, start);
   /** Length of the common prefix of the previous key and `key`. */
-  let agreed = 0;
-  const entriesEnd = end - PLACE_BYTES * (bytes.readUInt32LE(end - PLACE_BYTES) + 1);
+  let matched = 0;
+  const entriesEnd = end - RESTART_BYTES * (bytes.readUInt32LE(end - RESTART_BYTES) + 1);
   while (reader.at < entriesEnd) {
-    const [shared, own, valueBytes] = [reader.next(), reader.next(), reader.next()];
-    const valueStart = reader.at + own;
-    if (Math.min(shared, own, valueBytes) < 0 || valueStart + valueBytes > entriesEnd) break;
-    if (shared <= agreed) {
-      agreed = shared + agreement(bytes, reader.at, own, key, shared);
-      const isKey = agreed === key.length && shared + own === key.length + KEY_TAIL_BYTES;
+    const [shared, unshared, valueBytes] = [reader.next(), reader.next(), reader.next()];
+    const valueStart = reader.at + unshared;
+    if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > entriesEnd) break;
+    if (shared <= matched) {
+      matched = shared + commonPrefixLength(bytes, reader.at, unshared, key, shared);
+      const isKey = matched === key.length && shared + unshared === key.length + KEY_TRAILER_BYTES;
       if (isKey) {
-        const isValue = bytes[valueStart - KEY_TAIL_BYTES] === 1;
+        const isValue = bytes[valueStart - KEY_TRAILER_BYTES] === 1;
         return isValue ? bytes.subarray(valueStart, valueStart + valueBytes) : undefined;
       }
     }
@@ -162,16 +162,16 @@ export function valueInBlock(
 }
 
 /** Returns the length of the common prefix of `bytes` from `start` and `key` from `at`. */
-function agreement(
+function commonPrefixLength(
   bytes: Uint8Array,
   start: number,
   length: number,
   key: Uint8Array,
   at: number,
 ): number {
-  const most = Math.min(length, key.length - at);
+  const limit = Math.min(length, key.length - at);
   let count = 0;
-  while (count < most && bytes[start + count] === key[at + count]) {
+  while (count < limit && bytes[start + count] === key[at + count]) {
     count++;
   }
   return count;

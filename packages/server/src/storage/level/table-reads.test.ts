@@ -23,7 +23,7 @@ function valueOf(at: number, version = 0): Uint8Array {
 }
 
 /** Opens an engine whose values are in tables that are open for reading. */
-async function filled(t: TestContext): Promise<Engine> {
+async function populatedEngine(t: TestContext): Promise<Engine> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-tables-"));
   const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
   const engine = await open(join(directory, "store"));
@@ -37,16 +37,16 @@ async function filled(t: TestContext): Promise<Engine> {
   batch.put(Buffer.from([buckets.keyValueBlocks, 1]), Buffer.alloc(100, 1));
   await engine.write(batch);
   await engine.compact();
-  await seeFiles(engine);
+  await scanFiles(engine);
   return engine;
 }
 
 /** The engine opens new tables when it scans its directory. */
-async function seeFiles(engine: Engine): Promise<void> {
+async function scanFiles(engine: Engine): Promise<void> {
   const memory = newMemory();
   for (;;) {
     await engine.sizeBytes();
-    const [value] = await engine.getFormer!([keyOf(2)], memory);
+    const [value] = await engine.getManyStale!([keyOf(2)], memory);
     if (value !== undefined) return;
   }
 }
@@ -56,12 +56,12 @@ function newMemory(): SlabArena {
 }
 
 test("values in tables are found in any order; others are left to LevelDB", async (t) => {
-  const engine = await filled(t);
+  const engine = await populatedEngine(t);
   const memory = newMemory();
   // Adjacent keys are read in large chunks, and scattered ones individually.
   const scattered = Array.from({ length: KEYS }, (_none, at) => (at * 7) % KEYS);
   for (const wanted of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
-    const values = await engine.getFormer!(wanted.map(keyOf), memory);
+    const values = await engine.getManyStale!(wanted.map(keyOf), memory);
     for (const [index, at] of wanted.entries()) {
       const expected = at % 2 === 0 && at < KEYS ? valueOf(at) : undefined;
       assert.deepEqual(values[index] && Buffer.from(values[index]), expected, `key ${at}`);
@@ -71,7 +71,7 @@ test("values in tables are found in any order; others are left to LevelDB", asyn
 });
 
 test("an overwritten value is returned in either its old or its current version", async (t) => {
-  const engine = await filled(t);
+  const engine = await populatedEngine(t);
   const batch = new ListBatch();
   for (let at = 0; at < KEYS; at += 4) batch.put(keyOf(at), valueOf(at, 1));
   await engine.write(batch);
@@ -79,7 +79,7 @@ test("an overwritten value is returned in either its old or its current version"
   for (const isCompacted of [false, true]) {
     if (isCompacted) await engine.compact();
     await engine.sizeBytes();
-    const values = await engine.getFormer!(keys.map(keyOf), newMemory());
+    const values = await engine.getManyStale!(keys.map(keyOf), newMemory());
     for (const [index, at] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;

@@ -12,7 +12,7 @@ import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { compareBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { HeldFiles } from "./held-files.ts";
-import { type BlockPlace, TableIndex, TRAILER_BYTES, valueInBlock } from "./table-index.ts";
+import { type BlockHandle, TableIndex, TRAILER_BYTES, valueInBlock } from "./table-index.ts";
 
 const TABLE = /\.ldb$/;
 /** Maximum new table indexes loaded per read. Each takes about 50 microseconds. */
@@ -20,13 +20,13 @@ const NEW_TABLES_MAX = 50;
 /** Memory limit for table indexes, enough for a gigabyte of small values. */
 const INDEX_BYTES_MAX = 8 * 1024 * 1024;
 /** Maximum size of a single read. */
-const PIECE_BYTES_MAX = 256 * 1024;
+const CHUNK_BYTES_MAX = 256 * 1024;
 /** Larger chunks are read on the thread pool. For smaller ones, the handoff would cost more than the read. */
-const NOW_BYTES_MAX = 64 * 1024;
+const SYNC_BYTES_MAX = 64 * 1024;
 /** A read that takes longer is assumed to have missed the page cache. */
 const WARM_MS_MAX = 0.2;
 /** After such misses, this many small chunks are left to LevelDB, which reads them on other threads. */
-const COLD_PIECES = 1000;
+const COLD_CHUNKS = 1000;
 /** Two blocks are read as one chunk if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
 /** Maximum number of overlapping tables searched per key. */
@@ -36,7 +36,7 @@ const MISSES_MAX = 64;
 
 interface Found {
   readonly table: Table;
-  readonly place: BlockPlace;
+  readonly handle: BlockHandle;
 }
 
 interface Table {
@@ -47,12 +47,12 @@ interface Table {
 }
 
 /** Blocks that are read together, and the indexes of the keys that they may contain. */
-interface Piece {
+interface Chunk {
   readonly table: Table;
   readonly start: number;
   end: number;
-  readonly wanted: number[];
-  readonly places: BlockPlace[];
+  readonly requested: number[];
+  readonly handles: BlockHandle[];
 }
 
 export class TableReads {
@@ -83,29 +83,29 @@ export class TableReads {
   async read(keys: readonly Uint8Array[], memory: SlabArena): Promise<(Uint8Array | undefined)[]> {
     const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
     useNativeChecksums();
-    await this.#learn();
+    await this.#refreshTables();
     if (this.#tables.length === 0) return values;
     const reads: Promise<void>[] = [];
-    for (const piece of this.#piecesOf(keys)) {
-      const length = piece.end - piece.start;
-      if (length > NOW_BYTES_MAX) {
-        const bytes = memory.allot(length);
-        const { name } = piece.table;
-        const read = this.#files.read(name, (file) => readFully(file, bytes, piece.start));
-        const taken = read.then((count) => this.#take(piece, bytes, count, keys, values));
+    for (const chunk of this.#chunksOf(keys)) {
+      const length = chunk.end - chunk.start;
+      if (length > SYNC_BYTES_MAX) {
+        const bytes = memory.allocate(length);
+        const { name } = chunk.table;
+        const read = this.#files.read(name, (file) => readFully(file, bytes, chunk.start));
+        const taken = read.then((count) => this.#extract(chunk, bytes, count, keys, values));
         reads.push(taken.catch(() => undefined));
       } else if (this.#cold > 0) {
         this.#cold -= 1;
       } else {
-        const bytes = memory.allot(length);
-        this.#take(piece, bytes, this.#readNow(piece, bytes), keys, values);
+        const bytes = memory.allocate(length);
+        this.#extract(chunk, bytes, this.#readNow(chunk, bytes), keys, values);
       }
     }
     await Promise.all(reads);
     return values;
   }
 
-  #readNow({ table, start }: Piece, bytes: Buffer): number | undefined {
+  #readNow({ table, start }: Chunk, bytes: Buffer): number | undefined {
     const begin = this.#clock.monotonicMs();
     try {
       return this.#files.readNow(table.name, bytes, start);
@@ -114,24 +114,24 @@ export class TableReads {
     } finally {
       const isSlow = this.#clock.monotonicMs() - begin > WARM_MS_MAX;
       // One slow read may only have waited for a CPU, so require two in a row.
-      if (isSlow && this.#wasSlow) this.#cold = COLD_PIECES;
+      if (isSlow && this.#wasSlow) this.#cold = COLD_CHUNKS;
       this.#wasSlow = isSlow;
     }
   }
 
   /** Extracts the requested values from a chunk, of which `count` bytes were read. */
-  #take(
-    { table, start, wanted, places }: Piece,
+  #extract(
+    { table, start, requested, handles }: Chunk,
     bytes: Buffer,
     count: number | undefined,
     keys: readonly Uint8Array[],
     values: (Uint8Array | undefined)[],
   ): void {
     if (count !== bytes.length) return;
-    for (const [at, position] of wanted.entries()) {
-      const place = places[at]!;
-      const inPiece = { offset: place.offset - start, bytes: place.bytes };
-      const value = valueInBlock(bytes, inPiece, keys[position]!);
+    for (const [at, position] of requested.entries()) {
+      const handle = handles[at]!;
+      const inChunk = { offset: handle.offset - start, bytes: handle.bytes };
+      const value = valueInBlock(bytes, inChunk, keys[position]!);
       values[position] = value;
       table.misses += value === undefined ? 1 : -1;
     }
@@ -139,29 +139,29 @@ export class TableReads {
   }
 
   /** Groups adjacent blocks into chunks of at most `CHUNK_BYTES_MAX`, unless a single block is larger. */
-  #piecesOf(keys: readonly Uint8Array[]): Piece[] {
+  #chunksOf(keys: readonly Uint8Array[]): Chunk[] {
     const order = [...keys.keys()].sort((a, b) => compareBytes(keys[a]!, keys[b]!));
-    const pieces: Piece[] = [];
-    let piece: Piece | undefined;
+    const chunks: Chunk[] = [];
+    let chunk: Chunk | undefined;
     for (const position of order) {
       const found = this.#find(keys[position]!);
       if (found === undefined) continue;
-      const { table, place } = found;
-      const end = place.offset + place.bytes + TRAILER_BYTES;
-      const follows =
-        piece?.table === table &&
-        place.offset >= piece.start &&
-        place.offset - piece.end <= GAP_BYTES_MAX &&
-        end - piece.start <= PIECE_BYTES_MAX;
-      if (piece === undefined || !follows) {
-        piece = { table, start: place.offset, end, wanted: [], places: [] };
-        pieces.push(piece);
+      const { table, handle } = found;
+      const end = handle.offset + handle.bytes + TRAILER_BYTES;
+      const isAdjacent =
+        chunk?.table === table &&
+        handle.offset >= chunk.start &&
+        handle.offset - chunk.end <= GAP_BYTES_MAX &&
+        end - chunk.start <= CHUNK_BYTES_MAX;
+      if (chunk === undefined || !isAdjacent) {
+        chunk = { table, start: handle.offset, end, requested: [], handles: [] };
+        chunks.push(chunk);
       }
-      piece.end = Math.max(piece.end, end);
-      piece.wanted.push(position);
-      piece.places.push(place);
+      chunk.end = Math.max(chunk.end, end);
+      chunk.requested.push(position);
+      chunk.handles.push(handle);
     }
-    return pieces;
+    return chunks;
   }
 
   /**
@@ -180,8 +180,8 @@ export class TableReads {
     this.#lastNext = next;
     for (let at = next - 1; at >= Math.max(0, next - OVERLAPPING_MAX); at--) {
       const table = tables[at]!;
-      const place = table.misses < MISSES_MAX ? table.index.find(key) : undefined;
-      if (place !== undefined) return { table, place };
+      const handle = table.misses < MISSES_MAX ? table.index.find(key) : undefined;
+      if (handle !== undefined) return { table, handle };
     }
     return undefined;
   }
@@ -202,25 +202,25 @@ export class TableReads {
   }
 
   /** Drops deleted tables and loads the indexes of some new ones. */
-  async #learn(): Promise<void> {
+  async #refreshTables(): Promise<void> {
     if (this.#changes === this.#files.changes) return;
     const { changes } = this.#files;
     const names = new Set(this.#files.names);
     this.#tables = this.#tables.filter(({ name }) => names.has(name));
     this.#seen = new Set([...this.#seen].filter((name) => names.has(name)));
     const isNew = (name: string): boolean => TABLE.test(name) && !this.#seen.has(name);
-    const wanted = [...names].filter(isNew);
-    const some = wanted.slice(0, NEW_TABLES_MAX);
+    const requested = [...names].filter(isNew);
+    const batch = requested.slice(0, NEW_TABLES_MAX);
     const bytes = this.#tables.reduce((sum, { index }) => sum + index.bytes, 0);
     const isFull = bytes > INDEX_BYTES_MAX;
-    if (!isFull) await Promise.all(some.map((name) => this.#learnOf(name)));
+    if (!isFull) await Promise.all(batch.map((name) => this.#loadIndex(name)));
     this.#tables.sort((a, b) => compareBytes(a.index.first, b.index.first));
     // Keys that were missing from one table may have been in a table that was not loaded yet.
     for (const table of this.#tables) table.misses = 0;
-    if (isFull || some.length === wanted.length) this.#changes = changes;
+    if (isFull || batch.length === requested.length) this.#changes = changes;
   }
 
-  async #learnOf(name: string): Promise<void> {
+  async #loadIndex(name: string): Promise<void> {
     this.#seen.add(name);
     const index = await this.#files
       .read(name, (file) => TableIndex.read(file, this.#from))

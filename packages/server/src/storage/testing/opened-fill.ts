@@ -1,7 +1,7 @@
-import type { Engine, EngineBatch, EngineFill, EngineOpener } from "../engine.ts";
+import type { Engine, EngineBatch, EngineBulkLoader, EngineOpener } from "../engine.ts";
 
 /** A bulk loader that opens the engine and writes to it, for engines that must create their own files. */
-export class OpenedFill implements EngineFill {
+export class WriteThroughLoader implements EngineBulkLoader {
   readonly #opening: Promise<Engine>;
 
   constructor(open: EngineOpener, directory: string) {

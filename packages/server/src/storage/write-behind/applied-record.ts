@@ -11,7 +11,7 @@ import { getUint64, putUint32, putUint64, tryGetUint64 } from "../../lib/bytes.t
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { AppliedState } from "../backend.ts";
 
-const PLACE = "bucket backend";
+const LOCATION = "bucket backend";
 
 /** Number of checkpoints in the ring. This is more than the engine's log holds, except in idle stores. */
 const RING_SLOTS = 4096;
@@ -38,7 +38,7 @@ export function decodeApplied(bytes: Uint8Array): StoredApplied {
   const index = tryGetUint64(bytes, 8);
   const term = tryGetUint64(bytes, 16);
   if (checkpoint === undefined || index === undefined || term === undefined) {
-    throw new CorruptionError(PLACE, "key applied", "the applied state is malformed");
+    throw new CorruptionError(LOCATION, "key applied", "the applied state is malformed");
   }
   return { checkpoint, applied: { index, term, confState: Uint8Array.from(bytes.subarray(24)) } };
 }
@@ -65,7 +65,7 @@ export function verifyRing(slots: readonly Uint8Array[], last: number): void {
   const first = Math.max(1, last - RING_SLOTS + 1);
   for (let checkpoint = first; checkpoint <= last; checkpoint++) {
     if (!numbers.has(checkpoint)) {
-      throw new CorruptionError(PLACE, checkpoint, `a checkpoint before ${last} is missing`);
+      throw new CorruptionError(LOCATION, checkpoint, `a checkpoint before ${last} is missing`);
     }
   }
 }

@@ -28,7 +28,7 @@ import { buckets } from "../buckets.ts";
 import type { Bucket } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
 import { EngineView, getChecked } from "../engine-view.ts";
-import { JoinedBatch, ListBatch } from "../engine.ts";
+import { ConcatBatch, ListBatch } from "../engine.ts";
 import type { Engine, EngineBatch } from "../engine.ts";
 import { appliedKey, encodeApplied, ringKey, ringValue } from "./applied-record.ts";
 import type { StoredApplied } from "./applied-record.ts";
@@ -46,10 +46,10 @@ export interface BackendParts {
   readonly blocks: BlockStore;
 }
 
-interface CheckpointEnd {
+interface CheckpointTrailer {
   readonly stored: StoredApplied;
   /** The applied state and the checkpoint number, which come last in the batch. */
-  readonly own: EngineBatch;
+  readonly trailerBatch: EngineBatch;
   /** The highest block in this checkpoint or an earlier one. */
   readonly lastBlock: string;
 }
@@ -57,8 +57,8 @@ interface CheckpointEnd {
 export class WriteBehindBackend implements Backend {
   readonly #engine: Engine;
   readonly #blocks: BlockStore;
-  readonly #noteBlock = (key: Uint8Array, beginsPage: boolean): void =>
-    this.#blocks.added(key, beginsPage);
+  readonly #addBlock = (key: Uint8Array, beginsPage: boolean): void =>
+    this.#blocks.addBlock(key, beginsPage);
   #stored: StoredApplied | undefined;
   /** Number of the last batch, whether durable or not. */
   #last: number;
@@ -97,7 +97,7 @@ export class WriteBehindBackend implements Backend {
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
-    this.#current.append(key, value, this.#noteBlock);
+    this.#current.append(key, value, this.#addBlock);
   }
 
   pack(bucket: Bucket, key: Uint8Array, entry: Uint8Array): void {
@@ -116,18 +116,18 @@ export class WriteBehindBackend implements Backend {
   ): Promise<(Uint8Array | undefined)[]> {
     const values: (Uint8Array | undefined)[] = [];
     const missing: Uint8Array[] = [];
-    const places: number[] = [];
+    const indexes: number[] = [];
     for (const [at, key] of keys.entries()) {
       const pending = this.#current.find(bucket, key) ?? this.#frozen?.find(bucket, key);
       values.push(pending?.value);
       if (pending === undefined) {
         missing.push(key);
-        places.push(at);
+        indexes.push(at);
       }
     }
     const stored = missing.length === 0 ? [] : await this.#getManyStored(bucket, missing, memory);
     for (const [at, value] of stored.entries()) {
-      values[places[at]!] = value;
+      values[indexes[at]!] = value;
     }
     return values;
   }
@@ -270,14 +270,14 @@ export class WriteBehindBackend implements Backend {
     assert(this.#writing === undefined, "two checkpoints at once");
     const frozen = this.#current;
     const state = applied();
-    const own = new ListBatch();
-    const stored = { checkpoint: this.#addToRing(own), applied: state };
-    addSealed(own, buckets.backend, appliedKey, encodeApplied(stored));
+    const trailerBatch = new ListBatch();
+    const stored = { checkpoint: this.#addToRing(trailerBatch), applied: state };
+    addSealed(trailerBatch, buckets.backend, appliedKey, encodeApplied(stored));
     this.#frozen = frozen;
     this.#current = new PendingChanges(this.#slabs);
     const writing = this.#write(
       frozen,
-      { stored, own, lastBlock: this.#blocks.last },
+      { stored, trailerBatch, lastBlock: this.#blocks.last },
       onDurable,
     ).finally(() => {
       this.#writing = undefined;
@@ -288,16 +288,16 @@ export class WriteBehindBackend implements Backend {
 
   async #write(
     frozen: PendingChanges,
-    { stored, own, lastBlock }: CheckpointEnd,
+    { stored, trailerBatch, lastBlock }: CheckpointTrailer,
     onDurable: (() => void) | undefined,
   ): Promise<void> {
-    const rests = new SlabArena(this.#slabs);
+    const arena = new SlabArena(this.#slabs);
     try {
       const changes = frozen.batches();
       const { deletedRecords, emptiedBlocks } = frozen;
-      const drops = await this.#blocks.dropping(deletedRecords, emptiedBlocks, rests);
-      await this.#engine.write(new JoinedBatch([...changes, drops, own]));
-      await this.#blocks.written(lastBlock);
+      const deletes = await this.#blocks.buildDeleteBatch(deletedRecords, emptiedBlocks, arena);
+      await this.#engine.write(new ConcatBatch([...changes, deletes, trailerBatch]));
+      await this.#blocks.markDurable(lastBlock);
     } catch (error) {
       throw this.#poison(toError(error));
     }
@@ -305,7 +305,7 @@ export class WriteBehindBackend implements Backend {
     this.#writtenBytes += frozen.bytes;
     this.#appendedBytes += frozen.appendedBytes;
     frozen.release();
-    rests.release();
+    arena.release();
     this.#stored = stored;
     onDurable?.();
     for (const callback of this.#durableCallbacks) {

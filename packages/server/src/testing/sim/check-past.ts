@@ -1,7 +1,7 @@
 /** Compares a member's history, after snapshots, backfills and purges, with a straight replay of the log. */
 import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/archive/key-ranges.ts";
-import { purgeOf, purgesOf } from "../../history/archive/purges.ts";
+import { findPurge, purgesForKey } from "../../history/archive/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
@@ -16,7 +16,7 @@ const SAMPLES = 8;
  * Checks that each sampled revision in the retained history has exactly the unpurged versions, and reports
  * the purged ones as unknown.
  */
-export async function checkPast(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
+export async function checkHistory(name: string, api: MemberPort, shadow: Shadow): Promise<void> {
   const { store, purges } = shadow.state;
   const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
   const step = Math.ceil(store.currentRevision / SAMPLES);
@@ -31,7 +31,7 @@ export async function checkPast(name: string, api: MemberPort, shadow: Shadow): 
     const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
       const key = bytesToKey(kv.key);
       const next = shadow.events.find((event) => event.key === key && event.revision > revision);
-      if (purgeOf(purgesOf(purges.all, key), next?.revision ?? Infinity) === undefined) return true;
+      if (findPurge(purgesForKey(purges.all, key), next?.revision ?? Infinity) === undefined) return true;
       if (unknown.some((range) => hasKey(range, key))) return false;
       throw new Violation(
         `${name} reports the purged key ${key} as absent at revision ${revision}`,

@@ -4,7 +4,7 @@
  */
 import { type KeyValue, RangeRequest } from "@kvorum/proto";
 import { Violation } from "./commit-record.ts";
-import type { AnsweredRead, History, SeenEvent, WatchRecord } from "./history.ts";
+import type { CompletedRead, History, SeenEvent, WatchRecord } from "./history.ts";
 import type { Shadow } from "./shadow.ts";
 
 /** Checks that every acknowledged write is present, at the revision reported to the client. */
@@ -21,8 +21,8 @@ export function checkWrites(history: History, shadow: Shadow): void {
 }
 
 /** Checks that every write reported as not applied is absent, so that its client can safely retry it. */
-export function checkUndoneWrites(history: History, shadow: Shadow): void {
-  for (const requestText of history.undoneWrites) {
+export function checkUnappliedWrites(history: History, shadow: Shadow): void {
+  for (const requestText of history.unappliedWrites) {
     const revision = shadow.revisionOf(requestText);
     if (revision !== undefined) {
       throw new Violation(
@@ -55,7 +55,7 @@ export function checkReads(history: History, shadow: Shadow): void {
   }
 }
 
-function checkRead(read: AnsweredRead, revision: number, shadow: Shadow): void {
+function checkRead(read: CompletedRead, revision: number, shadow: Shadow): void {
   const request = RangeRequest.create({ ...read.request, revision });
   const expected = shadow.state.store.rangeSync(request).kvs.map(format).join(" ");
   const actual = read.response.kvs.map(format).join(" ");
@@ -77,7 +77,7 @@ export function checkWatches(history: History, shadow: Shadow): void {
       (event) => event.revision >= watch.startRevision && isWatched(watch, event.key),
     );
     checkPrefix(watch, expected);
-    checkWhole(watch, expected);
+    checkRevisionsNotSplit(watch, expected);
     checkCompacted(watch, expected);
   }
 }
@@ -88,24 +88,24 @@ function isWatched(watch: WatchRecord, key: string): boolean {
 
 function checkPrefix(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   watch.events.forEach((event, position) => {
-    const wanted = expected[position];
+    const expectedEvent = expected[position];
     const same =
-      wanted !== undefined &&
-      wanted.revision === event.revision &&
-      wanted.isDelete === event.isDelete &&
-      wanted.key === event.key &&
-      wanted.value === event.value;
+      expectedEvent !== undefined &&
+      expectedEvent.revision === event.revision &&
+      expectedEvent.isDelete === event.isDelete &&
+      expectedEvent.key === event.key &&
+      expectedEvent.value === event.value;
     if (!same) {
       throw new Violation(
         `watch of ${watch.key} from ${watch.startRevision}: event ${position} is ` +
-          `${JSON.stringify(event)}, expected ${JSON.stringify(wanted)}`,
+          `${JSON.stringify(event)}, expected ${JSON.stringify(expectedEvent)}`,
       );
     }
   });
 }
 
 /** Checks that the events received by a watcher never end in the middle of a revision. */
-function checkWhole(watch: WatchRecord, expected: readonly SeenEvent[]): void {
+function checkRevisionsNotSplit(watch: WatchRecord, expected: readonly SeenEvent[]): void {
   const last = watch.events.at(-1)?.revision;
   const next = expected[watch.events.length]?.revision;
   if (last !== undefined && last === next) {
@@ -127,13 +127,13 @@ function checkCompacted(watch: WatchRecord, expected: readonly SeenEvent[]): voi
 
 /** Checks that no lease expired before the deadline last granted to its holder, unless a client revoked it. */
 export function checkLeases(history: History, shadow: Shadow): void {
-  for (const { lease, appliedMs } of shadow.leaseEnds) {
+  for (const { lease, appliedMs } of shadow.leaseRevocations) {
     if (history.revokedByClients.has(lease)) continue;
     for (const { lease: kept, sentMs, ttlSeconds } of history.keepAlives) {
-      const promisedMs = sentMs + ttlSeconds * 1000;
-      if (kept === lease && sentMs < appliedMs && appliedMs < promisedMs) {
+      const deadlineMs = sentMs + ttlSeconds * 1000;
+      if (kept === lease && sentMs < appliedMs && appliedMs < deadlineMs) {
         throw new Violation(
-          `lease ${lease} expired at ${appliedMs}, but was granted until ${promisedMs}`,
+          `lease ${lease} expired at ${appliedMs}, but was granted until ${deadlineMs}`,
         );
       }
     }

@@ -4,7 +4,7 @@
  */
 import type { File, FileStat, FileSystem, OpenOptions } from "../../env/file-system.ts";
 
-export class ForgetfulFileSystem implements FileSystem {
+export class NoWalSyncFileSystem implements FileSystem {
   readonly uid: number;
   readonly #inner: FileSystem;
 

@@ -9,7 +9,7 @@ export interface AcknowledgedWrite {
   readonly endMs: number;
 }
 
-export interface AnsweredRead {
+export interface CompletedRead {
   readonly request: RangeRequest;
   readonly response: RangeResponse;
   readonly linearizable: boolean;
@@ -43,8 +43,8 @@ export interface KeepAlive {
 export class History {
   readonly writes: AcknowledgedWrite[] = [];
   /** The request strings of writes that were reported to the client as not applied. */
-  readonly undoneWrites: string[] = [];
-  readonly reads: AnsweredRead[] = [];
+  readonly unappliedWrites: string[] = [];
+  readonly reads: CompletedRead[] = [];
   readonly watches: WatchRecord[] = [];
   readonly keepAlives: KeepAlive[] = [];
   /** The leases that a client tried to revoke, regardless of the response. */

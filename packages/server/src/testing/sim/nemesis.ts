@@ -5,7 +5,7 @@
 import type { Prng } from "../../lib/prng.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
-import { CALM, type NetworkFaults, type SimNetwork } from "./sim-network.ts";
+import { NO_NETWORK_FAULTS, type NetworkFaults, type SimNetwork } from "./sim-network.ts";
 
 export interface NemesisOptions {
   readonly members: () => readonly SimMember[];
@@ -31,7 +31,7 @@ export class Nemesis {
     const { clock, prng } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * GAP_MS);
-      if (this.#running) await this.#strike();
+      if (this.#running) await this.#injectFault();
     }
   }
 
@@ -40,14 +40,14 @@ export class Nemesis {
     const { network, members } = this.#options;
     this.#running = false;
     network.heal();
-    network.faults = CALM;
+    network.faults = NO_NETWORK_FAULTS;
     for (const member of members()) {
-      member.mendDisk();
-      if (!member.isRunning && !member.isGone) member.start();
+      member.repairDisk();
+      if (!member.isRunning && !member.isRetired) member.start();
     }
   }
 
-  async #strike(): Promise<void> {
+  async #injectFault(): Promise<void> {
     const { prng, network, changeMembership } = this.#options;
     const dice = prng.nextInt(100);
     if (dice < 20) this.#crashSome();
@@ -57,11 +57,11 @@ export class Nemesis {
     else if (dice < 36) await this.#moveLeader();
     else if (dice < 44) this.#random()?.pause(prng.nextFloat() * 3_000);
     else if (dice < 60) this.#partition();
-    else if (dice < 64) this.#hangLeader();
+    else if (dice < 64) this.#stallLeaderDisk();
     else if (dice < 75) network.heal();
     else if (dice < 90) network.faults = this.#badNetwork();
     else if (changeMembership !== undefined) await changeMembership();
-    else network.faults = CALM;
+    else network.faults = NO_NETWORK_FAULTS;
   }
 
   /** Crashes one member, or all at once. Each restarts after a random delay. */
@@ -80,8 +80,8 @@ export class Nemesis {
     this.#random()?.shutDown(prng.chance(0.5), prng.nextFloat() * 2_500);
   }
 
-  #hangLeader(): void {
-    this.#leader()?.hangDisk(this.#options.prng.nextFloat() * 5_000);
+  #stallLeaderDisk(): void {
+    this.#leader()?.stallDisk(this.#options.prng.nextFloat() * 5_000);
   }
 
   async #moveLeader(): Promise<void> {
@@ -98,7 +98,7 @@ export class Nemesis {
   #restartLater(member: SimMember): void {
     const { clock, prng } = this.#options;
     clock.setTimer(prng.nextFloat() * 2_500, () => {
-      if (!member.isRunning && !member.isGone) member.start();
+      if (!member.isRunning && !member.isRetired) member.start();
     });
   }
 
@@ -112,7 +112,7 @@ export class Nemesis {
     for (const from of ids) {
       for (const to of ids) {
         if (side.get(from) === side.get(to)) continue;
-        if (!oneWay || side.get(from) === true) network.cut(from, to);
+        if (!oneWay || side.get(from) === true) network.disconnect(from, to);
       }
     }
     report(`partition${oneWay ? " one way" : ""}`);

@@ -24,12 +24,12 @@ export interface ReplacementOptions {
   readonly join: JoinCluster;
 }
 
-const PEACE_MS = 8_000;
+const START_DELAY_MS_MAX = 8_000;
 const STEP_GAP_MS = 1_000;
 /** A timeout is needed because a member that dies never responds. */
-const PATIENCE_MS = 3_000;
-const NEWCOMER = "newcomer";
-const PEER_URL = `http://${NEWCOMER}:2380`;
+const STEP_TIMEOUT_MS = 3_000;
+const JOINER_NAME = "newcomer";
+const PEER_URL = `http://${JOINER_NAME}:2380`;
 
 export class Replacement {
   readonly #options: ReplacementOptions;
@@ -48,12 +48,12 @@ export class Replacement {
 
   async run(): Promise<void> {
     const { clock, prng, report } = this.#options;
-    await clock.sleep(prng.nextFloat() * PEACE_MS);
+    await clock.sleep(prng.nextFloat() * START_DELAY_MS_MAX);
     while (!this.#isDone) {
       const step = this.#step().catch((error: unknown) =>
         report(`replacement step failed and will be retried: ${String(error)}`),
       );
-      await Promise.race([step, clock.sleep(PATIENCE_MS)]);
+      await Promise.race([step, clock.sleep(STEP_TIMEOUT_MS)]);
       await clock.sleep(prng.nextFloat() * STEP_GAP_MS);
     }
   }
@@ -61,26 +61,26 @@ export class Replacement {
   async #step(): Promise<void> {
     const { members, prng } = this.#options;
     const running = members().filter(({ api }) => api !== undefined);
-    const chosen = running[prng.nextInt(Math.max(1, running.length))];
-    if (chosen?.api === undefined) return;
-    if (this.#lostId === undefined) return this.#lose(chosen);
-    await this.#replace(chosen.api, await chosen.api.memberList(true));
+    const selected = running[prng.nextInt(Math.max(1, running.length))];
+    if (selected?.api === undefined) return;
+    if (this.#lostId === undefined) return this.#destroy(selected);
+    await this.#replace(selected.api, await selected.api.memberList(true));
   }
 
-  #lose(victim: SimMember): void {
+  #destroy(victim: SimMember): void {
     this.#options.report(`${victim.name} is permanently lost`);
     this.#lostId = victim.member?.identity.memberId;
     victim.retire();
   }
 
   async #replace(api: MemberPort, known: readonly MemberMessage[]): Promise<void> {
-    const newcomer = known.find(({ peerURLs }) => peerURLs.includes(PEER_URL));
-    const hasEnded = this.#machine?.isGone === true;
+    const joiner = known.find(({ peerURLs }) => peerURLs.includes(PEER_URL));
+    const hasExited = this.#machine?.isRetired === true;
     if (known.some(({ ID }) => ID === this.#lostId)) await api.memberRemove(this.#lostId ?? 0n);
-    else if (newcomer === undefined) await api.memberAdd([PEER_URL], true);
-    else if (newcomer.isLearner && hasEnded) await this.#giveUp(api, newcomer);
-    else if (newcomer.name === "") this.#start(known);
-    else if (newcomer.isLearner) await api.memberPromote(newcomer.ID);
+    else if (joiner === undefined) await api.memberAdd([PEER_URL], true);
+    else if (joiner.isLearner && hasExited) await this.#removeFailedJoiner(api, joiner);
+    else if (joiner.name === "") this.#start(known);
+    else if (joiner.isLearner) await api.memberPromote(joiner.ID);
     else this.#finish();
   }
 
@@ -93,7 +93,7 @@ export class Replacement {
    * A joining member exits if it cannot reach any member. Remove it, so that another machine can join as a
    * new member.
    */
-  async #giveUp(api: MemberPort, { ID }: MemberMessage): Promise<void> {
+  async #removeFailedJoiner(api: MemberPort, { ID }: MemberMessage): Promise<void> {
     await api.memberRemove(ID);
     this.#machine = undefined;
   }
@@ -102,6 +102,6 @@ export class Replacement {
     if (this.#machine !== undefined) return;
     const others = known.filter(({ peerURLs }) => !peerURLs.includes(PEER_URL));
     const cluster = others.map(({ name, peerURLs }) => ({ name, peerURLs }));
-    this.#machine = this.#options.join(NEWCOMER, PEER_URL, cluster);
+    this.#machine = this.#options.join(JOINER_NAME, PEER_URL, cluster);
   }
 }

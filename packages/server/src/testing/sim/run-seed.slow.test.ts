@@ -28,7 +28,7 @@ test("members shut down gracefully and restart from their index image, and lost 
 
 test("the checks detect a member that acknowledges writes before syncing them", async () => {
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-    const { violation } = await runSeed({ seed, forgetsWal: true });
+    const { violation } = await runSeed({ seed, skipsWalSync: true });
     if (violation !== undefined) return;
   }
   assert.fail(`the planted fault was not found in ${SEEDS_MAX} seeds`);

@@ -5,14 +5,14 @@
  */
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
-import type { FoundingOptions } from "../../member/founding/founding.ts";
+import type { BootstrapOptions } from "../../member/founding/founding.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
-import { checkPast, isPurge } from "./check-past.ts";
+import { checkHistory, isPurge } from "./check-past.ts";
 import {
   checkLeases,
   checkReads,
-  checkUndoneWrites,
+  checkUnappliedWrites,
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
@@ -26,7 +26,7 @@ import { buildShadow, type Shadow } from "./shadow.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
-import { TroubledLeader } from "./troubled-leader.ts";
+import { StalledLeader } from "./troubled-leader.ts";
 import { Workload } from "./workload.ts";
 
 export interface SeedOptions {
@@ -34,7 +34,7 @@ export interface SeedOptions {
   /** Prints every event as it happens. */
   readonly print?: (line: string) => void;
   /** Injects a bug that the checks must detect: writes are acknowledged before they are durable. */
-  readonly forgetsWal?: boolean;
+  readonly skipsWalSync?: boolean;
 }
 
 export interface SeedResult {
@@ -50,7 +50,7 @@ export interface SeedResult {
   readonly violation: Error | undefined;
 }
 
-const TROUBLE_MS = 20_000;
+const FAULT_PHASE_MS = 20_000;
 const SETTLE_MS = 60_000;
 const CLIENTS = 4;
 const CLUSTER_TOKEN = "sim";
@@ -70,7 +70,7 @@ class Simulation {
   readonly #log: EventLog;
   readonly #members: SimMember[] = [];
   /** Members that stay partitioned after all other faults have stopped. */
-  readonly #cutOff = new Set<SimMember>();
+  readonly #partitioned = new Set<SimMember>();
   #replacement: Replacement | undefined;
   #violation: Error | undefined;
 
@@ -83,15 +83,15 @@ class Simulation {
 
   async run(): Promise<SeedResult> {
     const size = [1, 3, 3, 3, 5][this.#prng.nextInt(5)] ?? 3;
-    const settings = this.#drawSettings();
+    const settings = this.#randomSettings();
     const initialCluster = Array.from({ length: size }, (_, i) => memberAt(i));
     for (let i = 0; i < size; i++) {
       this.#addMember(settings, { initialCluster, name: memberAt(i).name, state: "new" });
     }
     for (const member of this.#members) member.start();
-    await this.#disturb(settings, size);
+    await this.#runWithFaults(settings, size);
     await this.#settle();
-    await this.#troubleLeader();
+    await this.#stallLeader();
     await this.#settle();
     await this.#check();
     const { writes, reads, watches } = this.#history;
@@ -107,10 +107,10 @@ class Simulation {
     };
   }
 
-  async #disturb(settings: MemberSettings, size: number): Promise<void> {
+  async #runWithFaults(settings: MemberSettings, size: number): Promise<void> {
     const clock = this.#clock;
     const prng = this.#prng;
-    const members = (): readonly SimMember[] => this.#members.filter((each) => !each.isGone);
+    const members = (): readonly SimMember[] => this.#members.filter((each) => !each.isRetired);
     const workload = new Workload({ members, clock, prng, history: this.#history });
     const report = (event: string): void => this.#report(event);
     const join: JoinCluster = (name, peerURL, cluster) => {
@@ -133,8 +133,8 @@ class Simulation {
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const all = [workload.run(CLIENTS), nemesis.run(), replaced];
-    const done = Promise.all(all).catch((error: unknown) => this.#violate(error as Error));
-    await this.#time.run(TROUBLE_MS, () => this.#violation !== undefined);
+    const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
+    await this.#time.run(FAULT_PHASE_MS, () => this.#violation !== undefined);
     nemesis.stop();
     workload.stop();
     this.#report("peace");
@@ -156,15 +156,15 @@ class Simulation {
         broken.retire();
         continue;
       }
-      this.#cutOff.add(broken);
-      const way = prng.nextInt(3);
+      this.#partitioned.add(broken);
+      const direction = prng.nextInt(3);
       this.#report(
-        `${broken.name} stays ${["fully partitioned", "unable to receive", "unable to send"][way]}`,
+        `${broken.name} stays ${["fully partitioned", "unable to receive", "unable to send"][direction]}`,
       );
       const id = idOf(broken.name);
       for (const { name } of this.#members.filter((member) => member !== broken)) {
-        if (way !== 1) this.#network.cut(id, idOf(name));
-        if (way !== 2) this.#network.cut(idOf(name), id);
+        if (direction !== 1) this.#network.disconnect(id, idOf(name));
+        if (direction !== 2) this.#network.disconnect(idOf(name), id);
       }
     }
   }
@@ -192,13 +192,13 @@ class Simulation {
         this.#violation !== undefined ||
         (served && this.#replacement?.isDone !== false && this.#isConverged()),
     );
-    if (!settled) this.#violate(new Violation(`no convergence: ${this.#describe()}`));
+    if (!settled) this.#recordViolation(new Violation(`no convergence: ${this.#describe()}`));
   }
 
-  async #troubleLeader(): Promise<void> {
+  async #stallLeader(): Promise<void> {
     if (this.#violation !== undefined) return;
-    const trial = new TroubledLeader({
-      trouble: this.#prng.chance(0.5) ? "disk" : "process",
+    const trial = new StalledLeader({
+      stall: this.#prng.chance(0.5) ? "disk" : "process",
       members: this.#alive(),
       clock: this.#clock,
       history: this.#history,
@@ -208,7 +208,7 @@ class Simulation {
     try {
       await this.#await(trial.run());
     } catch (error) {
-      this.#violate(error as Error);
+      this.#recordViolation(error as Error);
     }
   }
 
@@ -226,14 +226,14 @@ class Simulation {
   }
 
   #alive(): SimMember[] {
-    return this.#members.filter((member) => !member.isGone && !this.#cutOff.has(member));
+    return this.#members.filter((member) => !member.isRetired && !this.#partitioned.has(member));
   }
 
   #describe(): string {
     return this.#members
-      .map(({ name, api, isGone }) => {
+      .map(({ name, api, isRetired }) => {
         const status = api?.status();
-        const state = isGone
+        const state = isRetired
           ? "gone"
           : `applied ${status?.raftAppliedIndex} of ${this.#record.entries.length}`;
         return `${name} ${state}, leader ${api?.leaderId.toString(16)}`;
@@ -248,24 +248,24 @@ class Simulation {
       const shadowed = this.#record.entries.length;
       const shadow = await this.#await(buildShadow(this.#record.entries, clock));
       checkWrites(this.#history, shadow);
-      checkUndoneWrites(this.#history, shadow);
+      checkUnappliedWrites(this.#history, shadow);
       checkReads(this.#history, shadow);
       checkWatches(this.#history, shadow);
       checkLeases(this.#history, shadow);
       this.#checkConfigurations();
       await this.#checkHashes();
       await this.#checkAlarms();
-      await this.#checkPasts(shadow, shadowed);
+      await this.#checkHistories(shadow, shadowed);
     } catch (error) {
-      this.#violate(error as Error);
+      this.#recordViolation(error as Error);
     }
   }
 
   /** `shadowed` is the number of entries that the shadow has applied. */
-  async #checkPasts(shadow: Shadow, shadowed: number): Promise<void> {
+  async #checkHistories(shadow: Shadow, shadowed: number): Promise<void> {
     try {
       for (const { api, name } of this.#alive()) {
-        if (api !== undefined) await this.#await(checkPast(name, api, shadow));
+        if (api !== undefined) await this.#await(checkHistory(name, api, shadow));
       }
     } catch (error) {
       // A purge that was in flight when the clients stopped may be committed during the checks.
@@ -319,10 +319,10 @@ class Simulation {
   /** Advances simulated time until the promise settles. */
   async #await<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
-    const note = (): void => {
+    const markSettled = (): void => {
       settled = true;
     };
-    promise.then(note, note);
+    promise.then(markSettled, markSettled);
     await this.#time.run(this.#time.nowMs + SETTLE_MS, () => settled);
     if (!settled) throw new Violation("an operation never completed");
     return promise;
@@ -330,9 +330,9 @@ class Simulation {
 
   #addMember(
     settings: MemberSettings,
-    founding: Pick<FoundingOptions, "initialCluster" | "name"> & { state: "new" | "existing" },
+    bootstrap: Pick<BootstrapOptions, "initialCluster" | "name"> & { state: "new" | "existing" },
   ): SimMember {
-    const { initialCluster, name, state } = founding;
+    const { initialCluster, name, state } = bootstrap;
     const leaderPriority = this.#prng.nextInt(3);
     const own = initialCluster.find((member) => member.name === name);
     const member = new SimMember({
@@ -342,7 +342,7 @@ class Simulation {
       record: this.#record,
       prng: this.#prng,
       settings: { ...settings, name, leaderPriority, clientURLs: [`http://${name}:2379`] },
-      founding: {
+      bootstrap: {
         name,
         initialCluster,
         advertisePeerURLs: own?.peerURLs ?? [],
@@ -353,15 +353,15 @@ class Simulation {
       diskLatencyMs: this.#prng.nextFloat() * (this.#prng.chance(0.2) ? 250 : 8),
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
       readingMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
-      forgetsWal: this.#options.forgetsWal ?? false,
+      skipsWalSync: this.#options.skipsWalSync ?? false,
       report: (event) => this.#report(event),
-      onViolation: (error) => this.#violate(error),
+      onViolation: (error) => this.#recordViolation(error),
     });
     this.#members.push(member);
     return member;
   }
 
-  #fetchMembership(peerURL: string): ReturnType<FoundingOptions["fetchMembership"]> {
+  #fetchMembership(peerURL: string): ReturnType<BootstrapOptions["fetchMembership"]> {
     for (const { member } of this.#members) {
       const self = member?.core.members.find(({ id }) => id === member.identity.memberId);
       if (member === undefined || self?.peerURLs.includes(peerURL) !== true) continue;
@@ -372,7 +372,7 @@ class Simulation {
   }
 
   /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
-  #drawSettings(): MemberSettings {
+  #randomSettings(): MemberSettings {
     const prng = this.#prng;
     return {
       name: "",
@@ -403,7 +403,7 @@ class Simulation {
     this.#log.add(this.#time.nowMs, event);
   }
 
-  #violate(error: Error): void {
+  #recordViolation(error: Error): void {
     if (this.#violation !== undefined) return;
     this.#violation = error;
     this.#report(`violation: ${error.message}`);

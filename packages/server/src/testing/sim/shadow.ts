@@ -8,7 +8,7 @@ import { applyRequest } from "../../member/apply/apply.ts";
 import { StateMachine } from "../../member/apply/state-machine.ts";
 import { decodeRaftRequest, type RaftRequest } from "../../member/raft-request.ts";
 import { applyDeleteRange } from "../../mvcc/apply-kv.ts";
-import { LongDelete } from "../../mvcc/long-delete.ts";
+import { IncrementalDelete } from "../../mvcc/long-delete.ts";
 import { createConfState } from "../../raft/messages.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
@@ -16,7 +16,7 @@ import type { CommittedEntry } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
 
 /** A lease revocation in the log, and the time at which the first member applied it. */
-export interface LeaseEnd {
+export interface LeaseRevocation {
   readonly lease: bigint;
   readonly appliedMs: number;
 }
@@ -25,7 +25,7 @@ export interface Shadow {
   readonly state: StateMachine;
   /** Every change of every key, in order. */
   readonly events: readonly SeenEvent[];
-  readonly leaseEnds: readonly LeaseEnd[];
+  readonly leaseRevocations: readonly LeaseRevocation[];
   /** Returns the main revision after the entry that contains this request string. */
   revisionOf(requestText: string): number | undefined;
 }
@@ -38,7 +38,7 @@ export async function buildShadow(
 ): Promise<Shadow> {
   const state = await emptyState(clock);
   const events: SeenEvent[] = [];
-  const leaseEnds: LeaseEnd[] = [];
+  const leaseRevocations: LeaseRevocation[] = [];
   const revisions = new Map<string, number>();
   state.store.setChangeListener((_revision, changes) => {
     for (const change of changes) {
@@ -58,14 +58,14 @@ export async function buildShadow(
     const before = state.store.currentRevision;
     tryApply(state, request);
     if (request.kind === "leaseRevoke") {
-      leaseEnds.push({ lease: request.message.ID, appliedMs: firstAppliedMs });
+      leaseRevocations.push({ lease: request.message.ID, appliedMs: firstAppliedMs });
     }
     const text = VALUE_PATTERN.exec(Buffer.from(entry.data).toString("latin1"))?.[0];
     if (text !== undefined && state.store.currentRevision > before) {
       revisions.set(text, state.store.currentRevision);
     }
   }
-  return { state, events, leaseEnds, revisionOf: (text) => revisions.get(text) };
+  return { state, events, leaseRevocations, revisionOf: (text) => revisions.get(text) };
 }
 
 /**
@@ -75,7 +75,7 @@ export async function buildShadow(
 function tryApply(state: StateMachine, request: RaftRequest): void {
   try {
     const outcome = applyRequest(state, request, true);
-    if (request.kind === "deleteRange" && outcome instanceof LongDelete) {
+    if (request.kind === "deleteRange" && outcome instanceof IncrementalDelete) {
       applyDeleteRange(state.store, request.message);
     }
   } catch (error) {

@@ -7,9 +7,9 @@
  */
 import { setImmediate } from "node:timers";
 import type { Clock, Timer } from "../../env/env.ts";
-import { Heap, type InHeap } from "../../lib/heap.ts";
+import { Heap, type HeapItem } from "../../lib/heap.ts";
 
-interface SimEvent extends InHeap {
+interface SimEvent extends HeapItem {
   readonly atMs: number;
   /** Breaks ties: events that are due at the same time run in scheduling order. */
   readonly sequence: number;
@@ -41,13 +41,13 @@ export class SimTime {
     return new SimClock(this, readingMs);
   }
 
-  plan(clock: SimClock, delayMs: number, callback: () => void): Timer {
+  schedule(clock: SimClock, delayMs: number, callback: () => void): Timer {
     const event: SimEvent = {
       atMs: this.#nowMs + Math.max(0, delayMs),
       sequence: this.#sequence++,
       clock,
       callback,
-      place: 0,
+      heapIndex: 0,
     };
     this.#events.push(event);
     return {
@@ -139,10 +139,10 @@ export class SimClock implements Clock {
     let inner: Timer;
     const run = (): void => {
       const left = this.#idleAtMs - this.#time.nowMs;
-      if (left > 0) inner = this.#time.plan(this, left, run);
+      if (left > 0) inner = this.#time.schedule(this, left, run);
       else callback();
     };
-    inner = this.#time.plan(this, delayMs, run);
+    inner = this.#time.schedule(this, delayMs, run);
     return { cancel: () => inner.cancel() };
   }
 

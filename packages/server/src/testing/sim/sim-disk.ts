@@ -8,7 +8,7 @@ import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import {
   type Fault,
   FaultFileSystem,
-  type FaultyWays,
+  type FaultHooks,
   growingKinds,
   mutatingKinds,
   type Operation,
@@ -21,9 +21,9 @@ const dataKinds: ReadonlySet<OperationKind> = new Set<OperationKind>(["write", "
 
 export class SimDisk extends FaultFileSystem {
   readonly #clock: SimClock;
-  #breaks: { readonly code: string; readonly onFailed: (operation: Operation) => void } | undefined;
+  #pendingFailure: { readonly code: string; readonly onFailed: (operation: Operation) => void } | undefined;
   #hasFailed = false;
-  #hanging: Promise<void> | undefined;
+  #currentStall: Promise<void> | undefined;
   /** While true, every operation that needs free space fails with ENOSPC. */
   isFull = false;
 
@@ -44,43 +44,43 @@ export class SimDisk extends FaultFileSystem {
 
   /** Makes the next mutating operation fail with this code. `onFailed` receives that operation. */
   break(code: string, onFailed: (operation: Operation) => void): void {
-    this.#breaks = { code, onFailed };
+    this.#pendingFailure = { code, onFailed };
   }
 
   /** Stalls the disk: mutations and syncs that start within this duration block until it ends. */
-  hang(durationMs: number): void {
-    const hanging = this.#clock.sleep(durationMs).then(() => {
-      if (this.#hanging === hanging) this.#hanging = undefined;
+  stall(durationMs: number): void {
+    const stalled = this.#clock.sleep(durationMs).then(() => {
+      if (this.#currentStall === stalled) this.#currentStall = undefined;
     });
-    this.#hanging = hanging;
+    this.#currentStall = stalled;
   }
 
   /** Cancels a pending failure. */
-  mend(): void {
-    this.#breaks = undefined;
+  repair(): void {
+    this.#pendingFailure = undefined;
   }
 
   override async guard<T>(
     kind: OperationKind,
     path: string,
     operation: () => Promise<T>,
-    ways?: FaultyWays<T>,
+    hooks?: FaultHooks<T>,
   ): Promise<T> {
-    while (this.#hanging !== undefined && mutatingKinds.has(kind)) await this.#hanging;
+    while (this.#currentStall !== undefined && mutatingKinds.has(kind)) await this.#currentStall;
     try {
-      return await super.guard(kind, path, operation, ways);
+      return await super.guard(kind, path, operation, hooks);
     } finally {
       await this.#clock.whenIdle();
     }
   }
 
   #decide(operation: Operation): Fault | undefined {
-    const breaks = this.#breaks;
+    const failure = this.#pendingFailure;
     if (this.isFull && growingKinds.has(operation.kind)) return { kind: "error", code: "ENOSPC" };
-    if (breaks === undefined || !mutatingKinds.has(operation.kind)) return undefined;
-    this.#breaks = undefined;
+    if (failure === undefined || !mutatingKinds.has(operation.kind)) return undefined;
+    this.#pendingFailure = undefined;
     this.#hasFailed = true;
-    breaks.onFailed(operation);
-    return { kind: dataKinds.has(operation.kind) ? "cached" : "error", code: breaks.code };
+    failure.onFailed(operation);
+    return { kind: dataKinds.has(operation.kind) ? "cached" : "error", code: failure.code };
   }
 }

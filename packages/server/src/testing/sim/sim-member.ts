@@ -3,19 +3,19 @@
  * member's process is one incarnation.
  */
 import type { PasswordHashing } from "../../auth/passwords.ts";
-import { DiskRoom } from "../../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../../env/disk-room.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
-import { type FoundingOptions, StartError } from "../../member/founding/founding.ts";
+import { type BootstrapOptions, StartError } from "../../member/founding/founding.ts";
 import { MemberApi } from "../../member/member-api.ts";
-import type { MemberSettings, MemberWorld } from "../../member/member-options.ts";
+import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecord } from "./commit-record.ts";
-import { ForgetfulFileSystem } from "./forgetful-file-system.ts";
+import { NoWalSyncFileSystem } from "./forgetful-file-system.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork } from "./sim-network.ts";
@@ -27,7 +27,7 @@ export interface SimMemberOptions {
   readonly record: CommitRecord;
   readonly prng: Prng;
   readonly settings: MemberSettings;
-  readonly founding: FoundingOptions;
+  readonly bootstrap: BootstrapOptions;
   /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
   /** See `SimTime.createClock`. */
@@ -35,13 +35,13 @@ export interface SimMemberOptions {
   /** The maximum time that applying an entry takes. */
   readonly applyMs: number;
   /** Injects the fault of `NoWalSyncFileSystem`. */
-  readonly forgetsWal: boolean;
+  readonly skipsWalSync: boolean;
   readonly report: (event: string) => void;
   /** Called for a violation, which ends the run. */
   readonly onViolation: (error: Error) => void;
 }
 
-interface Life {
+interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
   member: Member | undefined;
@@ -62,8 +62,8 @@ export class SimMember {
   readonly name: string;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
-  #life: Life | undefined;
-  #stoppedForGood = false;
+  #incarnation: Incarnation | undefined;
+  #isRetired = false;
 
   constructor(options: SimMemberOptions) {
     this.#options = options;
@@ -77,52 +77,52 @@ export class SimMember {
 
   /** The member's client API, or undefined while it is not running. */
   get api(): MemberPort | undefined {
-    const member = this.#life?.member;
+    const member = this.#incarnation?.member;
     return member === undefined ? undefined : MemberApi.forClients(member);
   }
 
   get member(): Member | undefined {
-    return this.#life?.member;
+    return this.#incarnation?.member;
   }
 
   get isRunning(): boolean {
-    return this.#life !== undefined;
+    return this.#incarnation !== undefined;
   }
 
   /** True during a graceful shutdown. */
   get isStopping(): boolean {
-    return this.#life?.stopping === true;
+    return this.#incarnation?.stopping === true;
   }
 
   /** True if the member will never restart, for example because it was removed from the cluster. */
-  get isGone(): boolean {
-    return this.#stoppedForGood;
+  get isRetired(): boolean {
+    return this.#isRetired;
   }
 
   /** Resolves when the process can run. Waits while it is paused, and never resolves if it dies. */
   async whenIdle(): Promise<void> {
-    await this.#life?.clock.whenIdle();
+    await this.#incarnation?.clock.whenIdle();
   }
 
   start(): void {
-    if (this.#stoppedForGood) return;
-    const { time, report, onViolation, forgetsWal, readingMs } = this.#options;
+    if (this.#isRetired) return;
+    const { time, report, onViolation, skipsWalSync, readingMs } = this.#options;
     const clock = time.createClock(readingMs);
-    const inner = forgetsWal ? new ForgetfulFileSystem(this.#disk) : this.#disk;
+    const inner = skipsWalSync ? new NoWalSyncFileSystem(this.#disk) : this.#disk;
     const disk = new SimDisk(inner, clock);
-    const life: Life = { clock, disk, member: undefined, stopping: false };
-    this.#life = life;
+    const incarnation: Incarnation = { clock, disk, member: undefined, stopping: false };
+    this.#incarnation = incarnation;
     report(`${this.name} starts`);
-    Member.start(this.#options.settings, this.#world(life)).then(
+    Member.start(this.#options.settings, this.#createDeps(incarnation)).then(
       (member) => {
-        life.member = member;
+        incarnation.member = member;
       },
       (error: unknown) => {
-        if (this.#life !== life) return;
+        if (this.#incarnation !== incarnation) return;
         report(`${this.name} fails to start: ${String(error)}`);
-        if (disk.hasFailed) return this.#restartAfter(life, REPAIR_MS);
-        const isCalledCorrupt = String(error).includes("found data inconsistency");
-        if (error instanceof StartError && !isCalledCorrupt) return this.#giveUp(life);
+        if (disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_MS);
+        const reportsCorruption = String(error).includes("found data inconsistency");
+        if (error instanceof StartError && !reportsCorruption) return this.#giveUp(incarnation);
         onViolation(error instanceof Error ? error : new Error(String(error)));
       },
     );
@@ -133,49 +133,49 @@ export class SimMember {
    * completes.
    */
   crash(): void {
-    const life = this.#life;
-    if (life === undefined) return;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return;
     const { network, prng, report } = this.#options;
     report(`${this.name} crashes`);
-    this.#life = undefined;
-    life.clock.kill();
-    if (life.member !== undefined) network.detach(life.member.identity.memberId);
+    this.#incarnation = undefined;
+    incarnation.clock.kill();
+    if (incarnation.member !== undefined) network.detach(incarnation.member.identity.memberId);
     this.#disk.crash("random", prng);
   }
 
   /** Crashes the member permanently. */
   retire(): void {
     this.crash();
-    this.#stoppedForGood = true;
+    this.#isRetired = true;
   }
 
   pause(durationMs: number): void {
     this.#options.report(`${this.name} pauses for ${durationMs.toFixed(0)} ms`);
-    this.#life?.clock.pause(durationMs);
+    this.#incarnation?.clock.pause(durationMs);
   }
 
   /** Acts like SIGTERM: the member must shut down gracefully within a time limit, and is then restarted. */
   shutDown(handOver: boolean, restartMs: number): void {
-    const life = this.#life;
-    const member = life?.member;
-    if (life === undefined || member === undefined || life.stopping) return;
+    const incarnation = this.#incarnation;
+    const member = incarnation?.member;
+    if (incarnation === undefined || member === undefined || incarnation.stopping) return;
     this.#options.report(`${this.name} is told to stop`);
-    life.stopping = true;
-    this.#expectEnd(life, "does not stop");
-    const stopped = (handOver ? member.handOver() : Promise.resolve()).then(() => member.stop());
+    incarnation.stopping = true;
+    this.#expectExit(incarnation, "does not stop");
+    const stopped = (handOver ? member.transferLeadership() : Promise.resolve()).then(() => member.stop());
     stopped.then(
-      () => this.#restartAfter(life, restartMs),
+      () => this.#restartAfter(incarnation, restartMs),
       (error: unknown) => {
-        if (life.disk.hasFailed) this.#restartAfter(life, REPAIR_MS);
-        else if (this.#life === life) this.#options.onViolation(error as Error);
+        if (incarnation.disk.hasFailed) this.#restartAfter(incarnation, REPAIR_MS);
+        else if (this.#incarnation === incarnation) this.#options.onViolation(error as Error);
       },
     );
   }
 
   /** Stalls the disk for this duration. */
-  hangDisk(durationMs: number): void {
+  stallDisk(durationMs: number): void {
     this.#options.report(`${this.name}'s disk stalls for ${durationMs.toFixed(0)} ms`);
-    this.#life?.disk.hang(durationMs);
+    this.#incarnation?.disk.stall(durationMs);
   }
 
   /** The maximum latency of a disk write, unless the disk is stalled. */
@@ -185,7 +185,7 @@ export class SimMember {
 
   /** Makes the disk full for this duration. The member must survive that. */
   fillDisk(durationMs: number): void {
-    const disk = this.#life?.disk;
+    const disk = this.#incarnation?.disk;
     if (disk === undefined) return;
     this.#options.report(`${this.name}: the disk is full for ${durationMs.toFixed(0)} ms`);
     disk.isFull = true;
@@ -196,12 +196,12 @@ export class SimMember {
 
   /** Makes the next write fail. A member must exit after a failed WAL write. */
   breakDisk(): void {
-    const life = this.#life;
-    if (life === undefined) return;
-    life.disk.break("EIO", ({ kind, path }) => {
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return;
+    incarnation.disk.break("EIO", ({ kind, path }) => {
       this.#options.report(`${this.name}: ${kind} ${path} fails`);
       if (path.endsWith(".wal") && kind !== "unlink") {
-        this.#expectEnd(life, "keeps running after a failed write");
+        this.#expectExit(incarnation, "keeps running after a failed write");
       }
     });
   }
@@ -210,50 +210,50 @@ export class SimMember {
    * Cancels a pending disk failure. If the disk has already failed, crashes the member, which may not have
    * noticed yet.
    */
-  mendDisk(): void {
-    const disk = this.#life?.disk;
-    disk?.mend();
+  repairDisk(): void {
+    const disk = this.#incarnation?.disk;
+    disk?.repair();
     if (disk !== undefined) disk.isFull = false;
     if (disk?.hasFailed === true) this.crash();
   }
 
-  #expectEnd(life: Life, complaint: string): void {
+  #expectExit(incarnation: Incarnation, failureMessage: string): void {
     const { time, onViolation } = this.#options;
     time.createClock().setTimer(STOP_MS, () => {
-      if (this.#life === life) onViolation(new Error(`${this.name} ${complaint}`));
+      if (this.#incarnation === incarnation) onViolation(new Error(`${this.name} ${failureMessage}`));
     });
   }
 
-  #ended(life: Life): void {
-    if (this.#life !== life) return;
+  #onExit(incarnation: Incarnation): void {
+    if (this.#incarnation !== incarnation) return;
     this.#options.report(`${this.name} has stopped`);
-    this.#life = undefined;
-    life.clock.kill();
-    if (life.member !== undefined) this.#options.network.detach(life.member.identity.memberId);
+    this.#incarnation = undefined;
+    incarnation.clock.kill();
+    if (incarnation.member !== undefined) this.#options.network.detach(incarnation.member.identity.memberId);
     this.#disk.kill();
   }
 
   /** Terminates the process and restarts it after a delay. */
-  #restartAfter(life: Life, delayMs: number): void {
-    if (this.#life !== life) return;
-    this.#ended(life);
+  #restartAfter(incarnation: Incarnation, delayMs: number): void {
+    if (this.#incarnation !== incarnation) return;
+    this.#onExit(incarnation);
     this.#options.time.createClock().setTimer(delayMs, () => {
-      if (!this.isRunning && !this.isGone) this.start();
+      if (!this.isRunning && !this.isRetired) this.start();
     });
   }
 
-  #world(life: Life): MemberWorld {
-    const { network, record, prng, founding, onViolation, report, time, applyMs } = this.#options;
-    const fs = life.disk;
+  #createDeps(incarnation: Incarnation): MemberDeps {
+    const { network, record, prng, bootstrap, onViolation, report, time, applyMs } = this.#options;
+    const fs = incarnation.disk;
     const random = new Prng(prng.nextUint64());
     const env: Env = {
-      clock: life.clock,
+      clock: incarnation.clock,
       random,
       fs,
       log: new SimLog(this.name, report, onViolation),
     };
     const engines = new MemoryEngines(fs);
-    const room = new DiskRoom({ env, directory: "/data" });
+    const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {
       try {
@@ -264,25 +264,25 @@ export class SimMember {
     };
     return {
       env,
-      founding,
+      bootstrap,
       passwordHashing: PLAIN_PASSWORDS,
-      openStore: () => room.outlast(() => openStoreDir({ env, dataDir: "/data", engines, room })),
-      disks: { data: room, log: room },
+      openStore: () => diskMonitor.retryWhileFull(() => openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor })),
+      disks: { data: diskMonitor, log: diskMonitor },
       connect: (identity, host) => {
         id = identity.memberId;
-        const transport = network.createTransport(id, life.clock);
+        const transport = network.createTransport(id, incarnation.clock);
         const { leaderPriority = 0 } = this.#options.settings;
-        network.attach(id, { host, clock: life.clock, transport, leaderPriority });
+        network.attach(id, { host, clock: incarnation.clock, transport, leaderPriority });
         return transport;
       },
       observer: {
         applied: (entry) => {
           guard(() => record.applied(id, entry, time.nowMs));
-          if (applyMs > 0) life.clock.work(prng.nextFloat() * applyMs);
+          if (applyMs > 0) incarnation.clock.work(prng.nextFloat() * applyMs);
         },
-        leads: (term) => guard(() => record.leads(id, term)),
+        becameLeader: (term) => guard(() => record.leads(id, term)),
       },
-      onStopped: (failure) => this.#stopped(life, failure),
+      onStopped: (failure) => this.#stopped(incarnation, failure),
     };
   }
 
@@ -290,21 +290,21 @@ export class SimMember {
    * Abandons a member that cannot start because the membership has changed since it was added. An operator
    * would start over.
    */
-  #giveUp(life: Life): void {
-    this.#life = undefined;
-    this.#stoppedForGood = true;
-    life.clock.kill();
+  #giveUp(incarnation: Incarnation): void {
+    this.#incarnation = undefined;
+    this.#isRetired = true;
+    incarnation.clock.kill();
   }
 
-  #stopped(life: Life, failure: Error | undefined): void {
-    if (this.#life !== life) return;
+  #stopped(incarnation: Incarnation, failure: Error | undefined): void {
+    if (this.#incarnation !== incarnation) return;
     const { report, onViolation, network } = this.#options;
     report(`${this.name} stops: ${failure?.message ?? "removed"}`);
-    if (failure !== undefined && life.disk.hasFailed) return this.#restartAfter(life, REPAIR_MS);
-    this.#life = undefined;
-    life.clock.kill();
-    if (life.member !== undefined) network.detach(life.member.identity.memberId);
-    if (failure === undefined) this.#stoppedForGood = true;
+    if (failure !== undefined && incarnation.disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_MS);
+    this.#incarnation = undefined;
+    incarnation.clock.kill();
+    if (incarnation.member !== undefined) network.detach(incarnation.member.identity.memberId);
+    if (failure === undefined) this.#isRetired = true;
     else onViolation(failure);
   }
 }

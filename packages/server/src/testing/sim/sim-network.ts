@@ -23,7 +23,7 @@ export interface NetworkFaults {
   readonly delayMeanMs: number;
 }
 
-export const CALM: NetworkFaults = { loss: 0, duplicate: 0, delayMinMs: 0.2, delayMeanMs: 0.5 };
+export const NO_NETWORK_FAULTS: NetworkFaults = { loss: 0, duplicate: 0, delayMinMs: 0.2, delayMeanMs: 0.5 };
 
 /** A member that is running. */
 export interface SimNode {
@@ -34,17 +34,17 @@ export interface SimNode {
 }
 
 /** A peer that has been unresponsive for longer than this is considered disconnected. */
-const SILENCE_MS = 5_000;
+const PEER_TIMEOUT_MS = 5_000;
 /** A snapshot has a longer response timeout than other requests. */
 const SNAPSHOT_TIMEOUT_MS = 30_000;
 
 export class SimNetwork {
-  faults: NetworkFaults = CALM;
+  faults: NetworkFaults = NO_NETWORK_FAULTS;
   readonly #prng: Prng;
   readonly #clock: SimClock;
   readonly #nodes = new Map<NodeId, SimNode>();
   /** The disconnected links, one per direction: "from>to". */
-  readonly #cuts = new Set<string>();
+  readonly #disconnected = new Set<string>();
 
   constructor(prng: Prng, clock: SimClock) {
     this.#prng = prng;
@@ -68,16 +68,16 @@ export class SimNetwork {
     return this.#nodes.get(id)?.leaderPriority ?? 0;
   }
 
-  cut(from: NodeId, to: NodeId): void {
-    this.#cuts.add(`${from}>${to}`);
+  disconnect(from: NodeId, to: NodeId): void {
+    this.#disconnected.add(`${from}>${to}`);
   }
 
   heal(): void {
-    this.#cuts.clear();
+    this.#disconnected.clear();
   }
 
-  isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cuts.has(`${from}>${to}`);
+  isDisconnected(from: NodeId, to: NodeId): boolean {
+    return this.#disconnected.has(`${from}>${to}`);
   }
 
   createTransport(id: NodeId, clock: SimClock): SimTransport {
@@ -85,14 +85,14 @@ export class SimNetwork {
   }
 
   /** Runs `deliver` at the receiver: after a delay, never, or (unless `once` is set) twice. */
-  carry(from: NodeId, to: NodeId, deliver: (host: PeerHost) => void, once = false): void {
+  transmit(from: NodeId, to: NodeId, deliver: (host: PeerHost) => void, once = false): void {
     const { loss, duplicate } = this.faults;
-    if (this.isCut(from, to) || this.#prng.nextFloat() < loss) return;
+    if (this.isDisconnected(from, to) || this.#prng.nextFloat() < loss) return;
     const copies = !once && this.#prng.nextFloat() < duplicate ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) {
       this.#clock.setTimer(this.delayMs(), () => {
         const node = this.#nodes.get(to);
-        if (node?.clock.isAlive !== true || this.isCut(from, to)) return;
+        if (node?.clock.isAlive !== true || this.isDisconnected(from, to)) return;
         // A process that is paused or busy receives the message later.
         node.clock.defer(() => this.#arrive(node, from, to, deliver));
       });
@@ -101,8 +101,8 @@ export class SimNetwork {
 
   #arrive(node: SimNode, from: NodeId, to: NodeId, deliver: (host: PeerHost) => void): void {
     if (this.#nodes.get(to) !== node) return;
-    if (node.host.isRemoved(from)) return this.#turnAway(to, from);
-    node.transport.meet(from);
+    if (node.host.isRemoved(from)) return this.#notifyRemoved(to, from);
+    node.transport.markActive(from);
     deliver(node.host);
   }
 
@@ -111,15 +111,15 @@ export class SimNetwork {
    * break.
    */
   chunksDelivered(from: NodeId, to: NodeId, chunks: number): number {
-    if (this.isCut(from, to)) return 0;
+    if (this.isDisconnected(from, to)) return 0;
     return this.#prng.nextFloat() < this.faults.loss * 2 ? this.#prng.nextInt(chunks + 1) : chunks;
   }
 
   /** Notifies a removed member of its removal, as the peer port does. */
-  #turnAway(from: NodeId, removed: NodeId): void {
+  #notifyRemoved(from: NodeId, removed: NodeId): void {
     this.#clock.setTimer(this.delayMs(), () => {
       const node = this.#nodes.get(removed);
-      if (node?.clock.isAlive === true && !this.isCut(from, removed)) {
+      if (node?.clock.isAlive === true && !this.isDisconnected(from, removed)) {
         node.host.removedFromCluster(from);
       }
     });
@@ -142,7 +142,7 @@ export class SimTransport implements Transport {
   readonly #id: NodeId;
   readonly #clock: SimClock;
   readonly #peers = new Set<NodeId>();
-  readonly #heard = new Map<NodeId, { since: number; last: number }>();
+  readonly #activity = new Map<NodeId, { since: number; last: number }>();
 
   constructor(network: SimNetwork, id: NodeId, clock: SimClock) {
     this.#network = network;
@@ -165,7 +165,7 @@ export class SimTransport implements Transport {
       // A real stream delivers at most once. Raft tolerates duplicates, but a duplicate proposal would be
       // applied twice.
       const once = message.type === "MsgProp";
-      this.#network.carry(
+      this.#network.transmit(
         this.#id,
         message.to,
         (host) => host.receive([decodeMessage(bytes)]),
@@ -182,18 +182,18 @@ export class SimTransport implements Transport {
     const { to } = message;
     const receive = (host: PeerHost): Promise<void> =>
       host.receiveSnapshot(decodeMessage(bytes), this.#replay(to, copies));
-    await this.#ask(to, receive, SNAPSHOT_TIMEOUT_MS);
+    await this.#request(to, receive, SNAPSHOT_TIMEOUT_MS);
   }
 
   /** Yields the chunks as they arrive. If the connection breaks, the receiver detects it only after a timeout. */
   async *#replay(to: NodeId, chunks: readonly Buffer[]): AsyncIterable<Uint8Array> {
-    const whole = this.#network.chunksDelivered(this.#id, to, chunks.length);
-    for (const chunk of chunks.slice(0, whole)) {
+    const delivered = this.#network.chunksDelivered(this.#id, to, chunks.length);
+    for (const chunk of chunks.slice(0, delivered)) {
       await this.#network.pause(to, this.#network.delayMs());
       yield chunk;
     }
-    if (whole === chunks.length) return;
-    await this.#network.pause(to, SILENCE_MS);
+    if (delivered === chunks.length) return;
+    await this.#network.pause(to, PEER_TIMEOUT_MS);
     throw new Error("connection lost");
   }
 
@@ -208,9 +208,9 @@ export class SimTransport implements Transport {
   }
 
   activeSince(id: NodeId): number | undefined {
-    const heard = this.#heard.get(id);
+    const activity = this.#activity.get(id);
     const now = this.#clock.monotonicMs();
-    return heard !== undefined && now - heard.last < SILENCE_MS ? heard.since : undefined;
+    return activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : undefined;
   }
 
   leaderPriority(id: NodeId): number {
@@ -225,27 +225,27 @@ export class SimTransport implements Transport {
    * Call this for everything received from a peer. Once a peer has dialed this member, it can be responded
    * to.
    */
-  meet(id: NodeId): void {
+  markActive(id: NodeId): void {
     this.#peers.add(id);
     const now = this.#clock.monotonicMs();
-    const heard = this.#heard.get(id);
-    const since = heard !== undefined && now - heard.last < SILENCE_MS ? heard.since : now;
-    this.#heard.set(id, { since, last: now });
+    const activity = this.#activity.get(id);
+    const since = activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : now;
+    this.#activity.set(id, { since, last: now });
   }
 
   peer(id: NodeId): PeerRequests | undefined {
     if (!this.#peers.has(id)) return undefined;
     return {
-      promoteMember: (member) => this.#ask(id, (host) => host.promoteMember(member)),
-      leaseRenew: (lease) => this.#ask(id, (host) => host.leaseRenew(lease)),
+      promoteMember: (member) => this.#request(id, (host) => host.promoteMember(member)),
+      leaseRenew: (lease) => this.#request(id, (host) => host.leaseRenew(lease)),
       leaseTimeToLive: (request: LeaseTimeToLiveRequest) =>
-        this.#ask<LeaseTimeToLiveResponse>(id, (host) => host.leaseTimeToLive(request)),
+        this.#request<LeaseTimeToLiveResponse>(id, (host) => host.leaseTimeToLive(request)),
       hashKV: (request: HashKVRequest) =>
-        this.#ask<HashKVResponse>(id, (host) => host.hashKV(request)),
-      hasRoom: () => this.#ask(id, (host) => host.hasRoom()),
-      erase: (step) => this.#ask(id, (host) => host.erase(step)),
-      historySegments: (index) => this.#ask(id, (host) => host.historySegments(index)),
-      historyChunk: (request) => this.#ask(id, (host) => host.historyChunk(request)),
+        this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
+      hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
+      erase: (step) => this.#request(id, (host) => host.erase(step)),
+      historySegments: (index) => this.#request(id, (host) => host.historySegments(index)),
+      historyChunk: (request) => this.#request(id, (host) => host.historyChunk(request)),
     };
   }
 
@@ -255,14 +255,14 @@ export class SimTransport implements Transport {
   }
 
   /** Sends a request and resolves to its response. If either is lost, rejects after a timeout. */
-  #ask<T>(to: NodeId, request: (host: PeerHost) => Promise<T>, timeoutMs = SILENCE_MS): Promise<T> {
+  #request<T>(to: NodeId, request: (host: PeerHost) => Promise<T>, timeoutMs = PEER_TIMEOUT_MS): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#clock.setTimer(timeoutMs, () => reject(new Error("no response")));
-      this.#network.carry(this.#id, to, (host) => {
-        const answer = (settle: () => void): void => this.#network.carry(to, this.#id, settle);
+      this.#network.transmit(this.#id, to, (host) => {
+        const respond = (settle: () => void): void => this.#network.transmit(to, this.#id, settle);
         request(host).then(
-          (value) => answer(() => resolve(value)),
-          (error: unknown) => answer(() => reject(error)),
+          (value) => respond(() => resolve(value)),
+          (error: unknown) => respond(() => reject(error)),
         );
       });
     });

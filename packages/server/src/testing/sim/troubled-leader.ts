@@ -9,8 +9,8 @@ import type { History } from "./history.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
 
-export interface TroubledLeaderOptions {
-  readonly trouble: "disk" | "process";
+export interface StalledLeaderOptions {
+  readonly stall: "disk" | "process";
   /** The healthy members, which can all reach each other. */
   readonly members: readonly SimMember[];
   readonly clock: SimClock;
@@ -23,20 +23,20 @@ const ELECTION_TIMEOUT_MS = 1_000;
  * The number of election timeouts allowed for a new leader to emerge. If the process is paused, two followers
  * may campaign at the same time and split the vote.
  */
-const PATIENCE = { disk: 2, process: 6 };
-const TROUBLE_MS = 9_000;
+const FAILOVER_ELECTION_TIMEOUTS = { disk: 2, process: 6 };
+const STALL_MS = 9_000;
 const KEEP_ALIVE_MS = 100;
 /** Higher than any value number that the workload's clients reach. */
 const VALUES_MIN = 1_000_000_000;
 /** The number of sequential disk writes that the other members need to elect a leader. */
 const ELECTION_WRITES = 8;
 
-export class TroubledLeader {
-  readonly #options: TroubledLeaderOptions;
+export class StalledLeader {
+  readonly #options: StalledLeaderOptions;
   readonly #leader: SimMember | undefined;
   readonly #others: readonly SimMember[];
 
-  constructor(options: TroubledLeaderOptions) {
+  constructor(options: StalledLeaderOptions) {
     this.#options = options;
     const { members } = options;
     this.#leader = members.find(({ member }) => member?.isLeader === true);
@@ -49,39 +49,39 @@ export class TroubledLeader {
    */
   get isPossible(): boolean {
     const leader = this.#leader?.member;
-    if (leader === undefined || leader.succession.counts.disk > 0) return false;
+    if (leader === undefined || leader.leaderTransfer.counts.disk > 0) return false;
     // A disk that was recently full may still raise the NOSPACE alarm during this test.
-    if (this.#options.members.some(({ member }) => member?.disk.isShort === true)) return false;
+    if (this.#options.members.some(({ member }) => member?.disk.isLow === true)) return false;
     const voters = leader.core.members.filter(({ isLearner }) => !isLearner);
     const left = this.#others.filter(({ member }) => member?.isLearner === false);
     return left.length * 2 > voters.length;
   }
 
   async run(): Promise<void> {
-    const { clock, trouble } = this.#options;
+    const { clock, stall } = this.#options;
     const leader = this.#leader!;
-    const friend = trouble === "disk" ? leader : this.#others[0]!;
+    const leaseEndpoint = stall === "disk" ? leader : this.#others[0]!;
     // An earlier fault may have left a member too low on space for writes. That case has its own checks.
     for (const other of this.#others) if ((await this.#grant(other)) === undefined) return;
-    const lease = await this.#grant(friend);
+    const lease = await this.#grant(leaseEndpoint);
     if (lease === undefined) return;
-    const endMs = clock.monotonicMs() + TROUBLE_MS;
-    if (trouble === "disk") leader.hangDisk(TROUBLE_MS);
-    else leader.pause(TROUBLE_MS);
-    const renewing = this.#keepAlive(friend, lease, endMs);
+    const endMs = clock.monotonicMs() + STALL_MS;
+    if (stall === "disk") leader.stallDisk(STALL_MS);
+    else leader.pause(STALL_MS);
+    const renewing = this.#keepAlive(leaseEndpoint, lease, endMs);
     // A disk stall goes undetected without a write. A paused leader gets none, because a write known only to
     // it would be lost.
-    const noticed = trouble === "disk" ? this.#write(1, this.#others[0]!) : undefined;
+    const triggerWrite = stall === "disk" ? this.#write(1, this.#others[0]!) : undefined;
     const next = await this.#nextLeader();
-    await Promise.all([noticed, this.#write(2, next)]);
+    await Promise.all([triggerWrite, this.#write(2, next)]);
     if (clock.monotonicMs() >= endMs) throw new Violation("writes waited for the former leader");
     await renewing;
   }
 
   async #nextLeader(): Promise<SimMember> {
-    const { clock, trouble, report } = this.#options;
+    const { clock, stall, report } = this.#options;
     const slowestWriteMs = Math.max(...this.#others.map(({ diskLatencyMs }) => diskLatencyMs));
-    await clock.sleep(PATIENCE[trouble] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs);
+    await clock.sleep(FAILOVER_ELECTION_TIMEOUTS[stall] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs);
     const next = this.#others.find(({ member }) => member?.isLeader === true);
     if (next === undefined)
       throw new Violation(`no member replaced ${this.#leader?.name} as leader`);
@@ -112,8 +112,8 @@ export class TroubledLeader {
         const ttlSeconds = await api!.leaseRenew(lease);
         history.keepAlives.push({ lease, sentMs, ttlSeconds });
       } catch (error) {
-        const isGone = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
-        if (isGone) throw new Violation("a lease expired although its client was alive");
+        const isExpired = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
+        if (isExpired) throw new Violation("a lease expired although its client was alive");
         history.fail(error);
       }
       await clock.sleep(KEEP_ALIVE_MS);

@@ -21,7 +21,7 @@ import {
   WatchCreateRequest,
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberPort, WatchStreamPort } from "../../member/ports.ts";
 import type { History, WatchRecord } from "./history.ts";
 import type { SimClock } from "./sim-clock.ts";
@@ -35,12 +35,12 @@ export interface WorkloadOptions {
 }
 
 const KEYS = 8;
-const PATIENCE_MS = 12_000;
+const REQUEST_TIMEOUT_MS = 12_000;
 const THINK_MS = 60;
 const LEASE_TTL_SECONDS_MIN = 2;
-const WATCH_LIFE_MS = 3_000;
+const WATCH_DURATION_MS = 3_000;
 
-const GONE = Symbol("unanswered");
+const TIMED_OUT = Symbol("unanswered");
 
 function bytes(text: string): Uint8Array {
   return Buffer.from(text);
@@ -73,7 +73,7 @@ export class Workload {
     const { prng, clock, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * THINK_MS);
-      const api = await this.#arrive();
+      const api = await this.#connect();
       if (api === undefined) continue;
       try {
         await this.#oneRequest(api);
@@ -102,18 +102,18 @@ export class Workload {
   /** Records the outcome of a write as reported to the client. */
   async #write(
     requestText: string,
-    answer: Later<{ readonly header?: ResponseHeader | undefined }>,
+    pending: AsyncResult<{ readonly header?: ResponseHeader | undefined }>,
   ): Promise<void> {
     const { clock, history } = this.#options;
     const startMs = clock.monotonicMs();
     try {
-      const response = await this.#patiently(answer);
-      if (response === GONE) return;
+      const response = await this.#withTimeout(pending);
+      if (response === TIMED_OUT) return;
       const revision = response.header?.revision ?? 0;
       history.writes.push({ requestText, revision, startMs, endMs: clock.monotonicMs() });
     } catch (error) {
-      const isUndone = error instanceof EtcdError && error.is(EtcdErrors.leaderChanged);
-      if (isUndone) history.undoneWrites.push(requestText);
+      const isUnapplied = error instanceof EtcdError && error.is(EtcdErrors.leaderChanged);
+      if (isUnapplied) history.unappliedWrites.push(requestText);
       throw error;
     }
   }
@@ -149,7 +149,7 @@ export class Workload {
       rangeEnd: bytes(rangeEnd),
       prevKv: prng.chance(0.5),
     };
-    await this.#patiently(api.deleteRange(DeleteRangeRequest.create(request)));
+    await this.#withTimeout(api.deleteRange(DeleteRangeRequest.create(request)));
   }
 
   async #read(api: MemberPort, serializable: boolean): Promise<void> {
@@ -162,15 +162,15 @@ export class Workload {
       serializable,
     });
     const startMs = clock.monotonicMs();
-    const response = await this.#patiently(Promise.resolve(api.range(request)));
-    if (response === GONE) return;
+    const response = await this.#withTimeout(Promise.resolve(api.range(request)));
+    if (response === TIMED_OUT) return;
     history.reads.push({ request, response, linearizable: !serializable, startMs });
   }
 
   async #compact(api: MemberPort): Promise<void> {
-    const behind = this.#options.prng.nextInt(40);
-    const revision = api.currentRevision - behind;
-    if (revision > 0) await this.#patiently(api.compact(CompactionRequest.create({ revision })));
+    const lag = this.#options.prng.nextInt(40);
+    const revision = api.currentRevision - lag;
+    if (revision > 0) await this.#withTimeout(api.compact(CompactionRequest.create({ revision })));
   }
 
   /**
@@ -181,10 +181,10 @@ export class Workload {
     const { prng, clock } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * THINK_MS * 5);
-      const api = await this.#arrive();
+      const api = await this.#connect();
       if (api === undefined) continue;
       const stream = this.#watch(api);
-      await clock.sleep(prng.nextFloat() * WATCH_LIFE_MS);
+      await clock.sleep(prng.nextFloat() * WATCH_DURATION_MS);
       stream.close();
     }
   }
@@ -216,16 +216,16 @@ export class Workload {
       startRevision,
     });
     stream.create(request, () => history.watches.push(record));
-    this.#resumeNowAndThen(stream);
+    this.#resumePeriodically(stream);
     return stream;
   }
 
-  #resumeNowAndThen(stream: WatchStreamPort): void {
+  #resumePeriodically(stream: WatchStreamPort): void {
     const { clock, prng } = this.#options;
     if (!this.#running) return;
     clock.setTimer(prng.nextFloat() * 100, () => {
       stream.resume();
-      this.#resumeNowAndThen(stream);
+      this.#resumePeriodically(stream);
     });
   }
 
@@ -239,8 +239,8 @@ export class Workload {
       try {
         const sentMs = clock.monotonicMs();
         const grant = LeaseGrantRequest.create({ TTL: LEASE_TTL_SECONDS_MIN + prng.nextInt(4) });
-        const granted = await this.#patiently(api.leaseGrant(grant));
-        if (granted === GONE) continue;
+        const granted = await this.#withTimeout(api.leaseGrant(grant));
+        if (granted === TIMED_OUT) continue;
         history.keepAlives.push({ lease: granted.ID, sentMs, ttlSeconds: granted.TTL });
         await this.#useLease(granted.ID);
       } catch (error) {
@@ -275,7 +275,7 @@ export class Workload {
         this.#hash(first),
         prng.chance(0.5) ? this.#hash(second) : this.#backUp(second),
       ]);
-      await this.#patiently(both).catch((error: unknown) => history.fail(error));
+      await this.#withTimeout(both).catch((error: unknown) => history.fail(error));
     }
   }
 
@@ -287,10 +287,10 @@ export class Workload {
     const { clock, prng, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * 4_000);
-      const api = await this.#arrive();
+      const api = await this.#connect();
       // A purge after the workload stops would invalidate the history check.
       if (api === undefined || this.#isStopped()) continue;
-      await this.#patiently(this.#purge(api)).catch((error: unknown) => history.fail(error));
+      await this.#withTimeout(this.#purge(api)).catch((error: unknown) => history.fail(error));
     }
   }
 
@@ -320,11 +320,11 @@ export class Workload {
     for await (const _ of backup.chunks) if (prng.chance(0.3)) return;
   }
 
-  async #withApi<T>(request: (api: MemberPort) => Later<T>): Promise<T | undefined> {
-    const api = await this.#arrive();
+  async #withApi<T>(request: (api: MemberPort) => AsyncResult<T>): Promise<T | undefined> {
+    const api = await this.#connect();
     if (api === undefined) return undefined;
-    const answer = await this.#patiently(request(api));
-    return answer === GONE ? undefined : answer;
+    const pending = await this.#withTimeout(request(api));
+    return pending === TIMED_OUT ? undefined : pending;
   }
 
   #pick(): MemberPort | undefined {
@@ -334,14 +334,14 @@ export class Workload {
   }
 
   /** Picks a random member for a request. If the member is paused, waits until it resumes. */
-  async #arrive(): Promise<MemberPort | undefined> {
+  async #connect(): Promise<MemberPort | undefined> {
     const { members, prng } = this.#options;
     const all = members();
     const member = all[prng.nextInt(all.length)];
     const api = member?.api;
     if (member === undefined || api === undefined) return undefined;
-    const arrived = await this.#patiently(member.whenIdle());
-    return arrived === GONE ? undefined : api;
+    const arrived = await this.#withTimeout(member.whenIdle());
+    return arrived === TIMED_OUT ? undefined : api;
   }
 
   #key(): string {
@@ -352,8 +352,8 @@ export class Workload {
     return `value-${this.#next++}`;
   }
 
-  #patiently<T>(answer: Later<T>): Promise<T | typeof GONE> {
-    const patience = this.#options.clock.sleep(PATIENCE_MS).then((): typeof GONE => GONE);
-    return Promise.race([answer, patience]);
+  #withTimeout<T>(pending: AsyncResult<T>): Promise<T | typeof TIMED_OUT> {
+    const timeout = this.#options.clock.sleep(REQUEST_TIMEOUT_MS).then((): typeof TIMED_OUT => TIMED_OUT);
+    return Promise.race([pending, timeout]);
   }
 }

@@ -55,7 +55,7 @@ function constraint(domain: string): Buffer {
   return encodeExtension("2.5.29.30", true, encodeSequence(permitted));
 }
 
-export class Authority {
+export class TestCa {
   /** The CA certificate, in PEM. */
   readonly cert: string;
   /** The serial number of the CA certificate. */
@@ -67,14 +67,14 @@ export class Authority {
    * Without `parent`, the CA is self-signed. With `domain`, it may issue certificates only for DNS names in
    * that domain.
    */
-  constructor(commonName = "an authority", above?: Authority, domain?: string) {
+  constructor(commonName = "an authority", parent?: TestCa, domain?: string) {
     const { publicKey, privateKey } = createKeys();
     this.#name = { commonName };
     this.#privateKey = privateKey;
     const extensions = domain === undefined ? [] : [constraint(domain)];
-    const who = { subject: this.#name, publicKey, extensions };
-    const fields = { ...who, hosts: [], usages: [], isAuthority: true };
-    this.cert = (above ?? this).#sign({ ...fields, serial: this.serial }, 30);
+    const identity = { subject: this.#name, publicKey, extensions };
+    const fields = { ...identity, hosts: [], usages: [], isCa: true };
+    this.cert = (parent ?? this).#sign({ ...fields, serial: this.serial }, 30);
   }
 
   /** The CA private key, in PEM. */
@@ -88,18 +88,18 @@ export class Authority {
     const { hosts = ["127.0.0.1", "localhost"], usages = ["server", "client"] } = options;
     const serial = randomBytes(8);
     const fields = { serial, subject: { commonName }, publicKey, hosts, usages };
-    const cert = this.#sign({ ...fields, isAuthority: false }, days, startMs);
+    const cert = this.#sign({ ...fields, isCa: false }, days, startMs);
     return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(), serial };
   }
 
   /** Issues a certificate and writes it to `directory/<name>.pem` and `directory/<name>-key.pem`. */
-  issueFiles(folder: string, name: string, options: IssueOptions = {}): IssuedFiles {
-    return writePair(folder, name, this.issue(options));
+  issueFiles(directory: string, name: string, options: IssueOptions = {}): IssuedFiles {
+    return writePair(directory, name, this.issue(options));
   }
 
   /** Writes the CA certificate to a file and returns its path. */
-  writeFile(folder: string): string {
-    const file = join(folder, `${this.#name.commonName.replaceAll(" ", "-")}.pem`);
+  writeFile(directory: string): string {
+    const file = join(directory, `${this.#name.commonName.replaceAll(" ", "-")}.pem`);
     writeFileSync(file, this.cert);
     return file;
   }
@@ -135,9 +135,9 @@ export function toDer(pem: string): Buffer {
   return Buffer.from(pem.replaceAll(/-----[^-]+-----|\n/g, ""), "base64");
 }
 
-export function writePair(folder: string, name: string, { cert, key }: Issued): IssuedFiles {
-  mkdirSync(folder, { recursive: true });
-  const files = { certFile: join(folder, `${name}.pem`), keyFile: join(folder, `${name}-key.pem`) };
+export function writePair(directory: string, name: string, { cert, key }: Issued): IssuedFiles {
+  mkdirSync(directory, { recursive: true });
+  const files = { certFile: join(directory, `${name}.pem`), keyFile: join(directory, `${name}-key.pem`) };
   writeFileSync(files.certFile, cert);
   writeFileSync(files.keyFile, key);
   return files;

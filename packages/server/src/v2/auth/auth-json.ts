@@ -1,5 +1,5 @@
 /** Parses the users and roles that clients send. Fields may be missing or null. */
-import { Refusal } from "./refusal.ts";
+import { V2AuthError } from "./refusal.ts";
 import type { Paths, RoleChange } from "./roles.ts";
 import type { UserRequest } from "./users.ts";
 
@@ -59,5 +59,5 @@ function texts(value: unknown): string[] {
 }
 
 function invalid(): never {
-  throw new Refusal(400, "Invalid JSON in request body.");
+  throw new V2AuthError(400, "Invalid JSON in request body.");
 }

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Permission_Type } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
-import type { V2Answer } from "../route.ts";
+import type { V2Response } from "../route.ts";
 import { authRoute } from "./auth-route.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
 
-type Call = (method: string, path: string, body?: object | string) => Promise<V2Answer>;
+type Call = (method: string, path: string, body?: object | string) => Promise<V2Response>;
 
 function callerOf(member: MemberPort): Call {
   return (method, path, body = "") =>
@@ -25,7 +25,7 @@ async function open() {
   return { ...opened, call: callerOf(opened.member) };
 }
 
-const messageOf = ({ status, body }: V2Answer) => [status, (body as { message?: string }).message];
+const messageOf = ({ status, body }: V2Response) => [status, (body as { message?: string }).message];
 
 test("roles can be created, granted paths, read and deleted", async () => {
   const { call, state } = await open();
@@ -157,8 +157,8 @@ test("a rejected request changes nothing and reports the reason", async () => {
     ],
     ["roles/dev/x", { role: "dev" }, 400, "Invalid path"],
   ] as const) {
-    const answer = await call("PUT", path, body);
-    assert.deepEqual(messageOf(answer), [status, message], JSON.stringify(body));
+    const response = await call("PUT", path, body);
+    assert.deepEqual(messageOf(response), [status, message], JSON.stringify(body));
   }
   assert.equal((await call("POST", "users/ann")).status, 405);
   const noUser = [404, "auth: User bob does not exist"];
@@ -180,7 +180,7 @@ test("enabling authentication requires a root user, and then only root can read 
   assert.deepEqual((await call("GET", "enable")).body, { enabled: true });
   const as = (certificateName: string) =>
     callerOf(member.as({ token: undefined, certificateName }, undefined));
-  for (const stranger of [call, as("ann"), as("nobody")]) {
+  for (const anonymous of [call, as("ann"), as("nobody")]) {
     for (const [method, path] of [
       ["GET", "users"],
       ["GET", "roles/root"],
@@ -188,7 +188,7 @@ test("enabling authentication requires a root user, and then only root can read 
       ["PUT", "enable"],
       ["DELETE", "enable"],
     ] as const) {
-      assert.deepEqual(messageOf(await stranger(method, path)), [401, "Insufficient credentials"]);
+      assert.deepEqual(messageOf(await anonymous(method, path)), [401, "Insufficient credentials"]);
     }
   }
   const root = as("root");

@@ -7,7 +7,7 @@ const range = (key: string, rangeEnd: string): KeyRange => ({
   key: Buffer.from(key),
   rangeEnd: Buffer.from(rangeEnd),
 });
-const shown = ({ key, rangeEnd }: KeyRange): string[] => [key, rangeEnd].map(String);
+const format = ({ key, rangeEnd }: KeyRange): string[] => [key, rangeEnd].map(String);
 
 test("a pattern covers keys both with and without the leading slash", () => {
   for (const [pattern, ranges, same = pattern] of [
@@ -45,7 +45,7 @@ test("a pattern covers keys both with and without the leading slash", () => {
     ["/", [["/", ""]]],
   ] as const) {
     const found = rangesOf(pattern);
-    assert.deepEqual(found.map(shown), ranges, pattern);
+    assert.deepEqual(found.map(format), ranges, pattern);
     for (const one of found) assert.equal(patternOf(one), same, pattern);
   }
 });

@@ -6,11 +6,11 @@
 import { type KeyRange, prefixRange, toKeyRange } from "@kvorum/proto";
 
 const WILDCARD = "*";
-const FIRST_SLASHES = /^\/+/;
+const LEADING_SLASHES = /^\/+/;
 
 /** Returns the key ranges that a pattern maps to. */
 export function rangesOf(pattern: string): KeyRange[] {
-  const path = pattern.replace(FIRST_SLASHES, "");
+  const path = pattern.replace(LEADING_SLASHES, "");
   if (path === WILDCARD) return [prefixRange("")];
   if (path === "") return [toKeyRange("/")];
   const isPrefix = path.endsWith(WILDCARD);
@@ -21,7 +21,7 @@ export function rangesOf(pattern: string): KeyRange[] {
 /** Returns the pattern for a range, or undefined if there is none, as for the keys from `a` to `c`. */
 export function patternOf(range: KeyRange): string | undefined {
   const start = Buffer.from(range.key).toString();
-  const path = start.replace(FIRST_SLASHES, "");
+  const path = start.replace(LEADING_SLASHES, "");
   if (range.rangeEnd.length === 0) return start === "" ? undefined : `/${path}`;
   if (range.rangeEnd.length === 1 && range.rangeEnd[0] === 0) {
     return start === "" || start === "\0" ? `/${WILDCARD}` : undefined;

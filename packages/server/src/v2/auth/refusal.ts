@@ -1,7 +1,7 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 
 /** A rejected v2 auth request. The response has only a message, without a v2 error code. */
-export class Refusal extends Error {
+export class V2AuthError extends Error {
   override readonly name = "Refusal";
   readonly status: number;
 
@@ -19,25 +19,25 @@ const UNAUTHORIZED: readonly EtcdStatus[] = [
   EtcdErrors.permissionDenied,
 ];
 
-export const INSUFFICIENT = "Insufficient credentials";
+export const INSUFFICIENT_CREDENTIALS = "Insufficient credentials";
 
 /** Converts a member error to the error that the client gets. Any other error is rethrown. */
-export function refusalFor(error: unknown): Refusal {
-  if (error instanceof Refusal) return error;
+export function toV2AuthError(error: unknown): V2AuthError {
+  if (error instanceof V2AuthError) return error;
   if (!(error instanceof EtcdError)) throw error;
-  if (UNAUTHORIZED.some((status) => error.is(status))) return new Refusal(401, INSUFFICIENT);
-  return new Refusal(500, error.message);
+  if (UNAUTHORIZED.some((status) => error.is(status))) return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
+  return new V2AuthError(500, error.message);
 }
 
 /** Awaits a request to the member, and throws `rejection` instead if it fails with `status`. */
-export async function unless<T>(
+export async function mapError<T>(
   status: EtcdStatus,
-  refusal: Refusal,
+  rejection: V2AuthError,
   request: Promise<T>,
 ): Promise<T> {
   try {
     return await request;
   } catch (error) {
-    throw error instanceof EtcdError && error.is(status) ? refusal : error;
+    throw error instanceof EtcdError && error.is(status) ? rejection : error;
   }
 }

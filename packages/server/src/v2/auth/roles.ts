@@ -11,7 +11,7 @@ import {
 } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import { patternOf, rangesOf } from "./patterns.ts";
-import { Refusal, unless } from "./refusal.ts";
+import { V2AuthError, mapError } from "./refusal.ts";
 
 /** The name of both the root role and the root user. */
 export const ROOT = "root";
@@ -32,12 +32,12 @@ export interface RoleChange {
   readonly revoke: Paths;
 }
 
-type Right = keyof Paths;
-const RIGHTS: readonly Right[] = ["read", "write"];
+type Access = keyof Paths;
+const ACCESS_TYPES: readonly Access[] = ["read", "write"];
 
 const ALL_PATHS: Paths = { read: ["/*"], write: ["/*"] };
 const NO_PATHS: Paths = { read: [], write: [] };
-const TYPES: Readonly<Record<Right, Permission_Type>> = {
+const TYPES: Readonly<Record<Access, Permission_Type>> = {
   read: Permission_Type.READ,
   write: Permission_Type.WRITE,
 };
@@ -62,40 +62,40 @@ export class Roles {
   }
 
   async create(name: string, paths: Paths): Promise<void> {
-    refuseRoot(name);
+    checkNotRoot(name);
     checkPaths(paths);
-    const exists = new Refusal(409, `auth: Role ${name} already exists.`);
+    const exists = new V2AuthError(409, `auth: Role ${name} already exists.`);
     const added = this.#member.changeAuth("authRoleAdd", AuthRoleAddRequest.create({ name }));
-    await unless(EtcdErrors.roleAlreadyExists, exists, added);
+    await mapError(EtcdErrors.roleAlreadyExists, exists, added);
     await this.#change(name, [], NO_PATHS, paths);
   }
 
   async update(name: string, { grant, revoke }: RoleChange): Promise<Role> {
-    refuseRoot(name);
+    checkNotRoot(name);
     checkPaths(grant);
     const permissions = await this.#permissions(name);
     const before = pathsOf(permissions);
     const after = {
-      read: changed("read", before, grant, revoke),
-      write: changed("write", before, grant, revoke),
+      read: applyChange("read", before, grant, revoke),
+      write: applyChange("write", before, grant, revoke),
     };
-    if (RIGHTS.every((right) => after[right].join("\n") === before[right].join("\n"))) {
-      throw new Refusal(400, "auth: Role not updated. Use grant/revoke to update the role.");
+    if (ACCESS_TYPES.every((access) => after[access].join("\n") === before[access].join("\n"))) {
+      throw new V2AuthError(400, "auth: Role not updated. Use grant/revoke to update the role.");
     }
     await this.#change(name, permissions, before, after);
     return this.get(name);
   }
 
   async delete(name: string): Promise<void> {
-    refuseRoot(name);
+    checkNotRoot(name);
     const request = AuthRoleDeleteRequest.create({ role: name });
     const deleted = this.#member.changeAuth("authRoleDelete", request);
-    const unknown = new Refusal(404, `auth: Role ${name} doesn't exist.`);
-    await unless(EtcdErrors.roleNotFound, unknown, deleted);
+    const unknown = new V2AuthError(404, `auth: Role ${name} doesn't exist.`);
+    await mapError(EtcdErrors.roleNotFound, unknown, deleted);
   }
 
   async #permissions(name: string): Promise<readonly Permission[]> {
-    const { perm } = await unless(
+    const { perm } = await mapError(
       EtcdErrors.roleNotFound,
       unknownRole(name),
       this.#member.roleGet(name),
@@ -112,22 +112,22 @@ export class Roles {
   ): Promise<void> {
     const all = new Set([...before.read, ...before.write, ...after.read, ...after.write]);
     for (const path of all) {
-      const rights = RIGHTS.filter((right) => after[right].includes(path));
-      const isSame = RIGHTS.every(
-        (right) => before[right].includes(path) === rights.includes(right),
+      const accessTypes = ACCESS_TYPES.filter((access) => after[access].includes(path));
+      const isSame = ACCESS_TYPES.every(
+        (access) => before[access].includes(path) === accessTypes.includes(access),
       );
       if (isSame) continue;
       for (const range of rangesOf(path)) {
         const isGranted = permissions.some((one) => isSameRange(one, range));
-        if (rights.length > 0) await this.#grant(name, range, rights);
+        if (accessTypes.length > 0) await this.#grant(name, range, accessTypes);
         else if (isGranted) await this.#revoke(name, range);
       }
     }
   }
 
   /** Replaces any existing permission for the same range. */
-  async #grant(name: string, range: KeyRange, rights: readonly Right[]): Promise<void> {
-    const [only, ...more] = rights;
+  async #grant(name: string, range: KeyRange, accessTypes: readonly Access[]): Promise<void> {
+    const [only, ...more] = accessTypes;
     const permType =
       only === undefined || more.length > 0 ? Permission_Type.READWRITE : TYPES[only];
     const perm = Permission.create({ ...range, permType });
@@ -149,47 +149,47 @@ function roleWith(role: string, kv: Paths): Role {
   return { role, permissions: { kv } };
 }
 
-function unknownRole(name: string): Refusal {
-  return new Refusal(404, `auth: Role ${name} does not exist.`);
+function unknownRole(name: string): V2AuthError {
+  return new V2AuthError(404, `auth: Role ${name} does not exist.`);
 }
 
-function refuseRoot(name: string): void {
-  if (name === ROOT) throw new Refusal(403, `auth: Cannot modify role ${name}: is root role.`);
+function checkNotRoot(name: string): void {
+  if (name === ROOT) throw new V2AuthError(403, `auth: Cannot modify role ${name}: is root role.`);
 }
 
 function checkPaths(paths: Paths): void {
-  if (RIGHTS.every((right) => !paths[right].includes(""))) return;
-  throw new Refusal(400, "auth: A path is empty. Use /* for all keys.");
+  if (ACCESS_TYPES.every((access) => !paths[access].includes(""))) return;
+  throw new V2AuthError(400, "auth: A path is empty. Use /* for all keys.");
 }
 
 /** Ranges that have no path pattern are omitted. */
 function pathsOf(permissions: readonly Permission[]): Paths {
-  const withRight = (right: Right): string[] => {
-    const types = [TYPES[right], Permission_Type.READWRITE];
+  const pathsWith = (access: Access): string[] => {
+    const types = [TYPES[access], Permission_Type.READWRITE];
     const paths = permissions
       .filter(({ permType }) => types.includes(permType))
       .map(patternOf)
       .filter((path) => path !== undefined);
     return [...new Set(paths)].sort();
   };
-  return { read: withRight("read"), write: withRight("write") };
+  return { read: pathsWith("read"), write: pathsWith("write") };
 }
 
 /** Returns the paths that have `access` after the change. Revoking a path that is not granted is ignored. */
-function changed(right: Right, before: Paths, grant: Paths, revoke: Paths): string[] {
-  const after = new Set(before[right]);
-  for (const path of normalised(grant[right])) {
+function applyChange(access: Access, before: Paths, grant: Paths, revoke: Paths): string[] {
+  const after = new Set(before[access]);
+  for (const path of normalize(grant[access])) {
     if (after.has(path)) {
-      throw new Refusal(409, `auth: Granting duplicate ${right} permission ${path}`);
+      throw new V2AuthError(409, `auth: Granting duplicate ${access} permission ${path}`);
     }
     after.add(path);
   }
-  for (const path of normalised(revoke[right])) after.delete(path);
+  for (const path of normalize(revoke[access])) after.delete(path);
   return [...after].sort();
 }
 
 /** Returns the paths in the form in which they are later listed. */
-function normalised(paths: readonly string[]): string[] {
+function normalize(paths: readonly string[]): string[] {
   return paths.map((path) => `/${path.replace(/^\/+/, "")}`);
 }
 

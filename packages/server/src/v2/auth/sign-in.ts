@@ -8,22 +8,22 @@ import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kv
 import type { Random } from "../../env/env.ts";
 import type { ClientConnection, MemberPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
-import { INSUFFICIENT } from "./refusal.ts";
+import { INSUFFICIENT_CREDENTIALS } from "./refusal.ts";
 
 const SCHEME = /^Basic +([\w+/=-]+) *$/i;
 const DIGEST_KEY_BYTES = 32;
 /** Maximum number of cached tokens. The least recently used one is evicted. */
 const TOKENS_MAX = 1_000;
 
-const WRONG: readonly EtcdStatus[] = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
-const OUTDATED: readonly EtcdStatus[] = [EtcdErrors.invalidAuthToken, EtcdErrors.authOldRevision];
+const BAD_CREDENTIALS: readonly EtcdStatus[] = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
+const STALE_TOKEN: readonly EtcdStatus[] = [EtcdErrors.invalidAuthToken, EtcdErrors.authOldRevision];
 
 interface Account {
   readonly name: string;
   readonly password: string;
 }
 
-export class SignIn {
+export class BasicAuthenticator {
   readonly #key: Uint8Array;
   /** Tokens by the digest of name and password, in LRU order with the most recent last. */
   readonly #tokens = new Map<string, Promise<string>>();
@@ -43,32 +43,32 @@ export class SignIn {
   ): Promise<MemberPort> {
     if (!member.isAuthEnabled) return member.from(client);
     if (authorization === undefined) {
-      return known(member, { certificateName: client.certificateName }, client);
+      return withCredentials(member, { certificateName: client.certificateName }, client);
     }
     const account = accountOf(authorization);
     const digest = this.#digestOf(account);
-    const kept = this.#tokens.get(digest);
-    const own = await this.#signedIn(member, digest, account, client);
-    if (kept === undefined || isStillIn(own)) return own;
-    if (this.#tokens.get(digest) === kept) this.#tokens.delete(digest);
-    return this.#signedIn(member, digest, account, client);
+    const cached = this.#tokens.get(digest);
+    const caller = await this.#withToken(member, digest, account, client);
+    if (cached === undefined || isTokenValid(caller)) return caller;
+    if (this.#tokens.get(digest) === cached) this.#tokens.delete(digest);
+    return this.#withToken(member, digest, account, client);
   }
 
   /** Uses the cached token if there is one. Concurrent requests share one authentication. */
-  async #signedIn(
+  async #withToken(
     member: MemberPort,
     digest: string,
     account: Account,
     client: ClientConnection,
   ): Promise<MemberPort> {
-    const token = this.#tokens.get(digest) ?? signIn(member, account);
-    this.#keep(digest, token);
+    const token = this.#tokens.get(digest) ?? fetchToken(member, account);
+    this.#cacheToken(digest, token);
     try {
-      return await known(member, { token: await token }, client);
+      return await withCredentials(member, { token: await token }, client);
     } catch (error) {
       if (this.#tokens.get(digest) === token) this.#tokens.delete(digest);
-      const isWrong = error instanceof EtcdError && WRONG.some((status) => error.is(status));
-      throw isWrong ? refused() : error;
+      const isBadCredentials = error instanceof EtcdError && BAD_CREDENTIALS.some((status) => error.is(status));
+      throw isBadCredentials ? unauthorized() : error;
     }
   }
 
@@ -76,7 +76,7 @@ export class SignIn {
     return createHmac("sha256", this.#key).update(`${name}\0${password}`).digest("base64");
   }
 
-  #keep(digest: string, token: Promise<string>): void {
+  #cacheToken(digest: string, token: Promise<string>): void {
     this.#tokens.delete(digest);
     this.#tokens.set(digest, token);
     const [oldest] = this.#tokens.keys();
@@ -84,11 +84,11 @@ export class SignIn {
   }
 }
 
-async function signIn(member: MemberPort, account: Account): Promise<string> {
+async function fetchToken(member: MemberPort, account: Account): Promise<string> {
   return (await member.authenticate(AuthenticateRequest.create(account))).token;
 }
 
-async function known(
+async function withCredentials(
   member: MemberPort,
   {
     token,
@@ -96,19 +96,19 @@ async function known(
   }: { readonly token?: string; readonly certificateName?: string | undefined },
   client: ClientConnection,
 ): Promise<MemberPort> {
-  const own = member.as({ token, certificateName }, client);
-  await own.recognized();
-  return own;
+  const caller = member.as({ token, certificateName }, client);
+  await caller.verifyCredentials();
+  return caller;
 }
 
 /** Returns false if the token has expired or the user's password has changed. */
-function isStillIn(own: MemberPort): boolean {
+function isTokenValid(caller: MemberPort): boolean {
   try {
-    own.checkRoot();
+    caller.checkRoot();
     return true;
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    return !OUTDATED.some((status) => error.is(status));
+    return !STALE_TOKEN.some((status) => error.is(status));
   }
 }
 
@@ -116,10 +116,10 @@ function accountOf(authorization: string): Account {
   const encoded = SCHEME.exec(authorization)?.[1];
   const text = Buffer.from(encoded ?? "", "base64").toString();
   const colon = text.indexOf(":");
-  if (colon < 0) throw refused();
+  if (colon < 0) throw unauthorized();
   return { name: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-function refused(): TreeError {
-  return new TreeError(110, INSUFFICIENT);
+function unauthorized(): TreeError {
+  return new TreeError(110, INSUFFICIENT_CREDENTIALS);
 }

@@ -8,7 +8,7 @@ import {
   EtcdErrors,
 } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
-import { Refusal, unless } from "./refusal.ts";
+import { V2AuthError, mapError } from "./refusal.ts";
 import { type Role, ROOT, type Roles } from "./roles.ts";
 
 /** The body of a request to create or update a user. Everything but the name may be empty. */
@@ -27,7 +27,7 @@ export interface User {
 }
 
 /** A user with the permissions of each role. */
-export interface UserInDetail {
+export interface UserDetails {
   readonly user: string;
   readonly roles?: readonly Role[];
 }
@@ -41,12 +41,12 @@ export class Users {
     this.#roles = roles;
   }
 
-  async list(): Promise<UserInDetail[]> {
+  async list(): Promise<UserDetails[]> {
     const { users } = await this.#member.userList();
     return Promise.all(users.map((name) => this.get(name)));
   }
 
-  async get(name: string): Promise<UserInDetail> {
+  async get(name: string): Promise<UserDetails> {
     const names = await this.#rolesOf(name);
     const roles = await Promise.all(names.map((role) => this.#roles.get(role)));
     return roles.length === 0 ? { user: name } : { user: name, roles };
@@ -60,13 +60,13 @@ export class Users {
   /** The root user is also granted the root role. */
   async create({ user: name, password, roles }: UserRequest): Promise<User> {
     if (password === "") {
-      throw new Refusal(400, `auth: Cannot create user ${name} with an empty password`);
+      throw new V2AuthError(400, `auth: Cannot create user ${name} with an empty password`);
     }
     const all = [...new Set(name === ROOT ? [...roles, ROOT] : roles)];
-    await this.#expectRoles(all);
-    const exists = new Refusal(409, `auth: User ${name} already exists.`);
+    await this.#checkRolesExist(all);
+    const exists = new V2AuthError(409, `auth: User ${name} already exists.`);
     const request = AuthUserAddRequest.create({ name, password });
-    await unless(
+    await mapError(
       EtcdErrors.userAlreadyExists,
       exists,
       this.#member.changeAuth("authUserAdd", request),
@@ -80,19 +80,19 @@ export class Users {
     const roles = new Set(await this.#rolesOf(name));
     for (const role of grant) {
       if (roles.has(role)) {
-        throw new Refusal(409, `auth: Granting duplicate role ${role} for user ${name}`);
+        throw new V2AuthError(409, `auth: Granting duplicate role ${role} for user ${name}`);
       }
       roles.add(role);
     }
     for (const role of revoke) {
       if (roles.delete(role)) continue;
-      throw new Refusal(409, `auth: Revoking ungranted role ${role} for user ${name}`);
+      throw new V2AuthError(409, `auth: Revoking ungranted role ${role} for user ${name}`);
     }
     if (password === "" && grant.length === 0 && revoke.length === 0) {
       const hint = "Use grant/revoke/password to update the user.";
-      throw new Refusal(400, `auth: User not updated. ${hint}`);
+      throw new V2AuthError(400, `auth: User not updated. ${hint}`);
     }
-    await this.#expectRoles(grant);
+    await this.#checkRolesExist(grant);
     if (password !== "") {
       const request = AuthUserChangePasswordRequest.create({ name, password });
       await this.#member.changeAuth("authUserChangePassword", request);
@@ -107,17 +107,17 @@ export class Users {
 
   async delete(name: string): Promise<void> {
     if (name === ROOT && this.#member.isAuthEnabled) {
-      throw new Refusal(403, "auth: Cannot delete root user while auth is enabled.");
+      throw new V2AuthError(403, "auth: Cannot delete root user while auth is enabled.");
     }
     const request = AuthUserDeleteRequest.create({ name });
     const deleted = this.#member.changeAuth("authUserDelete", request);
-    const unknown = new Refusal(404, `auth: User ${name} does not exist`);
-    await unless(EtcdErrors.userNotFound, unknown, deleted);
+    const unknown = new V2AuthError(404, `auth: User ${name} does not exist`);
+    await mapError(EtcdErrors.userNotFound, unknown, deleted);
   }
 
   async #rolesOf(name: string): Promise<readonly string[]> {
     const found = this.#member.userGet(name);
-    return (await unless(EtcdErrors.userNotFound, unknownUser(name), found)).roles;
+    return (await mapError(EtcdErrors.userNotFound, unknownUser(name), found)).roles;
   }
 
   async #grant(user: string, roles: readonly string[]): Promise<void> {
@@ -128,11 +128,11 @@ export class Users {
   }
 
   /** Called before the first write, so that a missing role leaves everything unchanged. */
-  async #expectRoles(names: readonly string[]): Promise<void> {
+  async #checkRolesExist(names: readonly string[]): Promise<void> {
     for (const name of names) await this.#roles.get(name);
   }
 }
 
-function unknownUser(name: string): Refusal {
-  return new Refusal(404, `auth: User ${name} does not exist.`);
+function unknownUser(name: string): V2AuthError {
+  return new V2AuthError(404, `auth: User ${name} does not exist.`);
 }

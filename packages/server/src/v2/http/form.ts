@@ -6,12 +6,12 @@ const BAD_ESCAPE = /%(?![0-9a-f]{2}).{0,2}/i;
 export function parseForm(text: string): URLSearchParams {
   const escape = BAD_ESCAPE.exec(text);
   if (escape !== null) throw new TreeError(210, `invalid URL escape ${JSON.stringify(escape[0])}`);
-  if (!isText(text)) throw new TreeError(210, "the parameters are not valid UTF-8");
+  if (!isValidUtf8(text)) throw new TreeError(210, "the parameters are not valid UTF-8");
   return new URLSearchParams(text);
 }
 
 /** Returns false if the percent-encoded bytes are not valid UTF-8. */
-function isText(escaped: string): boolean {
+function isValidUtf8(escaped: string): boolean {
   try {
     decodeURIComponent(escaped);
     return true;

@@ -58,7 +58,7 @@ test("an invalid parameter is rejected with its error code and name", () => {
   ];
   for (const [method, parameters, code, cause] of cases) {
     const isWrong = (error: unknown): boolean =>
-      error instanceof TreeError && error.code === code && error.about === cause;
+      error instanceof TreeError && error.code === code && error.subject === cause;
     assert.throws(() => read(method, `/v2/keys/a?${parameters}`), isWrong, parameters);
     if (method === "PUT") assert.throws(() => read(method, "/v2/keys/a", parameters), isWrong);
   }

@@ -2,8 +2,8 @@
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
-import type { EventSource, V2Answer, V2Request, V2Route } from "../route.ts";
-import type { Tree, TreeAnswer } from "../tree.ts";
+import type { EventSource, V2Response, V2Request, V2Route } from "../route.ts";
+import type { Tree, TreeResult } from "../tree.ts";
 import { type KeyRequest, readKeyRequest } from "./key-request.ts";
 import type { StoreCounts } from "./store-counts.ts";
 
@@ -34,27 +34,27 @@ export function createKeysRoute(options: KeysOptions): V2Route {
     "X-Raft-Index": String(raftIndex()),
     "X-Raft-Term": String(member.headerFields().raftTerm),
   });
-  return async (request: V2Request): Promise<V2Answer> => {
+  return async (request: V2Request): Promise<V2Response> => {
     if (!METHODS.includes(request.method)) return notAllowed(METHODS);
     const { member } = request;
-    const wanted = readKeyRequest(request);
-    if (wanted.wait) {
+    const keyRequest = readKeyRequest(request);
+    if (keyRequest.wait) {
       const index = member.currentRevision;
-      const events = await wait(member, wanted);
+      const events = await wait(member, keyRequest);
       return { status: 200, headers: headersFor(member, index), events };
     }
-    const answer = await counts.count(wanted, carryOut(treeOf(member), wanted, request.memory));
-    const { index, ...event } = answer;
-    const isBrief = wanted.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);
+    const result = await counts.count(keyRequest, execute(treeOf(member), keyRequest, request.memory));
+    const { index, ...event } = result;
+    const omitsNodes = keyRequest.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);
     return {
-      status: isNew(answer) ? 201 : 200,
+      status: isNew(result) ? 201 : 200,
       headers: headersFor(member, index),
-      body: isBrief ? { action: event.action } : event,
+      body: omitsNodes ? { action: event.action } : event,
     };
   };
 }
 
-function carryOut(tree: Tree, request: KeyRequest, memory?: ReadMemory): Promise<TreeAnswer> {
+function execute(tree: Tree, request: KeyRequest, memory?: ReadMemory): Promise<TreeResult> {
   const { method, path } = request;
   if (method === "PUT") return tree.set(path, request);
   if (method === "POST") return tree.createInOrder(path, request);
@@ -62,6 +62,6 @@ function carryOut(tree: Tree, request: KeyRequest, memory?: ReadMemory): Promise
   return tree.get(path, request, memory);
 }
 
-function isNew({ action, prevNode }: TreeAnswer): boolean {
+function isNew({ action, prevNode }: TreeResult): boolean {
   return action === "create" || (action === "set" && prevNode === undefined);
 }

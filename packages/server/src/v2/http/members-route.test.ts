@@ -29,8 +29,8 @@ async function ask(
   const member = scriptMember({ memberList: async () => MEMBERS, ...script });
   const route = path === "/v2/machines" ? machinesRoute : membersRoute;
   const request = { method, path: path || "/v2/members", query: new URLSearchParams() };
-  const answer = await route({ ...request, headers: {}, body, member });
-  return [answer.status, answer.body];
+  const response = await route({ ...request, headers: {}, body, member });
+  return [response.status, response.body];
 }
 
 test("members are listed with their URLs, and the leader can be fetched separately", async () => {
@@ -67,9 +67,9 @@ test("members are added, updated and removed by id", async () => {
 });
 
 test("an invalid change is rejected with a reason", async () => {
-  const refuse = (status: keyof typeof EtcdErrors) => () =>
+  const failWith = (status: keyof typeof EtcdErrors) => () =>
     Promise.reject(EtcdError.from(EtcdErrors[status]));
-  const script = { memberAdd: refuse("peerUrlExists"), memberRemove: refuse("memberNotFound") };
+  const script = { memberAdd: failWith("peerUrlExists"), memberRemove: failWith("memberNotFound") };
   const cases: [method: string, path: string, body: string, status: number, reason: RegExp][] = [
     ["POST", "", '{"peerURLs":["http://10.0.0.1:2380"]}', 409, /Peer URLs already exists/],
     ["POST", "", '{"peerURLs":["10.0.0.1"]}', 400, /URL scheme must be http/],
@@ -79,9 +79,9 @@ test("an invalid change is rejected with a reason", async () => {
     ["DELETE", "/v2/members/m1", "", 404, /No such member: m1/],
   ];
   for (const [method, path, body, expected, reason] of cases) {
-    const [status, answer] = await ask(script, method, path, body);
+    const [status, response] = await ask(script, method, path, body);
     assert.equal(status, expected, body);
-    assert.match((answer as { message: string }).message, reason);
+    assert.match((response as { message: string }).message, reason);
   }
   assert.equal((await ask({}, "DELETE"))[0], 405);
 });

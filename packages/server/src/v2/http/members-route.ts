@@ -3,7 +3,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus, type Member } from "@kvorum/pro
 import { parseUrl } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { MemberPort } from "../../member/ports.ts";
-import type { V2Answer, V2Request, V2Route } from "../route.ts";
+import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { notAllowed } from "../not-allowed.ts";
 
 export const MEMBERS = "/v2/members";
@@ -19,13 +19,13 @@ export const membersRoute: V2Route = async (request) => {
     if (request.method === "GET") return await read(request.member, name);
     if (request.method === "POST") return await add(request);
     if (name === "") return notAllowed(["GET", "POST"]);
-    if (!ID.test(name)) return unknown(name);
+    if (!ID.test(name)) return noSuchMember(name);
     return await change(request, BigInt(`0x${name}`));
   } catch (error) {
-    if (error instanceof ValueError) return refuse(400, error.message);
+    if (error instanceof ValueError) return errorResponse(400, error.message);
     if (!(error instanceof EtcdError)) throw error;
-    if (error.is(EtcdErrors.memberNotFound)) return unknown(name);
-    if (CONFLICTS.some((status) => error.is(status))) return refuse(409, error.message);
+    if (error.is(EtcdErrors.memberNotFound)) return noSuchMember(name);
+    if (CONFLICTS.some((status) => error.is(status))) return errorResponse(409, error.message);
     throw error;
   }
 };
@@ -38,22 +38,22 @@ export const machinesRoute: V2Route = async ({ method, member }) => {
   return { status: 200, body: urls.join(", ") };
 };
 
-async function read(member: MemberPort, name: string): Promise<V2Answer> {
+async function read(member: MemberPort, name: string): Promise<V2Response> {
   const members = await member.memberList(false);
-  if (name === "") return { status: 200, body: { members: members.map(shown) } };
-  if (name !== "leader") return refuse(404, "Not found");
+  if (name === "") return { status: 200, body: { members: members.map(toJson) } };
+  if (name !== "leader") return errorResponse(404, "Not found");
   const leader = members.find(({ ID }) => ID === member.leaderId);
   return leader === undefined
-    ? refuse(503, "During election")
-    : { status: 200, body: shown(leader) };
+    ? errorResponse(503, "During election")
+    : { status: 200, body: toJson(leader) };
 }
 
-async function add(request: V2Request): Promise<V2Answer> {
+async function add(request: V2Request): Promise<V2Response> {
   const { member } = await request.member.memberAdd(peerUrlsOf(request), false);
-  return { status: 201, body: shown(member) };
+  return { status: 201, body: toJson(member) };
 }
 
-async function change(request: V2Request, id: bigint): Promise<V2Answer> {
+async function change(request: V2Request, id: bigint): Promise<V2Response> {
   if (request.method === "DELETE") await request.member.memberRemove(id);
   else await request.member.memberUpdate(id, peerUrlsOf(request));
   return { status: 204 };
@@ -61,8 +61,8 @@ async function change(request: V2Request, id: bigint): Promise<V2Answer> {
 
 /** Throws a `ValueError`. */
 function peerUrlsOf({ body }: V2Request): string[] {
-  const wanted = parseJson(body) as { readonly peerURLs?: unknown } | null;
-  const urls = wanted?.peerURLs;
+  const parsed = parseJson(body) as { readonly peerURLs?: unknown } | null;
+  const urls = parsed?.peerURLs;
   if (!Array.isArray(urls) || urls.length === 0 || !urls.every((url) => typeof url === "string")) {
     throw new ValueError('the body must have the form {"peerURLs":["http://10.0.0.10:2380"]}');
   }
@@ -77,14 +77,14 @@ function parseJson(text: string): unknown {
   }
 }
 
-function shown({ ID, name, peerURLs, clientURLs }: Member): object {
+function toJson({ ID, name, peerURLs, clientURLs }: Member): object {
   return { id: ID.toString(16), name, peerURLs, clientURLs };
 }
 
-function unknown(name: string): V2Answer {
-  return refuse(404, `No such member: ${name}`);
+function noSuchMember(name: string): V2Response {
+  return errorResponse(404, `No such member: ${name}`);
 }
 
-function refuse(status: number, message: string): V2Answer {
+function errorResponse(status: number, message: string): V2Response {
   return { status, body: { message } };
 }

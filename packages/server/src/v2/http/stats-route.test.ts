@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scriptMember } from "../../api/testing/scripted-member.ts";
-import { Spread } from "../../metrics/spread.ts";
+import { RunningStats } from "../../metrics/spread.ts";
 import { createStatsRoute, type MemberStatistics } from "./stats-route.ts";
 import { StoreCounts } from "./store-counts.ts";
 
-const roundTripMs = new Spread();
+const roundTripMs = new RunningStats();
 roundTripMs.observe(3);
 
 const LEADER: MemberStatistics = {
@@ -17,7 +17,7 @@ const LEADER: MemberStatistics = {
   leader: { id: 0xabn, sinceMs: 30_000 },
   peers: [
     { id: 0xcdn, traffic: { sent: 7, unsent: 1, roundTripMs } },
-    { id: 0xefn, traffic: { sent: 0, unsent: 9, roundTripMs: new Spread() } },
+    { id: 0xefn, traffic: { sent: 0, unsent: 9, roundTripMs: new RunningStats() } },
   ],
 };
 

@@ -4,7 +4,7 @@
  */
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { formatGoDuration } from "../../lib/go-duration.ts";
-import type { V2Answer, V2Route } from "../route.ts";
+import type { V2Response, V2Route } from "../route.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { StoreCounts } from "./store-counts.ts";
 
@@ -47,7 +47,7 @@ export interface StatsOptions {
 export const STATS = "/v2/stats";
 
 export function createStatsRoute({ statistics, counts, watchers }: StatsOptions): V2Route {
-  return async ({ method, path }): Promise<V2Answer> => {
+  return async ({ method, path }): Promise<V2Response> => {
     const name = path.slice(STATS.length + 1);
     if (!["self", "leader", "store"].includes(name)) {
       return { status: 404, body: "404 page not found\n" };
@@ -55,14 +55,14 @@ export function createStatsRoute({ statistics, counts, watchers }: StatsOptions)
     if (method !== "GET") return notAllowed(["GET"]);
     const body = { ...counts.toJSON(), watchers: watchers() };
     if (name === "store") return { status: 200, body };
-    if (name === "self") return { status: 200, body: ofMember(statistics()) };
+    if (name === "self") return { status: 200, body: selfStats(statistics()) };
     const { id, isLeader, peers } = statistics();
     if (!isLeader) return { status: 403, body: { message: "not current leader" } };
-    return { status: 200, body: ofLeader(id, peers) };
+    return { status: 200, body: leaderStats(id, peers) };
   };
 }
 
-function ofMember({ id, name, startedMs, nowMs, isLeader, leader }: MemberStatistics): object {
+function selfStats({ id, name, startedMs, nowMs, isLeader, leader }: MemberStatistics): object {
   const leaderInfo = leader && {
     leader: leader.id.toString(16),
     uptime: formatGoDuration(nowMs - leader.sinceMs),
@@ -77,13 +77,13 @@ function ofMember({ id, name, startedMs, nowMs, isLeader, leader }: MemberStatis
   };
 }
 
-function ofLeader(id: bigint, peers: readonly PeerStatistics[]): object {
-  const followers = peers.map((peer) => [peer.id.toString(16), ofFollower(peer)] as const);
+function leaderStats(id: bigint, peers: readonly PeerStatistics[]): object {
+  const followers = peers.map((peer) => [peer.id.toString(16), followerStats(peer)] as const);
   return { leader: id.toString(16), followers: Object.fromEntries(followers) };
 }
 
 /** Latency is omitted until the first round trip has been measured. */
-function ofFollower({ traffic: { sent, unsent, roundTripMs } }: PeerStatistics): object {
+function followerStats({ traffic: { sent, unsent, roundTripMs } }: PeerStatistics): object {
   const { count, last: current, average, standardDeviation, minimum, maximum } = roundTripMs;
   const latency = { current, average, standardDeviation, minimum, maximum };
   return { ...(count > 0 && { latency }), counts: { fail: unsent, success: sent } };

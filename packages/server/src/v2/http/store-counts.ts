@@ -1,5 +1,5 @@
 /** Counts the key requests served by this member, under the field names of `/v2/stats/store`. */
-import type { TreeAnswer } from "../tree.ts";
+import type { TreeResult } from "../tree.ts";
 import type { KeyRequest } from "./key-request.ts";
 
 const KINDS = [
@@ -23,12 +23,12 @@ export class StoreCounts {
   );
 
   /** Counts the request as a success or failure once its result settles. */
-  async count(request: KeyRequest, answer: Promise<TreeAnswer>): Promise<TreeAnswer> {
+  async count(request: KeyRequest, pending: Promise<TreeResult>): Promise<TreeResult> {
     const kind = kindOf(request);
     try {
-      const found = await answer;
+      const result = await pending;
       this.#add(`${kind}Success`);
-      return found;
+      return result;
     } catch (error) {
       this.#add(`${kind}Fail`);
       throw error;

@@ -10,14 +10,14 @@ import { ReadAdmission } from "../../rpc/read-admission.ts";
 import { RpcError } from "../../rpc/status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { EventSource } from "../route.ts";
-import type { Tree, TreeAnswer } from "../tree.ts";
+import type { Tree, TreeResult } from "../tree.ts";
 import { TreeError } from "../tree-error.ts";
 import { createKeysRoute } from "./keys-route.ts";
 import { StoreCounts } from "./store-counts.ts";
 import { V2Http } from "./v2-http.ts";
 
 const NODE = { key: "/a", value: "1", modifiedIndex: 8, createdIndex: 7 };
-const SET: TreeAnswer = { action: "set", node: NODE, prevNode: NODE, index: 8 };
+const SET: TreeResult = { action: "set", node: NODE, prevNode: NODE, index: 8 };
 
 interface Fixture {
   readonly url: string;
@@ -37,7 +37,7 @@ async function serve(tree: Partial<Tree>, events?: EventSource): Promise<Fixture
   });
   const http = new V2Http({
     member,
-    signIn: async () => member,
+    authenticate: async () => member,
     routes: new Map([["/v2/keys", keys]]),
     errorToStatus: (error) => RpcError.from(error),
     bodyBytesMax: 1000,
@@ -65,16 +65,16 @@ const form = (method: string, body: string): RequestInit => ({
 });
 
 test("a write responds like etcd, with the etcd index and the Raft index", async () => {
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const { url } = await serve({
     set: async (path, { value, ttl }) => {
-      asked.push([path, value, ttl]);
+      requests.push([path, value, ttl]);
       return SET;
     },
   });
-  const answer = await fetch(`${url}/a%20b?ttl=5`, form("PUT", "value=1"));
-  assert.deepEqual(asked, [["/a b", "1", 5]]);
-  assert.equal(answer.status, 200);
+  const result = await fetch(`${url}/a%20b?ttl=5`, form("PUT", "value=1"));
+  assert.deepEqual(requests, [["/a b", "1", 5]]);
+  assert.equal(result.status, 200);
   const names = [
     "content-type",
     "x-etcd-index",
@@ -83,11 +83,11 @@ test("a write responds like etcd, with the etcd index and the Raft index", async
     "x-etcd-cluster-id",
   ];
   assert.deepEqual(
-    names.map((name) => answer.headers.get(name)),
+    names.map((name) => result.headers.get(name)),
     ["application/json", "8", "99", "7", "cdf818194e3a8c32"],
   );
   const { index: _index, ...event } = SET;
-  assert.equal(await answer.text(), `${JSON.stringify(event)}\n`);
+  assert.equal(await result.text(), `${JSON.stringify(event)}\n`);
   const brief = await fetch(`${url}/a?noValueOnSuccess=true`, form("PUT", "value=1"));
   assert.equal(await brief.text(), '{"action":"set"}\n');
 });
@@ -123,14 +123,14 @@ test("errors have a code, a message and a cause", async () => {
     },
   });
   const ask = async (path: string): Promise<unknown[]> => {
-    const answer = await fetch(url + path);
-    return [answer.status, answer.headers.get("x-etcd-index"), await answer.json()];
+    const result = await fetch(url + path);
+    return [result.status, result.headers.get("x-etcd-index"), await result.json()];
   };
   const missing = { errorCode: 100, message: "Key not found", cause: "/none", index: 12 };
   assert.deepEqual(await ask("/none"), [404, "12", missing]);
   const message = "The request requires user authentication";
-  const refused = { errorCode: 110, message, cause: "Insufficient credentials", index: 0 };
-  assert.deepEqual(await ask("/secret"), [401, "0", refused]);
+  const rejected = { errorCode: 110, message, cause: "Insufficient credentials", index: 0 };
+  assert.deepEqual(await ask("/secret"), [401, "0", rejected]);
   const failed = {
     errorCode: 300,
     message: "Raft Internal Error",
@@ -175,9 +175,9 @@ class ScriptedEvents implements EventSource {
 test("a watch sends its headers immediately, streams events, and ends when the member stops", async () => {
   const events = new ScriptedEvents();
   const { url, http } = await serve({}, events);
-  const answer = await fetch(`${url}?wait=true&stream=true`);
-  assert.deepEqual([answer.status, answer.headers.get("x-etcd-index")], [200, "42"]);
-  const reader = answer.body!.getReader();
+  const result = await fetch(`${url}?wait=true&stream=true`);
+  assert.deepEqual([result.status, result.headers.get("x-etcd-index")], [200, "42"]);
+  const reader = result.body!.getReader();
   events.event.resolve({ action: "set" });
   assert.equal(Buffer.from((await reader.read()).value!).toString(), '{"action":"set"}\n');
   http.stop();

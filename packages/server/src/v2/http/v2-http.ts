@@ -4,12 +4,12 @@ import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { ClientConnection, MemberPort } from "../../member/ports.ts";
 import { clientOf } from "../../rpc/client.ts";
-import { answerWhole } from "../../rpc/http1-answer.ts";
+import { sendResponse } from "../../rpc/http1-answer.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import type { ReadAdmission } from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";
 import { toTreeError } from "../keys/member-errors.ts";
-import type { EventSource, V2Answer, V2Route } from "../route.ts";
+import type { EventSource, V2Response, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 import { readBody } from "./read-body.ts";
@@ -19,17 +19,17 @@ const PREFIX = "/v2/";
 const KEYS = "/v2/keys";
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
-const NOT_FOUND: V2Answer = { status: 404, body: "404 page not found\n" };
+const NOT_FOUND: V2Response = { status: 404, body: "404 page not found\n" };
 /**
  * A listing that retains more memory than this is serialized incrementally, because doing it at once would
  * block the event loop.
  */
-const WHOLE_BYTES_MAX = 3 * 1024 * 1024;
+const UNCHUNKED_BYTES_MAX = 3 * 1024 * 1024;
 
 export interface V2HttpOptions {
   readonly member: MemberPort;
   /** Returns the member with the credentials in the `authorization` header applied. */
-  readonly signIn: (
+  readonly authenticate: (
     authorization: string | undefined,
     client: ClientConnection,
   ) => Promise<MemberPort>;
@@ -68,8 +68,8 @@ export class V2Http {
   serve(_path: string, request: IncomingMessage, response: ServerResponse): void {
     const delivery = new Http1Delivery(response, this.#options.clock);
     const memory = new ResponseMemory(this.#options.reads, response, delivery);
-    this.#answer(request, memory)
-      .then((answer) => this.#send(answer, { response, delivery, memory }))
+    this.#handle(request, memory)
+      .then((result) => this.#send(result, { response, delivery, memory }))
       .catch((error: unknown) => {
         // Expected errors: the client disconnected mid-request, or its watch fell behind the retained
         // history.
@@ -85,23 +85,23 @@ export class V2Http {
     for (const events of this.#streams) events.close();
   }
 
-  async #answer(request: IncomingMessage, memory: ReadMemory): Promise<V2Answer> {
+  async #handle(request: IncomingMessage, memory: ReadMemory): Promise<V2Response> {
     const { member, bodyBytesMax } = this.#options;
-    const wasOpen = !member.isAuthEnabled;
+    const wasAuthDisabled = !member.isAuthEnabled;
     const body = readBody(request, bodyBytesMax);
-    const answer = await this.#attempt(request, body, memory);
+    const result = await this.#attempt(request, body, memory);
     // Authentication was enabled through another member, and this member applied that only after it had
     // skipped authenticating the client. Retry with the client's credentials.
-    const isLate = answer.status === 401 && wasOpen && member.isAuthEnabled;
-    const isNamed = request.headers.authorization !== undefined;
-    return isLate && isNamed ? this.#attempt(request, body, memory) : answer;
+    const didAuthRace = result.status === 401 && wasAuthDisabled && member.isAuthEnabled;
+    const hasCredentials = request.headers.authorization !== undefined;
+    return didAuthRace && hasCredentials ? this.#attempt(request, body, memory) : result;
   }
 
   async #attempt(
     request: IncomingMessage,
     body: Promise<string>,
     memory: ReadMemory,
-  ): Promise<V2Answer> {
+  ): Promise<V2Response> {
     try {
       return await this.#dispatch(request, body, memory);
     } catch (error) {
@@ -109,18 +109,18 @@ export class V2Http {
       const failure = this.#toTreeError(error);
       const headers = { "X-Etcd-Index": String(failure.index) };
       // Routes other than `/v2/keys` respond with only a message.
-      const isOfKeys = request.url?.startsWith(KEYS) === true;
+      const isKeysRequest = request.url?.startsWith(KEYS) === true;
       return {
         status: failure.status,
         headers,
-        body: isOfKeys ? failure : { message: failure.about },
+        body: isKeysRequest ? failure : { message: failure.subject },
       };
     }
   }
 
   #toTreeError(error: unknown): TreeError {
-    const known = toTreeError(error);
-    if (known instanceof TreeError) return known;
+    const converted = toTreeError(error);
+    if (converted instanceof TreeError) return converted;
     return new TreeError(300, this.#options.errorToStatus(error).message);
   }
 
@@ -128,7 +128,7 @@ export class V2Http {
     request: IncomingMessage,
     reading: Promise<string>,
     memory: ReadMemory,
-  ): Promise<V2Answer> {
+  ): Promise<V2Response> {
     const { method = "", url = "", headers, socket } = request;
     const [pathText = "", search = ""] = url.split(/\?(.*)/s);
     const path = decodePath(pathText);
@@ -136,7 +136,7 @@ export class V2Http {
     const body = await reading;
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
-    const member = await this.#options.signIn(headers.authorization, clientOf(socket));
+    const member = await this.#options.authenticate(headers.authorization, clientOf(socket));
     return route({ method, path, query, headers, body, member, memory });
   }
 
@@ -147,20 +147,20 @@ export class V2Http {
     return undefined;
   }
 
-  async #send({ status, body, events, ...answer }: V2Answer, output: Output) {
+  async #send({ status, body, events, ...result }: V2Response, output: Output) {
     const { response, delivery, memory } = output;
     memory.sending();
     const { clusterId } = this.#options.member.headerFields();
-    const own = { "X-Etcd-Cluster-Id": clusterId.toString(16), ...answer.headers };
+    const allHeaders = { "X-Etcd-Cluster-Id": clusterId.toString(16), ...result.headers };
     if (events !== undefined) {
-      response.writeHead(status, { ...JSON_TYPE, ...own });
+      response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#stream(events, output);
-    } else if (body === undefined) response.writeHead(status, own).end();
-    else if (typeof body === "string") answerWhole(response, status, { ...TEXT, ...own }, body);
-    else if (status === 200 && memory.bytes > WHOLE_BYTES_MAX) {
-      response.writeHead(status, { ...JSON_TYPE, ...own });
-      delivery.endWith(jsonPieces(body, "\n"));
-    } else answerWhole(response, status, { ...JSON_TYPE, ...own }, `${JSON.stringify(body)}\n`);
+    } else if (body === undefined) response.writeHead(status, allHeaders).end();
+    else if (typeof body === "string") sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
+    else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
+      response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
+      delivery.endWith(jsonChunks(body, "\n"));
+    } else sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, `${JSON.stringify(body)}\n`);
   }
 
   /** Sends the headers immediately, and then each event as it occurs. */
@@ -181,7 +181,7 @@ export class V2Http {
 }
 
 /** Yields the `JSON.stringify` output for a listing in chunks of at most one node each, followed by `end`. */
-function* jsonPieces(object: object, end = ""): Generator<string> {
+function* jsonChunks(object: object, end = ""): Generator<string> {
   const fields = Object.entries(object).filter(([, value]) => value !== undefined);
   if (fields.every(([, value]) => typeof value !== "object")) {
     yield JSON.stringify(object) + end;
@@ -191,7 +191,7 @@ function* jsonPieces(object: object, end = ""): Generator<string> {
   yield isArray ? "[" : "{";
   for (const [index, [name, value]] of fields.entries()) {
     yield (index > 0 ? "," : "") + (isArray ? "" : `"${name}":`);
-    if (typeof value === "object") yield* jsonPieces(value as object);
+    if (typeof value === "object") yield* jsonChunks(value as object);
     else yield JSON.stringify(value);
   }
   yield (isArray ? "]" : "}") + end;

@@ -13,12 +13,12 @@ import type { RequestLease } from "./request-lease.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The state against which a change is planned. */
-export interface Request {
+export interface TreeContext {
   readonly snapshot: Snapshot;
   readonly lifetimes: Lifetimes;
 }
 
-export interface SetRequest extends Request {
+export interface SetContext extends TreeContext {
   /** The lease to attach to the node. */
   readonly lease: RequestLease;
 }
@@ -56,18 +56,18 @@ export function changedAt(modRevision: number, before?: KeyValue): Revisions {
 }
 
 /** Returns the `prevNode` of the response for the file that a change replaces or deletes, if there is one. */
-export async function textBefore(
+export async function previousFile(
   path: string,
   before: KeyValue | undefined,
   directoryLease: bigint,
-  { lifetimes }: Request,
+  { lifetimes }: TreeContext,
 ): Promise<Pick<Change, "prevNode">> {
   if (before === undefined) return {};
-  const lifetime = await lifetimes.shown(before.lease, directoryLease);
-  return { prevNode: (replaced = before) => textNode(path, replaced.value, replaced, lifetime) };
+  const lifetime = await lifetimes.reported(before.lease, directoryLease);
+  return { prevNode: (replaced = before) => fileNode(path, replaced.value, replaced, lifetime) };
 }
 
-export function textNode(
+export function fileNode(
   path: string,
   value: Uint8Array,
   revisions: Revisions,

@@ -6,24 +6,24 @@ import {
   TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberPort } from "../../member/ports.ts";
-import type { TreeAnswer } from "../tree.ts";
+import type { TreeResult } from "../tree.ts";
 import type { Change } from "./change.ts";
 import { unlessDenied } from "./member-errors.ts";
 
 export type WritePort = Pick<MemberPort, "txn" | "deleteRange">;
 
 /** Returns undefined if a concurrent write invalidated the change. */
-export async function commit(member: WritePort, change: Change): Promise<TreeAnswer | undefined> {
-  const { action, node, prevNode, sweeps = [] } = change;
+export async function commit(member: WritePort, change: Change): Promise<TreeResult | undefined> {
+  const { action, node, prevNode, sweeps: bulkDeletes = [] } = change;
   const { succeeded, header, responses } = await transact(member, change);
   if (!succeeded) return undefined;
   let index = header!.revision;
-  if (sweeps.length > 0) {
-    const swept: DeleteRangeResponse[] = [];
-    for (const keys of sweeps) swept.push(await member.deleteRange(toDeleteRangeRequest(keys)));
-    const last = swept.findLast(({ deleted }) => deleted > 0);
+  if (bulkDeletes.length > 0) {
+    const deletions: DeleteRangeResponse[] = [];
+    for (const keys of bulkDeletes) deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
+    const last = deletions.findLast(({ deleted }) => deleted > 0);
     if (last === undefined) return undefined;
     index = last.header!.revision;
   }
@@ -34,10 +34,10 @@ export async function commit(member: WritePort, change: Change): Promise<TreeAns
 
 async function transact(
   member: WritePort,
-  { guards, writes, keep = [] }: Change,
+  { guards, writes, keep: parentMarker = [] }: Change,
 ): Promise<TxnResponse> {
-  const submit = (ops: readonly RequestOp[]): Later<TxnResponse> =>
+  const submit = (ops: readonly RequestOp[]): AsyncResult<TxnResponse> =>
     member.txn(TxnRequest.create({ compare: [...guards], success: [...ops] }));
-  const all = keep.length === 0 ? undefined : () => submit([...keep, ...writes]);
+  const all = parentMarker.length === 0 ? undefined : () => submit([...parentMarker, ...writes]);
   return (all && (await unlessDenied(all))) ?? (await submit(writes));
 }

@@ -13,10 +13,10 @@ export function hasConditions({ prevValue = "", prevIndex = 0 }: Compared): bool
 export function checkConditions(kv: KeyValue, compared: Compared, revision: number): void {
   const { prevValue = "", prevIndex = 0 } = compared;
   const value = toText(kv.value);
-  const wrong: string[] = [];
-  if (prevValue !== "" && prevValue !== value) wrong.push(`[${prevValue} != ${value}]`);
+  const mismatches: string[] = [];
+  if (prevValue !== "" && prevValue !== value) mismatches.push(`[${prevValue} != ${value}]`);
   if (prevIndex !== 0 && prevIndex !== kv.modRevision) {
-    wrong.push(`[${prevIndex} != ${kv.modRevision}]`);
+    mismatches.push(`[${prevIndex} != ${kv.modRevision}]`);
   }
-  if (wrong.length > 0) throw new TreeError(101, wrong.join(" "), revision);
+  if (mismatches.length > 0) throw new TreeError(101, mismatches.join(" "), revision);
 }

@@ -18,8 +18,8 @@ describe("in-order nodes", () => {
 
   test("names are unique and increasing, even with other writers", async () => {
     const create = (value: string) => client.tree.createInOrder("/q", { value, dir: false });
-    const answers = await client.member.until(Promise.all(VALUES.map(create)));
-    const inOrder = answers.toSorted((a, b) => a.index - b.index).map(({ node }) => node.key);
+    const results = await client.member.until(Promise.all(VALUES.map(create)));
+    const inOrder = results.toSorted((a, b) => a.index - b.index).map(({ node }) => node.key);
     const { nodes = [] } = (await client.get("/q")).node;
     assert.equal(new Set(inOrder).size, VALUES.length);
     assert.deepEqual(

@@ -6,8 +6,8 @@
 import { type Compare, compare, type KeyRange, keyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
-import type { Change, SetRequest } from "./change.ts";
-import type { Numbers } from "./numbers.ts";
+import type { Change, SetContext } from "./change.ts";
+import type { SequenceNumbers } from "./numbers.ts";
 import { markerOf, prefixesOf } from "./paths.ts";
 import { setNode } from "./set-node.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -15,22 +15,22 @@ import type { Snapshot } from "./snapshot.ts";
 const DIGITS = 20;
 const NUMBER = new RegExp(`^\\d{${DIGITS}}(?=/|$)`);
 /** Sorts after every safe JavaScript integer. */
-const BEYOND = "00001";
+const UPPER_BOUND = "00001";
 /** How many keys are scanned for a number, since keys with other names may sort among them. */
-const NEIGHBOURS = 16;
+const SCAN_KEYS_MAX = 16;
 
 export async function createInOrder(
   path: string,
   options: Pick<SetOptions, "value" | "dir" | "ttl">,
-  request: SetRequest,
-  numbers: Numbers,
+  request: SetContext,
+  numbers: SequenceNumbers,
 ): Promise<Change> {
   const { snapshot } = request;
   await snapshot.read(keyToBytes(markerOf(path)));
-  const number = numbers.take(path, await nextNumber(path, snapshot));
+  const number = numbers.allocate(path, await nextNumber(path, snapshot));
   const node = { ...options, prevExist: false, refresh: false };
   const change = await setNode(`${path}/${nameOf(number)}`, node, request);
-  return { ...change, guards: [...change.guards, ...(await isStillLast(path, number, snapshot))] };
+  return { ...change, guards: [...change.guards, ...(await lastNumberGuards(path, number, snapshot))] };
 }
 
 function nameOf(number: number): string {
@@ -58,7 +58,7 @@ async function firstNumber(
 ): Promise<number | undefined> {
   const found: number[] = [];
   for (const prefix of prefixesOf(path)) {
-    const { kvs = [] } = (await snapshot.read(numbersFrom(prefix, from), NEIGHBOURS)) ?? {};
+    const { kvs = [] } = (await snapshot.read(numbersFrom(prefix, from), SCAN_KEYS_MAX)) ?? {};
     const names = kvs.map(({ key }) => NUMBER.exec(bytesToKey(key).slice(prefix.length))?.[0]);
     const first = names.find((name) => name !== undefined);
     if (first !== undefined) found.push(Number(first));
@@ -67,11 +67,11 @@ async function firstNumber(
 }
 
 function numbersFrom(prefix: string, from: number): KeyRange {
-  return keyRange(keyToBytes(prefix + nameOf(from)), keyToBytes(prefix + BEYOND));
+  return keyRange(keyToBytes(prefix + nameOf(from)), keyToBytes(prefix + UPPER_BOUND));
 }
 
 /** Returns guards that hold as long as no other writer has created this number or a higher one. */
-async function isStillLast(path: string, number: number, snapshot: Snapshot): Promise<Compare[]> {
+async function lastNumberGuards(path: string, number: number, snapshot: Snapshot): Promise<Compare[]> {
   const guards: Compare[] = [];
   for (const prefix of prefixesOf(path)) {
     const numbers = numbersFrom(prefix, number);

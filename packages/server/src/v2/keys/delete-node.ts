@@ -8,21 +8,21 @@ import {
   changedAt,
   directoryNode,
   indexes,
-  type Request,
-  textBefore,
+  type TreeContext,
+  previousFile,
 } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { deletionOf, keepParent, type Span, spanBelow, spanOf } from "./last-node.ts";
-import { absence, type Parents, parentsOf } from "./parents.ts";
+import { deletionOf, preserveParent, type Span, spanBelow, spanOf } from "./last-node.ts";
+import { notFoundError, type Parents, parentsOf } from "./parents.ts";
 import { keysBelow, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 import {
   type FoundNode,
   isMarkerOf,
   isUnchanged,
-  lookAt,
+  lookUpNode,
   readablePrefixes,
-  refuseRoot,
+  checkNotRoot,
 } from "./stored-node.ts";
 
 interface Deletion extends Omit<Change, "writes"> {
@@ -35,29 +35,29 @@ const KEYS_MAX = 2000;
 export async function deleteNode(
   path: string,
   options: DeleteOptions,
-  request: Request,
+  request: TreeContext,
 ): Promise<Change> {
   const { snapshot } = request;
-  await refuseRoot(path, snapshot, hasConditions(options) ? 102 : 107);
-  const node = await lookAt(snapshot, path);
-  if (node.kind === "missing") throw await absence(snapshot, path);
+  await checkNotRoot(path, snapshot, hasConditions(options) ? 102 : 107);
+  const node = await lookUpNode(snapshot, path);
+  if (node.kind === "missing") throw await notFoundError(snapshot, path);
   const parents = await parentsOf(snapshot, path);
-  const decide = node.kind === "text" ? deleteText : deleteDirectory;
-  const { deleted, guards, ...answer } = await decide(node, options, parents, request);
-  const rest = await keepParent(path, deleted, parents, snapshot);
+  const plan = node.kind === "text" ? deleteFile : deleteDirectory;
+  const { deleted, guards, ...change } = await plan(node, options, parents, request);
+  const rest = await preserveParent(path, deleted, parents, snapshot);
   return {
-    ...answer,
+    ...change,
     guards: [...node.guards, ...guards, ...rest.guards],
-    writes: answer.sweeps === undefined ? deleted.map(deletionOf) : [],
+    writes: change.sweeps === undefined ? deleted.map(deletionOf) : [],
     keep: rest.keep,
   };
 }
 
-async function deleteText(
+async function deleteFile(
   { path, kv }: FoundNode,
   options: DeleteOptions,
   parents: Parents,
-  request: Request,
+  request: TreeContext,
 ): Promise<Deletion> {
   checkConditions(kv, options, request.snapshot.revision);
   return {
@@ -66,7 +66,7 @@ async function deleteText(
     leaves: kv.lease,
     deleted: [spanOf(bytesToKey(kv.key))],
     node: (revision) => ({ key: toText(path), ...indexes(changedAt(revision, kv)) }),
-    ...(await textBefore(path, kv, parents.lease, request)),
+    ...(await previousFile(path, kv, parents.lease, request)),
   };
 }
 
@@ -74,12 +74,12 @@ async function deleteDirectory(
   { path, kv }: FoundNode,
   options: DeleteOptions,
   parents: Parents,
-  { snapshot, lifetimes }: Request,
+  { snapshot, lifetimes }: TreeContext,
 ): Promise<Deletion> {
-  const refuse = (code: 102 | 108): never => {
+  const fail = (code: 102 | 108): never => {
     throw new TreeError(code, toText(path), snapshot.revision);
   };
-  if (hasConditions(options) || !(options.dir || options.recursive)) refuse(102);
+  if (hasConditions(options) || !(options.dir || options.recursive)) fail(102);
   const guards: Compare[] = [];
   const deleted: Span[] = [];
   const prefixes = await readablePrefixes(snapshot, path);
@@ -88,32 +88,32 @@ async function deleteDirectory(
     deleted.push(span);
     if (options.recursive) continue;
     const content = keyRange(keyToBytes(`${prefix}\0`), keyToBytes(span.end));
-    if ((await snapshot.read(content, 1))?.kvs.length !== 0) refuse(108);
+    if ((await snapshot.read(content, 1))?.kvs.length !== 0) fail(108);
     guards.push(keyMissing(content));
   }
-  const lifetime = isMarkerOf(path, kv) ? await lifetimes.shown(kv.lease, parents.lease) : {};
+  const lifetime = isMarkerOf(path, kv) ? await lifetimes.reported(kv.lease, parents.lease) : {};
   return {
     action: "delete",
     guards,
     leaves: isMarkerOf(path, kv) ? kv.lease : 0n,
     deleted,
-    ...(await sweepsOf(prefixes, snapshot)),
+    ...(await bulkDeletesOf(prefixes, snapshot)),
     node: (revision) => directoryNode(path, changedAt(revision, kv), {}),
     prevNode: () => directoryNode(path, kv, lifetime),
   };
 }
 
 /** Returns the ranges to delete separately if the directory has too many keys for a transaction. */
-async function sweepsOf(
+async function bulkDeletesOf(
   prefixes: readonly string[],
   snapshot: Snapshot,
 ): Promise<Pick<Change, "sweeps">> {
-  const sweeps: KeyRange[] = [];
+  const bulkDeletes: KeyRange[] = [];
   let total = 0;
   for (const keys of prefixes.map(keysBelow)) {
     const { count } = (await snapshot.read(keys, 1))!;
     total += count;
-    if (count > 0) sweeps.push(keys);
+    if (count > 0) bulkDeletes.push(keys);
   }
-  return total > KEYS_MAX ? { sweeps } : {};
+  return total > KEYS_MAX ? { sweeps: bulkDeletes } : {};
 }

@@ -15,7 +15,7 @@ import {
 import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { SetOptions } from "../tree.ts";
-import { type Change, changedAt, directoryNode, type SetRequest } from "./change.ts";
+import { type Change, changedAt, directoryNode, type SetContext } from "./change.ts";
 import type { Lifetimes } from "./lifetimes.ts";
 import type { Parents } from "./parents.ts";
 import { keysBelow, markerOf, prefixesOf, toText } from "./paths.ts";
@@ -24,33 +24,33 @@ import { leaseId } from "./lease-id.ts";
 import { type FoundNode, isMarkerOf, isUnchanged, readablePrefixes } from "./stored-node.ts";
 
 /** Maximum operations per transaction. More are split into nested transactions. */
-const GROUP = 16;
+const OPS_PER_TXN = 16;
 /** Moving keys blocks the member, so their number is limited. */
 const KEYS_MAX = 10_000;
 
-export async function setDirectoryTime(
+export async function setDirectoryTtl(
   node: FoundNode,
   parents: Parents,
   { refresh }: Pick<SetOptions, "refresh">,
-  request: SetRequest,
+  request: SetContext,
 ): Promise<Change> {
   const { path, kv } = node;
-  const former = isMarkerOf(path, kv) ? kv.lease : parents.lease;
-  const lifetime = await request.lifetimes.shown(former, parents.lease);
+  const previous = isMarkerOf(path, kv) ? kv.lease : parents.lease;
+  const lifetime = await request.lifetimes.reported(previous, parents.lease);
   const next = leaseId(refresh ? "refresh" : "move", path, kv.modRevision);
   const lease = await request.lease.within(parents.lease, next, {
-    id: former,
-    isFor: (key) => prefixesOf(path).some((prefix) => key.startsWith(prefix)),
+    id: previous,
+    ownsKey: (key) => prefixesOf(path).some((prefix) => key.startsWith(prefix)),
   });
-  const isSame = lease.id === former;
+  const isSame = lease.id === previous;
   const moves = isSame
     ? { guards: [isUnchanged(kv)], writes: [] }
-    : await moveKeys(path, former, lease, request);
+    : await moveKeys(path, previous, lease, request);
   const marker = putOp(keyToBytes(markerOf(path)), "", { lease: lease.id });
   const isSilent = isSame && refresh;
   return {
     action: "update",
-    leaves: isSame ? 0n : former,
+    leaves: isSame ? 0n : previous,
     guards: [...node.guards, ...parents.guards, ...moves.guards],
     writes: isSilent ? [] : grouped([marker, ...moves.writes]),
     node: (revision) =>
@@ -61,9 +61,9 @@ export async function setDirectoryTime(
 
 async function moveKeys(
   path: string,
-  former: bigint,
+  previous: bigint,
   lease: NodeLease,
-  { snapshot, lifetimes }: SetRequest,
+  { snapshot, lifetimes }: SetContext,
 ): Promise<Pick<Change, "guards" | "writes">> {
   const guards: Compare[] = [];
   const keys: KeyValue[] = [];
@@ -77,7 +77,7 @@ async function moveKeys(
     for await (const kvs of snapshot.pages(prefix)) keys.push(...kvs);
   }
   const inside = keys.filter((kv) => !isMarkerOf(path, kv));
-  const moved = await keysToMove(inside, former, lease, lifetimes);
+  const moved = await keysToMove(inside, previous, lease, lifetimes);
   const options = { ignoreValue: true, lease: lease.id };
   return { guards, writes: moved.map(({ key }) => putOp(key, "", options)) };
 }
@@ -85,21 +85,21 @@ async function moveKeys(
 /** Returns the keys attached to the directory's previous lease, or to a lease that outlives the new one. */
 async function keysToMove(
   keys: readonly KeyValue[],
-  former: bigint,
+  previous: bigint,
   lease: NodeLease,
   lifetimes: Lifetimes,
 ): Promise<readonly KeyValue[]> {
   const left = await lifetimes.secondsLeft(keys.map((kv) => kv.lease));
-  const lastsLonger = (kv: KeyValue): boolean => left.get(kv.lease)! > lease.seconds;
-  return keys.filter((kv) => kv.lease !== lease.id && (kv.lease === former || lastsLonger(kv)));
+  const outlives = (kv: KeyValue): boolean => left.get(kv.lease)! > lease.seconds;
+  return keys.filter((kv) => kv.lease !== lease.id && (kv.lease === previous || outlives(kv)));
 }
 
 /** Nests the operations in sub-transactions, so that no transaction has too many. */
 function grouped(ops: readonly RequestOp[]): readonly RequestOp[] {
-  if (ops.length <= GROUP) return ops;
+  if (ops.length <= OPS_PER_TXN) return ops;
   const groups: RequestOp[] = [];
-  for (let at = 0; at < ops.length; at += GROUP) {
-    groups.push(txnOp(TxnRequest.create({ success: ops.slice(at, at + GROUP) })));
+  for (let at = 0; at < ops.length; at += OPS_PER_TXN) {
+    groups.push(txnOp(TxnRequest.create({ success: ops.slice(at, at + OPS_PER_TXN) })));
   }
   return grouped(groups);
 }

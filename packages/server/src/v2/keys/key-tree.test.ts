@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { putOp, toPutRequest, TxnRequest } from "@kvorum/proto";
-import { refuses, TreeClient } from "../testing/tree-client.ts";
+import { isTreeError, TreeClient } from "../testing/tree-client.ts";
 
 describe("the v2 tree over v3 keys", () => {
   let client: TreeClient;
@@ -30,7 +30,7 @@ describe("the v2 tree over v3 keys", () => {
         prevNode: bye,
         index: index + 2,
       });
-      await assert.rejects(client.get("/greeting"), refuses(100, "/greeting"));
+      await assert.rejects(client.get("/greeting"), isTreeError(100, "/greeting"));
     });
 
     test("are v3 keys, with or without the leading slash", async () => {
@@ -50,9 +50,9 @@ describe("the v2 tree over v3 keys", () => {
     const text = { value: "new" };
 
     test("prevExist restricts a set to a create or an update", async () => {
-      await assert.rejects(client.set("/x", { ...text, prevExist: true }), refuses(100, "/x"));
+      await assert.rejects(client.set("/x", { ...text, prevExist: true }), isTreeError(100, "/x"));
       assert.equal((await client.set("/x", { value: "old", prevExist: false })).action, "create");
-      await assert.rejects(client.set("/x", { ...text, prevExist: false }), refuses(105, "/x"));
+      await assert.rejects(client.set("/x", { ...text, prevExist: false }), isTreeError(105, "/x"));
       const updated = await client.set("/x", { ...text, prevExist: true });
       assert.deepEqual([updated.action, updated.prevNode?.value], ["update", "old"]);
     });
@@ -61,16 +61,16 @@ describe("the v2 tree over v3 keys", () => {
       const { index } = await client.set("/x", { value: "old" });
       const wrong = { prevValue: "older", prevIndex: index + 1 };
       const cause = `[older != old] [${index + 1} != ${index}]`;
-      await assert.rejects(client.set("/x", { ...text, ...wrong }), refuses(101, cause));
+      await assert.rejects(client.set("/x", { ...text, ...wrong }), isTreeError(101, cause));
       await assert.rejects(
         client.delete("/x", { prevValue: "older" }),
-        refuses(101, "[older != old]"),
+        isTreeError(101, "[older != old]"),
       );
       const swapped = await client.set("/x", { ...text, prevValue: "old", prevIndex: index });
       assert.deepEqual([swapped.action, swapped.node.value], ["compareAndSwap", "new"]);
       const removed = await client.delete("/x", { prevIndex: swapped.index });
       assert.deepEqual([removed.action, removed.prevNode?.value], ["compareAndDelete", "new"]);
-      await assert.rejects(client.delete("/x", { prevValue: "new" }), refuses(100, "/x"));
+      await assert.rejects(client.delete("/x", { prevValue: "new" }), isTreeError(100, "/x"));
     });
   });
 
@@ -93,31 +93,31 @@ describe("the v2 tree over v3 keys", () => {
         modifiedIndex: made.index,
         createdIndex: made.index,
       });
-      await assert.rejects(client.delete("/app"), refuses(102, "/app"));
+      await assert.rejects(client.delete("/app"), isTreeError(102, "/app"));
       await client.set("/app/x", { value: "1" });
       await client.member.put("app/y", "2");
-      await assert.rejects(client.delete("/app", { dir: true }), refuses(108, "/app"));
+      await assert.rejects(client.delete("/app", { dir: true }), isTreeError(108, "/app"));
       const removed = await client.delete("/app", { recursive: true });
       assert.deepEqual([removed.node.dir, removed.prevNode?.dir], [true, true]);
       assert.deepEqual(await client.member.keys(), []);
       await client.set("/app", { dir: true });
       await client.delete("/app", { dir: true });
-      await assert.rejects(client.get("/app/x"), refuses(100, "/app"));
+      await assert.rejects(client.get("/app/x"), isTreeError(100, "/app"));
     });
 
     test("cannot be used as files, nor files as directories", async () => {
       await client.set("/text", { value: "1" });
       await client.set("/dir/x", { value: "1" });
-      await assert.rejects(client.set("/dir", { value: "1" }), refuses(102, "/dir"));
-      await assert.rejects(client.set("/dir", { dir: true }), refuses(102, "/dir"));
+      await assert.rejects(client.set("/dir", { value: "1" }), isTreeError(102, "/dir"));
+      await assert.rejects(client.set("/dir", { dir: true }), isTreeError(102, "/dir"));
       await assert.rejects(
         client.set("/dir", { dir: true, prevExist: false }),
-        refuses(105, "/dir"),
+        isTreeError(105, "/dir"),
       );
-      await assert.rejects(client.set("/text/a/b", { value: "1" }), refuses(104, "/text"));
-      await assert.rejects(client.get("/text/a/b"), refuses(104, "/text"));
-      await assert.rejects(client.set("/", { value: "1" }), refuses(107, "/"));
-      await assert.rejects(client.delete("/", { recursive: true }), refuses(107, "/"));
+      await assert.rejects(client.set("/text/a/b", { value: "1" }), isTreeError(104, "/text"));
+      await assert.rejects(client.get("/text/a/b"), isTreeError(104, "/text"));
+      await assert.rejects(client.set("/", { value: "1" }), isTreeError(107, "/"));
+      await assert.rejects(client.delete("/", { recursive: true }), isTreeError(107, "/"));
       const replaced = await client.set("/text", { dir: true });
       assert.deepEqual([replaced.node.dir, replaced.prevNode?.value], [true, "1"]);
       assert.deepEqual(await client.member.keys(), ["/dir/x=1", "/text/="]);
@@ -136,7 +136,7 @@ describe("the v2 tree over v3 keys", () => {
     test("can be nested forty levels deep, but not much deeper", async () => {
       await client.set("/a".repeat(40), { value: "1" });
       const deep = client.set("/b".repeat(60), { value: "1" });
-      await assert.rejects(deep, refuses(209, "the path has too many names"));
+      await assert.rejects(deep, isTreeError(209, "the path has too many names"));
     });
 
     test("are listed in name order", async () => {
@@ -187,7 +187,7 @@ describe("the v2 tree over v3 keys", () => {
     test("reject a TTL change, because it would block the member", async () => {
       await fill("/dir", 10_100);
       const limited = client.set("/dir", { dir: true, prevExist: true, ttl: 10 });
-      await assert.rejects(limited, refuses(209, "ttl of /dir, which has more than 10000 keys"));
+      await assert.rejects(limited, isTreeError(209, "ttl of /dir, which has more than 10000 keys"));
     });
   });
 
@@ -209,9 +209,9 @@ describe("the v2 tree over v3 keys", () => {
         },
       });
       const set = (value: string) => counted.tree.set("/x", { dir: false, refresh: false, value });
-      const answers = await client.member.until(Promise.all(["1", "2", "3", "4"].map(set)));
+      const outcomes = await client.member.until(Promise.all(["1", "2", "3", "4"].map(set)));
       assert.equal(transactions, 4);
-      const inOrder = answers.toSorted((a, b) => a.index - b.index);
+      const inOrder = outcomes.toSorted((a, b) => a.index - b.index);
       for (const [at, { node, prevNode }] of inOrder.entries()) {
         const before = inOrder[at - 1]?.node ?? first;
         assert.deepEqual([prevNode, node.createdIndex], [before, first.createdIndex]);
@@ -231,7 +231,7 @@ describe("the v2 tree over v3 keys", () => {
         },
       });
       const swapped = disturbed.set("/x", { value: "new", prevValue: "old" });
-      await assert.rejects(swapped, refuses(101, "[old != 1]"));
+      await assert.rejects(swapped, isTreeError(101, "[old != 1]"));
       between = "2";
       assert.equal((await disturbed.set("/x", { value: "new" })).prevNode?.value, "2");
     });

@@ -3,15 +3,15 @@ import type { Clock } from "../../env/env.ts";
 import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { MemberPort } from "../../member/ports.ts";
 import { TreeError } from "../tree-error.ts";
-import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeAnswer } from "../tree.ts";
-import type { Change, SetRequest } from "./change.ts";
+import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeResult } from "../tree.ts";
+import type { Change, SetContext } from "./change.ts";
 import { commit, type WritePort } from "./commit.ts";
 import { createInOrder } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
 import { getNode } from "./get-node.ts";
 import { type LeasePort, Lifetimes } from "./lifetimes.ts";
-import { isOutcomeUnknown, isOvertaken, toTreeError } from "./member-errors.ts";
-import { Numbers } from "./numbers.ts";
+import { isOutcomeUnknown, isConflict, toTreeError } from "./member-errors.ts";
+import { SequenceNumbers } from "./numbers.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
 import { setNode } from "./set-node.ts";
@@ -27,43 +27,43 @@ export class KeyTree implements Tree {
   readonly #member: KeyPort;
   readonly #clock: KeyClock;
   readonly #lifetimes: Lifetimes;
-  readonly #numbers: Numbers;
+  readonly #numbers: SequenceNumbers;
 
   /** All trees of a member share `numbers`. */
-  constructor(member: KeyPort, clock: KeyClock, numbers: Numbers = new Numbers()) {
+  constructor(member: KeyPort, clock: KeyClock, numbers: SequenceNumbers = new SequenceNumbers()) {
     this.#member = member;
     this.#clock = clock;
     this.#numbers = numbers;
     this.#lifetimes = new Lifetimes(member, clock);
   }
 
-  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeAnswer> {
+  get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeResult> {
     const isLocal = !options.quorum;
     const lifetimes = new Lifetimes(this.#member, this.#clock, isLocal);
-    const read = async (): Promise<TreeAnswer> => {
+    const read = async (): Promise<TreeResult> => {
       const snapshot = this.#snapshot({ isLocal, memory });
       const node = await getNode(toPath(path), options, { snapshot, lifetimes });
       return { action: "get", node, index: snapshot.revision };
     };
-    return this.#repeat(new RequestLease(lifetimes), async () => whenAdmitted(read));
+    return this.#retry(new RequestLease(lifetimes), async () => whenAdmitted(read));
   }
 
-  set(path: string, options: SetOptions): Promise<TreeAnswer> {
+  set(path: string, options: SetOptions): Promise<TreeResult> {
     return this.#change((request) => setNode(toPath(path), options, request), options.ttl);
   }
 
   createInOrder(
     path: string,
     options: Pick<SetOptions, "value" | "dir" | "ttl">,
-  ): Promise<TreeAnswer> {
+  ): Promise<TreeResult> {
     const directory = toPath(path);
     const numbers = this.#numbers;
-    const create = (request: SetRequest): Promise<Change> =>
+    const create = (request: SetContext): Promise<Change> =>
       createInOrder(directory, options, request, numbers);
-    return numbers.during(directory, () => this.#change(create, options.ttl));
+    return numbers.withDirectory(directory, () => this.#change(create, options.ttl));
   }
 
-  delete(path: string, options: DeleteOptions): Promise<TreeAnswer> {
+  delete(path: string, options: DeleteOptions): Promise<TreeResult> {
     return this.#change((request) => deleteNode(toPath(path), options, request));
   }
 
@@ -71,32 +71,32 @@ export class KeyTree implements Tree {
     return new Snapshot({ member: this.#member, clock: this.#clock, ...options });
   }
 
-  #change(decide: (request: SetRequest) => Promise<Change>, ttl?: number): Promise<TreeAnswer> {
+  #change(plan: (request: SetContext) => Promise<Change>, ttl?: number): Promise<TreeResult> {
     const lifetimes = this.#lifetimes;
     const lease = new RequestLease(lifetimes, ttl);
-    return this.#repeat(lease, async () => {
-      const change = await decide({ snapshot: this.#snapshot(), lifetimes, lease });
-      const answer = await commit(this.#member, change);
-      if (answer === undefined) return undefined;
+    return this.#retry(lease, async () => {
+      const change = await plan({ snapshot: this.#snapshot(), lifetimes, lease });
+      const result = await commit(this.#member, change);
+      if (result === undefined) return undefined;
       await lease.written();
       // The client need not wait for this, and a leaked lease expires on its own.
-      lifetimes.endUnused(change.leaves ?? 0n).catch(() => undefined);
-      return answer;
+      lifetimes.revokeIfUnused(change.leaves ?? 0n).catch(() => undefined);
+      return result;
     });
   }
 
   /** Retries until an attempt returns a result. */
-  async #repeat(
+  async #retry(
     lease: RequestLease,
-    attempt: () => Promise<TreeAnswer | undefined>,
-  ): Promise<TreeAnswer> {
+    attempt: () => Promise<TreeResult | undefined>,
+  ): Promise<TreeResult> {
     for (let left = ATTEMPTS_MAX; left > 0; left--) {
       try {
-        const answer = await attempt();
-        if (answer !== undefined) return answer;
+        const result = await attempt();
+        if (result !== undefined) return result;
       } catch (error) {
         if (!isOutcomeUnknown(error)) await lease.drop();
-        if (!isOvertaken(error)) throw toTreeError(error);
+        if (!isConflict(error)) throw toTreeError(error);
       }
     }
     await lease.drop();

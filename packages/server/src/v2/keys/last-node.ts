@@ -5,7 +5,7 @@ import type { Change } from "./change.ts";
 import type { Parents } from "./parents.ts";
 import { keysBelow, parentOf, prefixesOf } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { isThere } from "./stored-node.ts";
+import { stillExists } from "./stored-node.ts";
 
 /** The half-open key range [`start`, `end`). */
 export interface Span {
@@ -31,18 +31,18 @@ export function deletionOf({ start, end }: Span): RequestOp {
  * Returns the guards and writes that a transaction deleting these keys needs in order to preserve the parent
  * directory.
  */
-export async function keepParent(
+export async function preserveParent(
   path: string,
   deleted: readonly Span[],
   parents: Parents,
   snapshot: Snapshot,
 ): Promise<Required<Pick<Change, "guards" | "keep">>> {
-  if (parents.keep.length === 0) return { guards: [], keep: [] };
+  if (parents.parentMarker.length === 0) return { guards: [], keep: [] };
   for (const prefix of prefixesOf(parentOf(path))) {
     const other = await firstOutside(snapshot, prefix, deleted);
-    if (other !== undefined) return { guards: [isThere(other)], keep: [] };
+    if (other !== undefined) return { guards: [stillExists(other)], keep: [] };
   }
-  return { guards: parents.guards, keep: parents.keep };
+  return { guards: parents.guards, keep: parents.parentMarker };
 }
 
 async function firstOutside(

@@ -14,12 +14,12 @@ test("watchers are not notified of a TTL change", async () => {
   await client.set("/x", { ttl: 50, refresh: true, prevExist: true });
   await client.set("/dir", { dir: true, ttl: 20, prevExist: true });
   await client.set("/x", { value: "1", ttl: 70 });
-  const told: string[] = [];
+  const received: string[] = [];
   const reader = events[Symbol.asyncIterator]();
-  while (told.length < 2) {
+  while (received.length < 2) {
     const { value } = await member.until(reader.next());
-    told.push(`${value.action} ${value.node.key}`);
+    received.push(`${value.action} ${value.node.key}`);
   }
   events.close();
-  assert.deepEqual(told, ["set /dir", "set /x"]);
+  assert.deepEqual(received, ["set /dir", "set /x"]);
 });

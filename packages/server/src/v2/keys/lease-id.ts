@@ -21,12 +21,12 @@ export function leaseId(purpose: LeasePurpose, path: string, revision: number): 
   return (TAGS[purpose] << HASH_BITS) | BigInt(hash);
 }
 
-export function isOfNode(lease: bigint): boolean {
+export function isNodeLease(lease: bigint): boolean {
   return Object.values(TAGS).includes(lease >> HASH_BITS);
 }
 
 /** Reports whether a marker was written because its directory's TTL changed. */
-export function hasNewTime({ lease }: KeyValue): boolean {
+export function isTtlChange({ lease }: KeyValue): boolean {
   return lease >> HASH_BITS === TAGS.move;
 }
 

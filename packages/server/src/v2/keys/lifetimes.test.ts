@@ -14,12 +14,12 @@ describe("node lifetimes", () => {
       const { node } = await client.set("/x", { value: "1", ttl: 10 });
       const expiration = new Date(client.member.clock.wallMs() + 10_000).toISOString().slice(0, 19);
       assert.deepEqual([node.ttl, node.expiration?.slice(0, 19)], [10, expiration]);
-      await client.member.pass(4);
+      await client.member.advance(4);
       assert.equal((await client.get("/x")).node.ttl, 6);
       const stays = await client.set("/x", { value: "2" });
       assert.deepEqual([stays.prevNode?.ttl, stays.node.ttl], [6, undefined]);
       await client.set("/y/z", { value: "1", ttl: 3 });
-      await client.member.pass(20);
+      await client.member.advance(20);
       assert.equal(await client.list("/", true), "/[/x=2 /y/[]]");
     });
 
@@ -33,9 +33,9 @@ describe("node lifetimes", () => {
         [node.ttl, node.nodes?.map(({ ttl }) => ttl)],
         [20, [undefined, 5, undefined]],
       );
-      await client.member.pass(10);
+      await client.member.advance(10);
       assert.equal(await client.list("/dir", true), "/dir/[/dir/long=1 /dir/sub/[/dir/sub/x=1]]");
-      await client.member.pass(15);
+      await client.member.advance(15);
       assert.deepEqual(await client.member.keys(), []);
     });
 
@@ -45,13 +45,13 @@ describe("node lifetimes", () => {
       await client.set("/dir/short", { value: "1", ttl: 5 });
       const limited = await client.set("/dir", { dir: true, prevExist: true, ttl: 20 });
       assert.deepEqual([limited.action, limited.node.ttl, limited.node.dir], ["update", 20, true]);
-      await client.member.pass(10);
+      await client.member.advance(10);
       const prolonged = await client.set("/dir", { dir: true, prevExist: true, ttl: 60 });
       assert.equal(prolonged.prevNode?.ttl, 10);
-      await client.member.pass(30);
+      await client.member.advance(30);
       assert.equal((await client.get("/dir")).node.nodes?.length, 41);
       await client.set("/dir", { dir: true, prevExist: true });
-      await client.member.pass(100);
+      await client.member.advance(100);
       assert.equal((await client.get("/dir")).node.nodes?.length, 41);
       await client.set("/dir", { dir: true, prevExist: true, ttl: 0 });
       assert.deepEqual(await client.member.keys(), []);
@@ -59,14 +59,14 @@ describe("node lifetimes", () => {
 
     test("restart without a write when a node is refreshed", async () => {
       const { index } = await client.set("/x", { value: "1", ttl: 10 });
-      await client.member.pass(5);
+      await client.member.advance(5);
       const refreshed = await client.set("/x", { ttl: 10, refresh: true, prevExist: true });
       const { node, prevNode } = refreshed;
       assert.deepEqual([refreshed.index, node.value, node.ttl, prevNode?.ttl], [index, "1", 10, 5]);
-      await client.member.pass(5);
+      await client.member.advance(5);
       const longer = await client.set("/x", { ttl: 20, refresh: true });
       assert.deepEqual([longer.node.value, longer.node.ttl], ["1", 20]);
-      await client.member.pass(15);
+      await client.member.advance(15);
       assert.equal((await client.get("/x")).node.ttl, 5);
     });
 
@@ -74,14 +74,14 @@ describe("node lifetimes", () => {
       await client.set("/dir", { dir: true, ttl: 10 });
       const { index } = await client.set("/dir/x", { value: "1" });
       const same = { dir: true, ttl: 10, prevExist: true };
-      await client.member.pass(5);
+      await client.member.advance(5);
       await client.set("/dir", same);
-      await client.member.pass(8);
+      await client.member.advance(8);
       assert.equal((await client.get("/dir/x")).node.modifiedIndex, index);
       assert.equal((await client.set("/dir", { ...same, refresh: true })).index, index + 1);
-      await client.member.pass(8);
+      await client.member.advance(8);
       assert.equal(await client.list("/dir"), "/dir/[/dir/x=1]");
-      await client.member.pass(5);
+      await client.member.advance(5);
       assert.deepEqual(await client.member.keys(), []);
     });
 
@@ -102,7 +102,7 @@ describe("node lifetimes", () => {
       await client.set("/dir", { dir: true, ttl: 100 });
       await client.set("/dir", { dir: true, ttl: 200, prevExist: true });
       await client.delete("/dir", { dir: true });
-      await client.member.pass(1);
+      await client.member.advance(1);
       assert.equal(await count(), before);
     });
 

@@ -8,10 +8,10 @@ import {
 import type { Clock } from "../../env/env.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberPort } from "../../member/ports.ts";
-import { isOfNode } from "./lease-id.ts";
-import { unlessDenied, unlessTaken } from "./member-errors.ts";
+import { isNodeLease } from "./lease-id.ts";
+import { unlessDenied, unlessLeaseExists } from "./member-errors.ts";
 
 /** The TTL fields of a node. Empty if it never expires; `ttl` is omitted when less than a second remains. */
 export interface Lifetime {
@@ -28,10 +28,10 @@ export type LeasePort = Pick<
 /** The maximum lease TTL: 285 years. */
 const SECONDS_MAX = 9_000_000_000;
 /** Maximum number of concurrent LeaseTimeToLive requests. */
-const QUESTIONS_MAX = 32;
+const CONCURRENT_LOOKUPS_MAX = 32;
 
 /** How long a serializable read waits for lease TTLs, which only the leader knows. */
-const PATIENCE_MS = 500;
+const LOCAL_READ_WAIT_MS = 500;
 
 export class Lifetimes {
   readonly #leases: LeasePort;
@@ -47,33 +47,33 @@ export class Lifetimes {
 
   /** Returns the remaining seconds of each lease: 0 if it has just expired, and Infinity for 0n (no lease). */
   async secondsLeft(leases: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>> {
-    const open = [...new Set(leases)].filter((lease) => lease !== 0n);
-    const left = new Map<bigint, number>([0n, ...open].map((lease) => [lease, Infinity]));
-    const ask = async (): Promise<void> => {
-      for (let ID = open.pop(); ID !== undefined; ID = open.pop()) {
-        left.set(ID, await this.#ask(ID));
+    const pending = [...new Set(leases)].filter((lease) => lease !== 0n);
+    const left = new Map<bigint, number>([0n, ...pending].map((lease) => [lease, Infinity]));
+    const worker = async (): Promise<void> => {
+      for (let ID = pending.pop(); ID !== undefined; ID = pending.pop()) {
+        left.set(ID, await this.#fetchTtl(ID));
       }
     };
-    const answers = Promise.all(Array.from({ length: Math.min(open.length, QUESTIONS_MAX) }, ask));
-    await (this.#isLocal ? this.#waitFor(answers) : answers);
-    open.length = 0;
+    const lookups = Promise.all(Array.from({ length: Math.min(pending.length, CONCURRENT_LOOKUPS_MAX) }, worker));
+    await (this.#isLocal ? this.#waitFor(lookups) : lookups);
+    pending.length = 0;
     return left;
   }
 
   /** Resolves when the promise settles, or after `LOCAL_READ_WAIT_MS` at the latest. */
-  #waitFor(answers: Promise<unknown>): Promise<void> {
+  #waitFor(lookups: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(PATIENCE_MS, resolve);
+      const timer = this.#clock.setTimer(LOCAL_READ_WAIT_MS, resolve);
       const settle = (): void => {
         timer.cancel();
         resolve();
       };
-      answers.then(settle, settle);
+      lookups.then(settle, settle);
     });
   }
 
   /** Rounds up like v2, whereas leases round down. */
-  async #ask(ID: bigint): Promise<number> {
+  async #fetchTtl(ID: bigint): Promise<number> {
     const request = LeaseTimeToLiveRequest.create({ ID });
     const { TTL, grantedTTL } = await this.#leases.leaseTimeToLive(request);
     return TTL < 0 ? 0 : Math.min(TTL + 1, grantedTTL);
@@ -89,7 +89,7 @@ export class Lifetimes {
    * Returns the TTL to report for a node with this lease. There is none if the lease is inherited from its
    * directory.
    */
-  async shown(lease: bigint, directory: bigint): Promise<Lifetime> {
+  async reported(lease: bigint, directory: bigint): Promise<Lifetime> {
     const own = lease === directory ? 0n : lease;
     return this.toLifetime((await this.secondsLeft([own])).get(own)!);
   }
@@ -98,12 +98,12 @@ export class Lifetimes {
    * Renews the lease and returns true, provided that it was granted with this TTL and no other node's keys
    * are attached to it.
    */
-  async renew(lease: bigint, seconds: number, isFor: (key: string) => boolean): Promise<boolean> {
+  async renew(lease: bigint, seconds: number, ownsKey: (key: string) => boolean): Promise<boolean> {
     if (lease === 0n) return false;
     const request = LeaseTimeToLiveRequest.create({ ID: lease, keys: true });
     const found = await unlessDenied(() => this.#leases.leaseTimeToLive(request));
     if (found?.grantedTTL !== seconds) return false;
-    if (!found.keys.every((key) => isFor(bytesToKey(key)))) return false;
+    if (!found.keys.every((key) => ownsKey(bytesToKey(key)))) return false;
     await this.#leases.leaseRenew(lease);
     return true;
   }
@@ -111,18 +111,18 @@ export class Lifetimes {
   /** A short TTL is raised to the cluster's minimum. If `preferredId` is in use, the lease gets another id. */
   async grant(
     seconds: number,
-    wanted = 0n,
+    preferredId = 0n,
   ): Promise<{ readonly id: bigint; readonly seconds: number }> {
     const TTL = Math.min(Math.max(1, seconds), SECONDS_MAX);
-    const grant = (ID: bigint): Later<LeaseGrantResponse> =>
+    const grant = (ID: bigint): AsyncResult<LeaseGrantResponse> =>
       this.#leases.leaseGrant(LeaseGrantRequest.create({ TTL, ID }));
-    const granted = (await unlessTaken(() => grant(wanted))) ?? (await grant(0n));
+    const granted = (await unlessLeaseExists(() => grant(preferredId))) ?? (await grant(0n));
     return { id: granted.ID, seconds: granted.TTL };
   }
 
   /** Revokes a lease that was granted for a node, if no keys are attached to it. */
-  async endUnused(lease: bigint): Promise<void> {
-    if (!isOfNode(lease)) return;
+  async revokeIfUnused(lease: bigint): Promise<void> {
+    if (!isNodeLease(lease)) return;
     const request = LeaseTimeToLiveRequest.create({ ID: lease, keys: true });
     const { TTL, keys } = await this.#leases.leaseTimeToLive(request);
     if (TTL >= 0 && keys.length === 0) await this.revoke(lease);

@@ -2,15 +2,15 @@
 import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { TreeNode } from "../tree.ts";
-import { directoryNode, type Request, textNode } from "./change.ts";
+import { directoryNode, type TreeContext, fileNode } from "./change.ts";
 import type { Lifetime } from "./lifetimes.ts";
-import { isHidden, isName } from "./paths.ts";
+import { isHidden, isValidName } from "./paths.ts";
 import { isMarkerOf, readablePrefixes } from "./stored-node.ts";
 
 interface Directory {
   /** The marker, or else the first key that was found in the directory. */
   first: KeyValue | undefined;
-  readonly texts: Map<string, KeyValue>;
+  readonly files: Map<string, KeyValue>;
   readonly directories: Map<string, Directory>;
 }
 
@@ -20,7 +20,7 @@ interface Directory {
  */
 const LEVELS_MAX = 1000;
 /** The number of nodes built before yielding to other requests. */
-const NODES_IN_TURN = 512;
+const NODES_PER_SLICE = 512;
 /** Estimated object overhead per node. */
 const NODE_BYTES = 512;
 /** A value is held as bytes, and as a string of up to two bytes per character. */
@@ -31,25 +31,25 @@ export async function listDirectory(
   path: string,
   isRecursive: boolean,
   lease: bigint,
-  { snapshot, lifetimes }: Request,
+  { snapshot, lifetimes }: TreeContext,
 ): Promise<readonly TreeNode[]> {
   const listing = new Listing(isRecursive ? LEVELS_MAX : 1);
   for (const prefix of await readablePrefixes(snapshot, path)) {
     // Descend into a subdirectory only for a recursive listing, and never if its name is invalid.
     const next = (key: string): string => {
       const [name = "", ...inside] = key.slice(prefix.length).split("/", 2);
-      const isEntered = inside.length === 0 || (isRecursive && isName(name));
+      const isEntered = inside.length === 0 || (isRecursive && isValidName(name));
       return isEntered ? `${key}\0` : `${prefix}${name}0`;
     };
     for await (const kvs of snapshot.pages(prefix, next)) {
       const before = listing.bytes;
       for (const kv of kvs) listing.add(kv, prefix);
-      snapshot.keep(listing.bytes - before);
+      snapshot.retain(listing.bytes - before);
     }
   }
   const left = await lifetimes.secondsLeft(listing.leases);
   const lifetimeOf = (own: bigint): Lifetime => lifetimes.toLifetime(left.get(own)!);
-  return new NodeWriter(lifetimeOf, () => snapshot.pause()).nodesIn(listing.root, path, lease);
+  return new NodeWriter(lifetimeOf, () => snapshot.yieldToEventLoop()).nodesIn(listing.root, path, lease);
 }
 
 /** Groups keys into directories. */
@@ -59,7 +59,7 @@ class Listing {
   /** Estimated memory of the listing and of the nodes built from it. */
   bytes = 0;
   readonly #levels: number;
-  #lastKept: KeyValue | undefined;
+  #lastCharged: KeyValue | undefined;
 
   constructor(levels: number) {
     this.#levels = levels;
@@ -73,31 +73,31 @@ class Listing {
     const last = names.pop()!;
     let directory = this.root;
     for (const name of names) {
-      if (!isName(name)) return;
-      const known = directory.directories.get(name) ?? emptyDirectory();
-      directory.directories.set(name, known);
-      directory = known;
-      directory.first ??= this.#keepForNode(kv);
+      if (!isValidName(name)) return;
+      const child = directory.directories.get(name) ?? emptyDirectory();
+      directory.directories.set(name, child);
+      directory = child;
+      directory.first ??= this.#chargeNode(kv);
     }
     if (last === "") {
       this.leases.add(kv.lease);
-    } else if (names.length < this.#levels && isName(last) && !directory.texts.has(last)) {
-      directory.texts.set(last, this.#keepForNode(kv));
+    } else if (names.length < this.#levels && isValidName(last) && !directory.files.has(last)) {
+      directory.files.set(last, this.#chargeNode(kv));
       this.leases.add(kv.lease);
     }
   }
 
   /** The value is counted once, even if its key also creates directories. */
-  #keepForNode(kv: KeyValue): KeyValue {
-    const valueBytes = kv === this.#lastKept ? 0 : kv.value.length;
+  #chargeNode(kv: KeyValue): KeyValue {
+    const valueBytes = kv === this.#lastCharged ? 0 : kv.value.length;
     this.bytes += NODE_BYTES + kv.key.length + COPIES * valueBytes;
-    this.#lastKept = kv;
+    this.#lastCharged = kv;
     return kv;
   }
 }
 
 function emptyDirectory(): Directory {
-  return { first: undefined, texts: new Map(), directories: new Map() };
+  return { first: undefined, files: new Map(), directories: new Map() };
 }
 
 /** Builds the nodes of a listing in name order, periodically yielding to other requests. */
@@ -112,23 +112,23 @@ class NodeWriter {
   }
 
   async nodesIn(directory: Directory, path: string, lease: bigint): Promise<TreeNode[]> {
-    const { texts, directories } = directory;
-    const names = [...new Set([...texts.keys(), ...directories.keys()])];
+    const { files, directories } = directory;
+    const names = [...new Set([...files.keys(), ...directories.keys()])];
     const nodes: TreeNode[] = [];
     for (const name of names.filter((each) => !isHidden(each)).sort()) {
-      if (++this.#count % NODES_IN_TURN === 0) await this.#pause();
+      if (++this.#count % NODES_PER_SLICE === 0) await this.#pause();
       const below = directories.get(name);
       nodes.push(
         below === undefined
-          ? this.#text(`${path}/${name}`, texts.get(name)!, lease)
+          ? this.#file(`${path}/${name}`, files.get(name)!, lease)
           : await this.#directory(`${path}/${name}`, below, lease),
       );
     }
     return nodes;
   }
 
-  #text(path: string, kv: KeyValue, lease: bigint): TreeNode {
-    return textNode(path, kv.value, kv, this.#lifetimeOf(kv.lease === lease ? 0n : kv.lease));
+  #file(path: string, kv: KeyValue, lease: bigint): TreeNode {
+    return fileNode(path, kv.value, kv, this.#lifetimeOf(kv.lease === lease ? 0n : kv.lease));
   }
 
   async #directory(path: string, directory: Directory, lease: bigint): Promise<TreeNode> {

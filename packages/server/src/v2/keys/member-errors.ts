@@ -1,6 +1,6 @@
 /** Translates member errors for v2 clients, and classifies them for retrying a change. */
 import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
-import type { Later } from "../../lib/reply.ts";
+import type { AsyncResult } from "../../lib/reply.ts";
 import { TreeError } from "../tree-error.ts";
 
 const NOT_ALLOWED: readonly EtcdStatus[] = [
@@ -8,7 +8,7 @@ const NOT_ALLOWED: readonly EtcdStatus[] = [
   EtcdErrors.userEmpty,
   EtcdErrors.invalidAuthToken,
 ];
-const OVERTAKEN: readonly EtcdStatus[] = [
+const CONFLICTS: readonly EtcdStatus[] = [
   EtcdErrors.compacted,
   EtcdErrors.keyNotFound,
   EtcdErrors.leaseNotFound,
@@ -25,8 +25,8 @@ function isOneOf(error: unknown, statuses: readonly EtcdStatus[]): boolean {
 }
 
 /** Reports whether a key, a lease or the revision that was read no longer exists, so that a retry may succeed. */
-export function isOvertaken(error: unknown): boolean {
-  return isOneOf(error, OVERTAKEN);
+export function isConflict(error: unknown): boolean {
+  return isOneOf(error, CONFLICTS);
 }
 
 /** Reports whether the change may have been applied, or may still be. */
@@ -35,18 +35,18 @@ export function isOutcomeUnknown(error: unknown): boolean {
 }
 
 /** Returns undefined if the caller lacks permission. */
-export function unlessDenied<T>(ask: () => T | Later<T>): Promise<T | undefined> {
-  return unless(EtcdErrors.permissionDenied, ask);
+export function unlessDenied<T>(request: () => T | AsyncResult<T>): Promise<T | undefined> {
+  return unless(EtcdErrors.permissionDenied, request);
 }
 
 /** Returns undefined if a lease with this id already exists. */
-export function unlessTaken<T>(grant: () => T | Later<T>): Promise<T | undefined> {
+export function unlessLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T | undefined> {
   return unless(EtcdErrors.leaseExists, grant);
 }
 
-async function unless<T>(status: EtcdStatus, ask: () => T | Later<T>): Promise<T | undefined> {
+async function unless<T>(status: EtcdStatus, request: () => T | AsyncResult<T>): Promise<T | undefined> {
   try {
-    return await ask();
+    return await request();
   } catch (error) {
     if (isOneOf(error, [status])) return undefined;
     throw error;

@@ -9,11 +9,11 @@ interface Directory {
   last: number;
 }
 
-export class Numbers {
+export class SequenceNumbers {
   readonly #directories = new Map<string, Directory>();
 
   /** Runs a request that may allocate numbers in the directory. */
-  async during<T>(path: string, request: () => Promise<T>): Promise<T> {
+  async withDirectory<T>(path: string, request: () => Promise<T>): Promise<T> {
     const directory = this.#directories.get(path) ?? { requests: 0, last: 0 };
     this.#directories.set(path, directory);
     directory.requests++;
@@ -26,7 +26,7 @@ export class Numbers {
   }
 
   /** Returns the first number at or above `lowest` that no concurrent request has taken. */
-  take(path: string, lowest: number): number {
+  allocate(path: string, lowest: number): number {
     const directory = this.#directories.get(path);
     if (directory === undefined) return lowest;
     const isAlone = directory.requests === 1;

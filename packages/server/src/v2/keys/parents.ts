@@ -4,7 +4,7 @@ import { keyToBytes } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import { keysOf, markerOf, parentOf, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { isMarkerOf, isUnchanged, lookAt } from "./stored-node.ts";
+import { isMarkerOf, isUnchanged, lookUpNode } from "./stored-node.ts";
 
 export interface Parents {
   /** The lease of the nearest ancestor with a TTL, or 0n if there is none. */
@@ -12,7 +12,7 @@ export interface Parents {
   /** Guards that hold as long as a node can exist under these directories with this lease. */
   readonly guards: readonly Compare[];
   /** Writes the parent's marker if it is missing, so that the directory outlives its last child. */
-  readonly keep: readonly RequestOp[];
+  readonly parentMarker: readonly RequestOp[];
 }
 
 /**
@@ -27,17 +27,17 @@ export async function parentsOf(snapshot: Snapshot, path: string): Promise<Paren
     marker = await find(snapshot, markerOf(at), guards);
     if (marker !== undefined) break;
     for (const key of keysOf(at)) {
-      const text = await find(snapshot, key, guards);
-      if (text !== undefined) guards.push(...(await directoryGuards(snapshot, at)));
+      const file = await find(snapshot, key, guards);
+      if (file !== undefined) guards.push(...(await directoryGuards(snapshot, at)));
     }
   }
   const lease = marker?.lease ?? 0n;
   if (marker !== undefined) guards.push(isUnchanged(marker));
-  const isKept = parent === "" || (marker !== undefined && isMarkerOf(parent, marker));
+  const hasMarker = parent === "" || (marker !== undefined && isMarkerOf(parent, marker));
   return {
     lease,
     guards,
-    keep: isKept ? [] : [putOp(keyToBytes(markerOf(parent)), "", { lease })],
+    parentMarker: hasMarker ? [] : [putOp(keyToBytes(markerOf(parent)), "", { lease })],
   };
 }
 
@@ -53,16 +53,16 @@ async function find(
 }
 
 async function directoryGuards(snapshot: Snapshot, path: string): Promise<readonly Compare[]> {
-  const node = await lookAt(snapshot, path);
+  const node = await lookUpNode(snapshot, path);
   if (node.kind !== "directory") throw new TreeError(104, toText(path), snapshot.revision);
   return node.guards;
 }
 
 /** Returns the error for a missing path, which names the topmost missing node or the ancestor that is a file. */
-export async function absence(snapshot: Snapshot, path: string): Promise<TreeError> {
+export async function notFoundError(snapshot: Snapshot, path: string): Promise<TreeError> {
   let missing = path;
   for (let at = parentOf(path); at !== ""; at = parentOf(at)) {
-    const { kind } = await lookAt(snapshot, at);
+    const { kind } = await lookUpNode(snapshot, at);
     if (kind === "text") return new TreeError(104, toText(at), snapshot.revision);
     if (kind === "directory") break;
     missing = at;

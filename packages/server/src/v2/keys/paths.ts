@@ -7,7 +7,7 @@ import { posix } from "node:path";
 import { type KeyRange, prefixRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 
-const UNNAMED: ReadonlySet<string> = new Set(["", ".", ".."]);
+const INVALID_NAMES: ReadonlySet<string> = new Set(["", ".", ".."]);
 const ASCII = /^[\0-\x7f]*$/;
 
 /** Normalizes a client-supplied path, which may have redundant slashes. */
@@ -47,8 +47,8 @@ export function keysBelow(prefix: string): KeyRange {
 }
 
 /** Reports whether `name` is a valid path segment. A key with an invalid one, such as `a//b`, is unreachable. */
-export function isName(name: string): boolean {
-  return !UNNAMED.has(name) && (ASCII.test(name) || isUtf8(keyToBytes(name)));
+export function isValidName(name: string): boolean {
+  return !INVALID_NAMES.has(name) && (ASCII.test(name) || isUtf8(keyToBytes(name)));
 }
 
 /** Hidden names are omitted from listings. */

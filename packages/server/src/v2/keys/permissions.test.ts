@@ -13,13 +13,13 @@ import {
   toKeyRange,
 } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
-import { refuses, TreeClient } from "../testing/tree-client.ts";
+import { isTreeError, TreeClient } from "../testing/tree-client.ts";
 
 const PASSWORD = "secret";
-const NOT_ALLOWED = refuses(110, "Insufficient credentials");
+const NOT_ALLOWED = isTreeError(110, "Insufficient credentials");
 
 /** Returns a client with access to the key `/one` and the prefix `/app/`. */
-async function signIn(root: TreeClient): Promise<TreeClient> {
+async function authenticate(root: TreeClient): Promise<TreeClient> {
   const { port } = root.member;
   const change: MemberPort["changeAuth"] = (kind, request) =>
     root.member.until(port.changeAuth(kind, request));
@@ -42,7 +42,7 @@ async function signIn(root: TreeClient): Promise<TreeClient> {
 test("a caller needs permissions only on the nodes that it names", async () => {
   const root = await TreeClient.start();
   await root.set("/other", { value: "1" });
-  const client = await signIn(root);
+  const client = await authenticate(root);
   await client.set("/app/x", { value: "1", ttl: 100 });
   await client.set("/app/dir/y", { value: "1" });
   await client.set("/app/dir", { dir: true, prevExist: true, ttl: 100 });
@@ -54,7 +54,7 @@ test("a caller needs permissions only on the nodes that it names", async () => {
     await assert.rejects(client.get(path), NOT_ALLOWED);
     await assert.rejects(
       client.set(path, { value: "2" }),
-      path === "/" ? refuses(107, "/") : NOT_ALLOWED,
+      path === "/" ? isTreeError(107, "/") : NOT_ALLOWED,
     );
   }
 });

@@ -13,18 +13,18 @@ export interface NodeLease {
 }
 
 /** The node's current lease. */
-export interface FormerLease {
+export interface PreviousLease {
   readonly id: bigint;
   /** Reports whether a key belongs to the node. */
-  readonly isFor: (key: string) => boolean;
+  readonly ownsKey: (key: string) => boolean;
 }
 
 export class RequestLease {
   readonly #lifetimes: Lifetimes;
   readonly #ttl: number | undefined;
-  #own: NodeLease | undefined;
+  #granted: NodeLease | undefined;
   /** True if the latest attempt attaches the node to `#granted`. */
-  #isTaken = false;
+  #isUsed = false;
 
   constructor(lifetimes: Lifetimes, ttl?: number) {
     this.#lifetimes = lifetimes;
@@ -36,39 +36,39 @@ export class RequestLease {
    * not outlive. A node whose TTL is unchanged keeps its lease, which is renewed. A new lease gets the id
    * `next` if that is free.
    */
-  async within(directory: bigint, next: bigint, former?: FormerLease): Promise<NodeLease> {
+  async within(directory: bigint, next: bigint, previous?: PreviousLease): Promise<NodeLease> {
     const seconds = (await this.#lifetimes.secondsLeft([directory])).get(directory)!;
-    this.#isTaken = this.#ttl !== undefined && this.#ttl < seconds;
+    this.#isUsed = this.#ttl !== undefined && this.#ttl < seconds;
     if (this.#ttl === undefined) return { id: directory, seconds, lifetime: {} };
-    if (!this.#isTaken) return this.#lasting(directory, seconds);
-    if (former !== undefined && former.id !== directory) {
-      const isRenewed = await this.#lifetimes.renew(former.id, this.#ttl, former.isFor);
-      this.#isTaken = !isRenewed;
-      if (isRenewed) return this.#lasting(former.id, this.#ttl);
+    if (!this.#isUsed) return this.#toNodeLease(directory, seconds);
+    if (previous !== undefined && previous.id !== directory) {
+      const isRenewed = await this.#lifetimes.renew(previous.id, this.#ttl, previous.ownsKey);
+      this.#isUsed = !isRenewed;
+      if (isRenewed) return this.#toNodeLease(previous.id, this.#ttl);
     }
-    return (this.#own ??= await this.#grant(this.#ttl, next));
+    return (this.#granted ??= await this.#grant(this.#ttl, next));
   }
 
-  async #grant(ttl: number, wanted: bigint): Promise<NodeLease> {
-    const { id, seconds: granted } = await this.#lifetimes.grant(ttl, wanted);
+  async #grant(ttl: number, preferredId: bigint): Promise<NodeLease> {
+    const { id, seconds: granted } = await this.#lifetimes.grant(ttl, preferredId);
     // A lease cannot have a TTL of 0, so `written` revokes it instead.
-    return this.#lasting(id, ttl === 0 ? 0 : granted);
+    return this.#toNodeLease(id, ttl === 0 ? 0 : granted);
   }
 
-  #lasting(id: bigint, seconds: number): NodeLease {
+  #toNodeLease(id: bigint, seconds: number): NodeLease {
     return { id, seconds, lifetime: this.#lifetimes.toLifetime(seconds) };
   }
 
   /** Call once the latest attempt has written the node. */
   async written(): Promise<void> {
-    if (this.#ttl === 0 || !this.#isTaken) await this.drop();
+    if (this.#ttl === 0 || !this.#isUsed) await this.drop();
   }
 
   /** Call if nothing was written. */
   async drop(): Promise<void> {
-    if (this.#own === undefined) return;
-    const { id } = this.#own;
-    this.#own = undefined;
+    if (this.#granted === undefined) return;
+    const { id } = this.#granted;
+    this.#granted = undefined;
     // A leaked lease is harmless and expires on its own.
     await this.#lifetimes.revoke(id).catch(() => undefined);
   }

@@ -3,51 +3,51 @@ import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { TreeError } from "../tree-error.ts";
 import type { Action, Conditions, SetOptions } from "../tree.ts";
-import { type Change, type Request, type SetRequest, textBefore } from "./change.ts";
+import { type Change, type TreeContext, type SetContext, previousFile } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { setDirectoryTime } from "./directory-time.ts";
-import { absence, parentsOf } from "./parents.ts";
+import { setDirectoryTtl } from "./directory-time.ts";
+import { notFoundError, parentsOf } from "./parents.ts";
 import { toText } from "./paths.ts";
-import type { FormerLease } from "./request-lease.ts";
+import type { PreviousLease } from "./request-lease.ts";
 import { leaseId } from "./lease-id.ts";
-import { lookAt, refuseRoot, type StoredNode } from "./stored-node.ts";
-import { writeDirectory, writeText } from "./write-node.ts";
+import { lookUpNode, checkNotRoot, type StoredNode } from "./stored-node.ts";
+import { writeDirectory, writeFileNode } from "./write-node.ts";
 
 export async function setNode(
   path: string,
   options: SetOptions,
-  request: SetRequest,
+  request: SetContext,
 ): Promise<Change> {
   const action = actionOf(options);
-  await refuseRoot(path, request.snapshot);
-  const node = await lookAt(request.snapshot, path);
+  await checkNotRoot(path, request.snapshot);
+  const node = await lookUpNode(request.snapshot, path);
   await checkNode(node, action, options, request);
   const parents = await parentsOf(request.snapshot, path);
-  if (node.kind === "directory") return setDirectoryTime(node, parents, options, request);
+  if (node.kind === "directory") return setDirectoryTtl(node, parents, options, request);
   const before = node.kind === "text" ? node.kv : undefined;
-  const former = await textBefore(path, before, parents.lease, request);
+  const previous = await previousFile(path, before, parents.lease, request);
   const purpose = options.refresh && before !== undefined ? "refresh" : "write";
   const next = leaseId(purpose, path, before?.modRevision ?? request.snapshot.revision);
   const lease = await request.lease.within(parents.lease, next, before && leaseOf(before));
   const becomesDirectory = options.dir && (action === "set" || action === "create");
   const written = becomesDirectory
     ? writeDirectory(path, before, lease)
-    : writeText(path, before, options, lease);
+    : writeFileNode(path, before, options, lease);
   return {
     action,
     leaves: before?.lease === lease.id ? 0n : before?.lease,
     ...written,
     guards: [...node.guards, ...written.guards, ...parents.guards],
     // A node with its own TTL may leave its directory empty when it expires.
-    keep: lease.id === parents.lease || written.writes.length === 0 ? [] : parents.keep,
-    ...former,
+    keep: lease.id === parents.lease || written.writes.length === 0 ? [] : parents.parentMarker,
+    ...previous,
   };
 }
 
-function leaseOf(before: KeyValue): FormerLease {
+function leaseOf(before: KeyValue): PreviousLease {
   return {
     id: before.lease,
-    isFor: (key) => key === bytesToKey(before.key),
+    ownsKey: (key) => key === bytesToKey(before.key),
   };
 }
 
@@ -62,19 +62,19 @@ async function checkNode(
   node: StoredNode,
   action: Action,
   options: SetOptions,
-  { snapshot }: Request,
+  { snapshot }: TreeContext,
 ): Promise<void> {
-  const refuse = (code: 102 | 105): never => {
+  const fail = (code: 102 | 105): never => {
     throw new TreeError(code, toText(node.path), snapshot.revision);
   };
   if (node.kind === "missing") {
     const creates = action === "create" || (action === "set" && !options.refresh);
-    if (!creates) throw await absence(snapshot, node.path);
+    if (!creates) throw await notFoundError(snapshot, node.path);
   } else if (action === "create") {
-    refuse(105);
+    fail(105);
   } else if (node.kind === "text") {
     checkConditions(node.kv, options, snapshot.revision);
   } else if (action !== "update" || (options.value ?? "") !== "") {
-    refuse(102);
+    fail(102);
   }
 }

@@ -30,7 +30,7 @@ const PAGE_KEYS_MAX = 512;
 export class Snapshot {
   readonly #options: SnapshotOptions;
   #revision = 0;
-  #keptBytes = 0;
+  #retainedBytes = 0;
 
   constructor(options: SnapshotOptions) {
     this.#options = options;
@@ -78,14 +78,14 @@ export class Snapshot {
       // After a skip, part of the page was read for nothing, so reset the page size.
       limit = following === `${lastKey}\0` ? Math.min(limit * 2, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
       start = keyToBytes(following);
-      await this.pause();
+      await this.yieldToEventLoop();
     }
   }
 
   /** Reserves additional memory for the data that the caller retains from the pages. */
-  keep(bytes: number): void {
-    this.#keptBytes += bytes;
-    this.#options.memory?.reserve(this.#keptBytes, this.#keptBytes);
+  retain(bytes: number): void {
+    this.#retainedBytes += bytes;
+    this.#options.memory?.reserve(this.#retainedBytes, this.#retainedBytes);
   }
 
   async #readPage(target: KeyTarget, limit: number): Promise<Page | undefined> {
@@ -94,7 +94,7 @@ export class Snapshot {
       readBytesMax: memory.readBytesMax,
       reserve: (bytes: number, certainBytes = 0): void => {
         try {
-          memory.reserve(this.#keptBytes + bytes, this.#keptBytes + certainBytes);
+          memory.reserve(this.#retainedBytes + bytes, this.#retainedBytes + certainBytes);
         } catch (cause) {
           // Wrap the error: otherwise the member would queue just this page while the earlier pages hold
           // their memory.
@@ -108,7 +108,7 @@ export class Snapshot {
   }
 
   /** Yields to the event loop. */
-  pause(): Promise<void> {
+  yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.#options.clock.defer(resolve));
   }
 }

@@ -15,7 +15,7 @@ import { TreeError } from "../tree-error.ts";
 import { keysBelow, keysOf, markerOf, prefixesOf } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-interface Place {
+interface NodeBase {
   readonly path: string;
   /**
    * Guards that hold as long as the path resolves to this node. For a file, they assume that its key still
@@ -24,11 +24,11 @@ interface Place {
   readonly guards: readonly Compare[];
 }
 
-export interface MissingNode extends Place {
+export interface MissingNode extends NodeBase {
   readonly kind: "missing";
 }
 
-export interface FoundNode extends Place {
+export interface FoundNode extends NodeBase {
   readonly kind: "text" | "directory";
   /** The file's key, or the first key in the directory. A directory's marker sorts before its other keys. */
   readonly kv: KeyValue;
@@ -40,14 +40,14 @@ export type StoredNode = MissingNode | FoundNode;
  * Looks for a directory and then for a file, each with and without the leading slash; the first match wins.
  * Keys that the caller may not read are skipped. Throws if it may read none of them.
  */
-export async function lookAt(snapshot: Snapshot, path: string): Promise<StoredNode> {
+export async function lookUpNode(snapshot: Snapshot, path: string): Promise<StoredNode> {
   const guards: Compare[] = [];
   let isAllowed = false;
   for (const prefix of prefixesOf(path)) {
     const keys = keysBelow(prefix);
     const page = await snapshot.read(keys, 1);
     const kv = page?.kvs[0];
-    if (kv !== undefined) return { path, kind: "directory", kv, guards: [isThere(kv)] };
+    if (kv !== undefined) return { path, kind: "directory", kv, guards: [stillExists(kv)] };
     if (page !== undefined) guards.push(keyMissing(keys));
     isAllowed ||= page !== undefined;
   }
@@ -66,7 +66,7 @@ export function isUnchanged({ key, modRevision }: KeyValue): Compare {
   return compare(key, "modRevision", "=", modRevision);
 }
 
-export function isThere({ key, createRevision }: KeyValue): Compare {
+export function stillExists({ key, createRevision }: KeyValue): Compare {
   return compare(key, "createRevision", "=", createRevision);
 }
 
@@ -75,7 +75,7 @@ export function isMarkerOf(path: string, { key }: KeyValue): boolean {
 }
 
 /** Throws for the root, which always exists and is read-only. */
-export async function refuseRoot(
+export async function checkNotRoot(
   path: string,
   snapshot: Snapshot,
   code: 102 | 107 = 107,

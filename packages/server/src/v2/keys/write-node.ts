@@ -2,7 +2,7 @@
 import { compare, deleteOp, keyExists, type KeyValue, putOp, toBytes } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
-import { type Change, changedAt, directoryNode, textNode } from "./change.ts";
+import { type Change, changedAt, directoryNode, fileNode } from "./change.ts";
 import { hasConditions } from "./conditions.ts";
 import { markerOf } from "./paths.ts";
 import type { NodeLease } from "./request-lease.ts";
@@ -23,7 +23,7 @@ export function writeDirectory(
   };
 }
 
-export function writeText(
+export function writeFileNode(
   path: string,
   before: KeyValue | undefined,
   options: SetOptions,
@@ -32,7 +32,7 @@ export function writeText(
   const keepsValue = options.refresh && before !== undefined;
   const guards = before === undefined ? [] : guardsOf(before, options);
   if (keepsValue && before.lease === lease.id) {
-    const node = textNode(path, before.value, before, lease.lifetime);
+    const node = fileNode(path, before.value, before, lease.lifetime);
     return { guards, writes: [], node: () => node };
   }
   const value = keepsValue ? before.value : toBytes(options.value ?? "");
@@ -41,7 +41,7 @@ export function writeText(
     guards,
     writes: [put],
     node: (revision, replaced) =>
-      textNode(path, value, changedAt(revision, replaced), lease.lifetime),
+      fileNode(path, value, changedAt(revision, replaced), lease.lifetime),
   };
 }
 

@@ -12,7 +12,7 @@ const NAME = "m1";
 const CLIENT_URL = "http://m1:2379";
 const PEER_URL = "http://m1:2380";
 /** Longer than any request takes. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const SETTINGS = {
   name: NAME,
@@ -53,7 +53,7 @@ export class SimulatedMember {
       network: new SimNetwork(prng, time.createClock()),
       record: new CommitRecord(),
       settings: SETTINGS,
-      founding: {
+      bootstrap: {
         name: NAME,
         initialCluster: [{ name: NAME, peerURLs: [PEER_URL] }],
         advertisePeerURLs: [PEER_URL],
@@ -64,12 +64,12 @@ export class SimulatedMember {
       diskLatencyMs: 1,
       readingMs: 0,
       applyMs: 0,
-      forgetsWal: false,
+      skipsWalSync: false,
       report: () => undefined,
       onViolation: (error) => assert.ifError(error),
     });
     member.start();
-    const started = await time.run(PATIENCE_MS, () => (member.api?.leaderId ?? 0n) !== 0n);
+    const started = await time.run(TIMEOUT_MS, () => (member.api?.leaderId ?? 0n) !== 0n);
     assert.ok(started, "the member did not become leader");
     return new SimulatedMember(time, member);
   }
@@ -86,12 +86,12 @@ export class SimulatedMember {
       isSettled = true;
     };
     promise.then(settle, settle);
-    const ended = await this.#time.run(this.#time.nowMs + PATIENCE_MS, () => isSettled);
+    const ended = await this.#time.run(this.#time.nowMs + TIMEOUT_MS, () => isSettled);
     assert.ok(ended, "a request never completed");
     return promise;
   }
 
-  async pass(seconds: number): Promise<void> {
+  async advance(seconds: number): Promise<void> {
     await this.#time.run(this.#time.nowMs + seconds * 1000);
   }
 

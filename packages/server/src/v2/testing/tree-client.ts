@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { MemberPort } from "../../member/ports.ts";
 import { type KeyPort, KeyTree } from "../keys/key-tree.ts";
 import { TreeError } from "../tree-error.ts";
-import type { DeleteOptions, GetOptions, SetOptions, TreeAnswer, TreeNode } from "../tree.ts";
+import type { DeleteOptions, GetOptions, SetOptions, TreeResult, TreeNode } from "../tree.ts";
 import { SimulatedMember } from "./simulated-member.ts";
 
 export class TreeClient {
@@ -34,21 +34,21 @@ export class TreeClient {
     });
   }
 
-  set(path: string, options: Partial<SetOptions>): Promise<TreeAnswer> {
+  set(path: string, options: Partial<SetOptions>): Promise<TreeResult> {
     return this.member.until(this.tree.set(path, { dir: false, refresh: false, ...options }));
   }
 
-  get(path: string, options: Partial<GetOptions> = {}): Promise<TreeAnswer> {
+  get(path: string, options: Partial<GetOptions> = {}): Promise<TreeResult> {
     const defaults = { recursive: false, sorted: false, quorum: true };
     return this.member.until(this.tree.get(path, { ...defaults, ...options }));
   }
 
-  delete(path: string, options: Partial<DeleteOptions> = {}): Promise<TreeAnswer> {
+  delete(path: string, options: Partial<DeleteOptions> = {}): Promise<TreeResult> {
     const defaults = { dir: false, recursive: false };
     return this.member.until(this.tree.delete(path, { ...defaults, ...options }));
   }
 
-  createInOrder(path: string, value: string): Promise<TreeAnswer> {
+  createInOrder(path: string, value: string): Promise<TreeResult> {
     return this.member.until(this.tree.createInOrder(path, { value, dir: false }));
   }
 
@@ -65,10 +65,10 @@ function outline({ key = "", value, dir, nodes = [] }: TreeNode): string {
 }
 
 /** Returns a matcher for `assert.rejects`. */
-export function refuses(code: number, about: string): (error: unknown) => boolean {
+export function isTreeError(code: number, about: string): (error: unknown) => boolean {
   return (error) => {
     assert.ok(error instanceof TreeError, String(error));
-    assert.deepEqual([error.code, error.about], [code, about]);
+    assert.deepEqual([error.code, error.subject], [code, about]);
     return true;
   };
 }

@@ -5,9 +5,9 @@ import { type KeyChange, RangeChanges } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
 /** Merges the changes of several key ranges in revision order. */
-export class ChangesInOrder {
+export class MergedChanges {
   readonly #ranges: RangeChanges[] = [];
-  #news = createDeferred<void>();
+  #update = createDeferred<void>();
   #isClosed = false;
 
   /**
@@ -15,17 +15,17 @@ export class ChangesInOrder {
    * none remains.
    */
   constructor(member: MemberPort, ranges: readonly WatchedRange[], from: number) {
-    const onNews = (): void => this.#news.resolve();
-    let refusal: EtcdError | undefined;
+    const onUpdate = (): void => this.#update.resolve();
+    let rejection: EtcdError | undefined;
     for (const range of ranges) {
       try {
-        this.#ranges.push(new RangeChanges({ member, range, from, onNews }));
+        this.#ranges.push(new RangeChanges({ member, range, from, onUpdate }));
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
-        refusal = error;
+        rejection = error;
       }
     }
-    if (refusal !== undefined && this.#ranges.length === 0) throw refusal;
+    if (rejection !== undefined && this.#ranges.length === 0) throw rejection;
   }
 
   /**
@@ -33,14 +33,14 @@ export class ChangesInOrder {
    * oldest ones have been removed from the history.
    */
   async begin(revision: number): Promise<void> {
-    await this.#until(() => this.#hasAll(revision) || this.#next() !== Infinity || undefined);
+    await this.#until(() => this.#isCaughtUp(revision) || this.#next() !== Infinity || undefined);
   }
 
   /** Resolves to all changes of the next revision in the ranges, or to undefined after `close`. */
   next(): Promise<KeyChange[] | undefined> {
     return this.#until(() => {
       const revision = this.#next();
-      if (revision === Infinity || !this.#hasAll(revision)) return undefined;
+      if (revision === Infinity || !this.#isCaughtUp(revision)) return undefined;
       return this.#ranges.flatMap((range) => range.take(revision));
     });
   }
@@ -48,7 +48,7 @@ export class ChangesInOrder {
   close(): void {
     this.#isClosed = true;
     for (const range of this.#ranges) range.close();
-    this.#news.resolve();
+    this.#update.resolve();
   }
 
   #next(): number {
@@ -59,19 +59,19 @@ export class ChangesInOrder {
    * Reports whether every range has caught up to `revision`, and requests a progress notification from those
    * that have not.
    */
-  #hasAll(revision: number): boolean {
-    const behind = this.#ranges.filter(({ through }) => through < revision);
-    for (const range of behind) range.ask();
-    return behind.length === 0;
+  #isCaughtUp(revision: number): boolean {
+    const lagging = this.#ranges.filter(({ through }) => through < revision);
+    for (const range of lagging) range.requestProgress();
+    return lagging.length === 0;
   }
 
   /** Calls `find` after each update until it returns a value. Resolves to undefined after `close`. */
   async #until<T>(find: () => T | undefined): Promise<T | undefined> {
     while (!this.#isClosed) {
-      this.#news = createDeferred();
+      this.#update = createDeferred();
       const found = find();
       if (found !== undefined) return found;
-      await this.#news.promise;
+      await this.#update.promise;
     }
     return undefined;
   }

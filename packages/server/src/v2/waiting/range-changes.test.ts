@@ -14,7 +14,7 @@ test("a reader that consumes nothing pauses its watch after a megabyte", () => {
   };
   const member = { openWatchStream, history: { isExpiry: () => false } } as unknown as MemberPort;
   const range = { key: Buffer.from("/"), rangeEnd: Buffer.from("0"), deletionsOnly: false };
-  const changes = new RangeChanges({ member, range, from: 2, onNews: () => undefined });
+  const changes = new RangeChanges({ member, range, from: 2, onUpdate: () => undefined });
   const put = (modRevision: number): boolean => {
     const value = Buffer.alloc(200_000);
     const kv = KeyValue.create({ key: Buffer.from("/a"), value, modRevision });

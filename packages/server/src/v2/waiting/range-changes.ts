@@ -21,8 +21,8 @@ import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
 /** The limits on the changes buffered for the reader. The rest of the last revision may exceed them. */
-const WAITING_MAX = 1000;
-const WAITING_BYTES_MAX = 1024 * 1024;
+const BUFFERED_CHANGES_MAX = 1000;
+const BUFFERED_BYTES_MAX = 1024 * 1024;
 
 export interface KeyChange {
   readonly event: Event;
@@ -41,15 +41,15 @@ export interface RangeChangesOptions {
   readonly range: WatchedRange;
   readonly from: number;
   /** Called when more changes may be available, or on failure. */
-  readonly onNews: () => void;
+  readonly onUpdate: () => void;
 }
 
 export class RangeChanges {
   readonly #options: RangeChangesOptions;
   readonly #stream: WatchStreamPort;
-  readonly #waiting: Change[] = [];
-  #waitingBytes = 0;
-  #taken: Deferred<void> | undefined;
+  readonly #buffered: Change[] = [];
+  #bufferedBytes = 0;
+  #drained: Deferred<void> | undefined;
   #through: number;
   #isClosed = false;
   #failure: Error | undefined;
@@ -76,24 +76,24 @@ export class RangeChanges {
   /** The revision of the next change, or Infinity if none is buffered. Throws if the stream has failed. */
   get nextRevision(): number {
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#waiting[0]?.event.kv!.modRevision ?? Infinity;
+    return this.#buffered[0]?.event.kv!.modRevision ?? Infinity;
   }
 
   /**
    * Requests a progress notification, so that `through` soon reaches the current revision even without
    * changes. The current revision must not be before the start revision.
    */
-  ask(): void {
+  requestProgress(): void {
     this.#stream.requestProgress();
   }
 
   /** Removes and returns the changes of `revision`, which must be the next revision. */
   take(revision: number): KeyChange[] {
-    const end = this.#waiting.findIndex(({ event }) => event.kv!.modRevision > revision);
-    const changes = this.#waiting.splice(0, end < 0 ? Infinity : end);
-    for (const { event } of changes) this.#waitingBytes -= bytesOf(event);
+    const end = this.#buffered.findIndex(({ event }) => event.kv!.modRevision > revision);
+    const changes = this.#buffered.splice(0, end < 0 ? Infinity : end);
+    for (const { event } of changes) this.#bufferedBytes -= bytesOf(event);
     if (!this.#isFull) {
-      this.#taken?.resolve();
+      this.#drained?.resolve();
       this.#stream.resume();
     }
     const hasDeletions = changes.some(({ event }) => event.type === Event_EventType.DELETE);
@@ -107,7 +107,7 @@ export class RangeChanges {
   close(): void {
     this.#isClosed = true;
     this.#stream.close();
-    this.#taken?.resolve();
+    this.#drained?.resolve();
   }
 
   /**
@@ -115,13 +115,13 @@ export class RangeChanges {
    * partial one.
    */
   get #isFull(): boolean {
-    const isLong = this.#waiting.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
-    return isLong && this.nextRevision <= this.#through;
+    const isOverLimit = this.#buffered.length >= BUFFERED_CHANGES_MAX || this.#bufferedBytes >= BUFFERED_BYTES_MAX;
+    return isOverLimit && this.nextRevision <= this.#through;
   }
 
   #add(change: Change): void {
-    this.#waiting.push(change);
-    this.#waitingBytes += bytesOf(change.event);
+    this.#buffered.push(change);
+    this.#bufferedBytes += bytesOf(change.event);
   }
 
   /**
@@ -147,10 +147,10 @@ export class RangeChanges {
   #receive(response: WatchResponse): boolean {
     const { events, canceled, compactRevision, cancelReason, header } = response;
     if (compactRevision > 0) {
-      this.#readPast()
+      this.#readHistory()
         // The remaining changes were removed during the read. On a retry, the history reports its new oldest
         // revision.
-        .catch((error: unknown) => (isCompacted(error) ? this.#readPast() : Promise.reject(error)))
+        .catch((error: unknown) => (isCompacted(error) ? this.#readHistory() : Promise.reject(error)))
         .catch((error: unknown) => this.#fail(error));
       return true;
     }
@@ -161,12 +161,12 @@ export class RangeChanges {
     for (const event of events) this.#add({ event });
     // A response contains only whole revisions.
     this.#through = events.at(-1)?.kv!.modRevision ?? header!.revision;
-    this.#options.onNews();
+    this.#options.onUpdate();
     return !this.#isFull;
   }
 
-  async #readPast(): Promise<void> {
-    const { member, range, onNews } = this.#options;
+  async #readHistory(): Promise<void> {
+    const { member, range, onUpdate } = this.#options;
     const fromRevision = this.#through + 1;
     const toRevision = member.currentRevision;
     const { key, rangeEnd, deletionsOnly } = range;
@@ -178,24 +178,24 @@ export class RangeChanges {
         throw new TreeError(401, cause, toRevision);
       }
       for (const { event, origin } of changes) {
-        const isWanted = !deletionsOnly || event!.type === Event_EventType.DELETE;
-        if (isWanted) this.#add({ event: event!, origin: origin! });
+        const isIncluded = !deletionsOnly || event!.type === Event_EventType.DELETE;
+        if (isIncluded) this.#add({ event: event!, origin: origin! });
         // More changes of the same revision may follow.
         this.#through = event!.kv!.modRevision - 1;
       }
-      onNews();
-      if (this.#isFull) await (this.#taken = createDeferred()).promise;
+      onUpdate();
+      if (this.#isFull) await (this.#drained = createDeferred()).promise;
       if (this.#isClosed) return;
     }
     if (this.#isClosed) return;
     this.#through = toRevision;
     this.#watch();
-    onNews();
+    onUpdate();
   }
 
   #fail(error: unknown): void {
     this.#failure = toError(error);
-    this.#options.onNews();
+    this.#options.onUpdate();
   }
 }
 

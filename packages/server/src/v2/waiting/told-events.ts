@@ -1,6 +1,6 @@
 /** Converts node changes into the events of the etcd v2 API. */
 import type { KeyValue } from "@kvorum/proto";
-import { changedAt, directoryNode, indexes, textNode } from "../keys/change.ts";
+import { changedAt, directoryNode, indexes, fileNode } from "../keys/change.ts";
 import type { Lifetime } from "../keys/lifetimes.ts";
 import { toText } from "../keys/paths.ts";
 import type { Action, TreeEvent, TreeNode } from "../tree.ts";
@@ -20,7 +20,7 @@ export function eventsOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf)
  * would miss further events with the same index. The event names the deepest directory that contains all the
  * changes.
  */
-export function eventOfAll(changes: readonly NodeChange[], lifetimeOf: LifetimeOf): [TreeEvent] {
+export function combinedEventOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf): [TreeEvent] {
   const [first, ...others] = changes as readonly [NodeChange, ...NodeChange[]];
   if (others.length === 0) return [eventOf(first, lifetimeOf)];
   const actions = new Set(changes.map(actionOf));
@@ -30,32 +30,32 @@ export function eventOfAll(changes: readonly NodeChange[], lifetimeOf: LifetimeO
 }
 
 function eventOf(change: NodeChange, lifetimeOf: LifetimeOf): TreeEvent {
-  const { path, revision, isDirectory, now, before } = change;
-  const show = (kv: KeyValue, asDirectory: boolean): TreeNode => {
+  const { path, revision, isDirectory, after, before } = change;
+  const toNode = (kv: KeyValue, asDirectory: boolean): TreeNode => {
     const lifetime = lifetimeOf(kv.lease);
     if (asDirectory) return directoryNode(path, kv, lifetime);
-    return textNode(path, kv.value, kv, lifetime);
+    return fileNode(path, kv.value, kv, lifetime);
   };
-  const ended = {
+  const removedNode = {
     key: toText(path),
     ...(isDirectory && { dir: true as const }),
     ...indexes(changedAt(revision, before?.kv)),
   };
   return {
     action: actionOf(change),
-    node: now === undefined ? ended : show(now, isDirectory),
-    ...(before && { prevNode: show(before.kv, before.isDirectory) }),
+    node: after === undefined ? removedNode : toNode(after, isDirectory),
+    ...(before && { prevNode: toNode(before.kv, before.isDirectory) }),
   };
 }
 
 /** The store does not record how a value was written, but only a POST generates in-order key names. */
-function actionOf({ path, now, isExpiry }: NodeChange): Action {
-  if (now !== undefined) return now.version === 1 && IN_ORDER.test(path) ? "create" : "set";
+function actionOf({ path, after, isExpiry }: NodeChange): Action {
+  if (after !== undefined) return after.version === 1 && IN_ORDER.test(path) ? "create" : "set";
   return isExpiry ? "expire" : "delete";
 }
 
 function commonPath(one: string, other: string): string {
   const names = other.split("/");
-  const end = one.split("/").findIndex((name, place) => name !== names[place]);
+  const end = one.split("/").findIndex((name, index) => name !== names[index]);
   return end < 0 ? one : names.slice(0, end).join("/");
 }

@@ -183,12 +183,12 @@ test("a slow reader of a stream misses nothing", async () => {
 
 /** Stubs a history of the keys `/a` and `b`, as a member would read it after a compaction. */
 function scriptHistory({ member }: Fixture, reachRevision: number): void {
-  const all = ["/a", "b", "/a", "b"].map((key, place) => ({ key, modRevision: place + 2 }));
+  const all = ["/a", "b", "/a", "b"].map((key, position) => ({ key, modRevision: position + 2 }));
   member.history.changes = async function* ({ key, fromRevision, toRevision }) {
     yield ChangesResponse.create({ reach: Reach.create({ revision: reachRevision }) });
     for (const { key: name, modRevision } of all) {
-      const isWanted = modRevision >= fromRevision && modRevision <= toRevision;
-      if (!isWanted || Buffer.from(key).toString() !== name) continue;
+      const isIncluded = modRevision >= fromRevision && modRevision <= toRevision;
+      if (!isIncluded || Buffer.from(key).toString() !== name) continue;
       const value = Buffer.from("old");
       const kv = KeyValue.create({ key: Buffer.from(name), value, modRevision });
       const change = Change.create({ event: Event.create({ kv }), origin: Origin.create() });
@@ -228,11 +228,11 @@ test("a wait is rejected if the history that it needs is removed while it starts
   scriptHistory(fixture, 4);
   const { history } = fixture.member;
   const changes = history.changes.bind(history);
-  const asked = new Set<string>();
+  const requests = new Set<string>();
   history.changes = async function* (request) {
     const range = Buffer.from(request.key).toString();
-    if (asked.has(range)) return yield* changes(request);
-    asked.add(range);
+    if (requests.has(range)) return yield* changes(request);
+    requests.add(range);
     yield ChangesResponse.create({ reach: Reach.create({ revision: 2 }) });
     throw EtcdError.from(EtcdErrors.compacted);
   };

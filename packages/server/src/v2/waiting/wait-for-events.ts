@@ -5,9 +5,9 @@ import type { KeyClock } from "../keys/key-tree.ts";
 import { Lifetimes } from "../keys/lifetimes.ts";
 import type { EventSource } from "../route.ts";
 import type { TreeEvent } from "../tree.ts";
-import { ChangesInOrder } from "./changes-in-order.ts";
+import { MergedChanges } from "./changes-in-order.ts";
 import { type NodeChange, nodeChanges } from "./node-changes.ts";
-import { eventOfAll, eventsOf, type LifetimeOf } from "./told-events.ts";
+import { combinedEventOf, eventsOf, type LifetimeOf } from "./told-events.ts";
 import { WatchedPath } from "./watched-path.ts";
 
 export interface WaitOptions {
@@ -28,15 +28,15 @@ export async function waitForEvents(
   { path, recursive, stream, waitIndex }: WaitOptions,
 ): Promise<EventSource> {
   const watched = new WatchedPath(path, recursive);
-  const present = member.currentRevision;
-  const changes = new ChangesInOrder(member, watched.ranges, waitIndex || present + 1);
+  const currentRevision = member.currentRevision;
+  const changes = new MergedChanges(member, watched.ranges, waitIndex || currentRevision + 1);
   try {
-    await changes.begin(present);
+    await changes.begin(currentRevision);
   } catch (error) {
     changes.close();
     throw error;
   }
-  const tell = stream ? eventsOf : eventOfAll;
+  const toEvents = stream ? eventsOf : combinedEventOf;
   const lifetimes = new Lifetimes(member, clock);
   const pause = (): Promise<void> => new Promise((resolve) => clock.defer(resolve));
   const events = async function* (): AsyncGenerator<TreeEvent> {
@@ -44,7 +44,7 @@ export async function waitForEvents(
       const visible = await nodeChanges(all, watched, member, pause);
       if (visible.length === 0) continue;
       if (!stream) changes.close();
-      yield* tell(visible, await lifetimesIn(visible, lifetimes));
+      yield* toEvents(visible, await lifetimesIn(visible, lifetimes));
     }
   };
   return { [Symbol.asyncIterator]: events, close: () => changes.close() };
@@ -55,7 +55,7 @@ async function lifetimesIn(
   changes: readonly NodeChange[],
   lifetimes: Lifetimes,
 ): Promise<LifetimeOf> {
-  const kvs = changes.flatMap(({ now, before }) => [now, before?.kv]);
+  const kvs = changes.flatMap(({ after, before }) => [after, before?.kv]);
   try {
     const left = await lifetimes.secondsLeft(kvs.map((kv) => kv?.lease ?? 0n));
     return (lease) => lifetimes.toLifetime(left.get(lease)!);

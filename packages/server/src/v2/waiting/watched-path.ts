@@ -3,7 +3,7 @@ import { type KeyRange, type KeyValue, toKeyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import {
   isHidden,
-  isName,
+  isValidName,
   keysBelow,
   keysOf,
   markerOf,
@@ -48,10 +48,10 @@ export class WatchedPath {
    * Hidden nodes are visible only to clients that watch them by name. The removal of a directory is visible
    * to every watcher of anything inside it.
    */
-  shows(path: string): boolean {
+  isVisible(path: string): boolean {
     const names = path.slice(this.#path.length).split("/").slice(1);
     if (names.length > 0 && !this.#isRecursive) return false;
-    return names.every((name) => isName(name) && !isHidden(name));
+    return names.every((name) => isValidName(name) && !isHidden(name));
   }
 }
 

@@ -17,7 +17,7 @@ export interface BuiltSegment {
   readonly entriesBefore: number;
 }
 
-const ROOM_BYTES = 8192;
+const FREE_BYTES = 8192;
 
 /** Builds a segment with one entry per data element, followed by zeros after the last group. */
 export function buildSegment(
@@ -45,7 +45,7 @@ export function buildSegment(
   }
   const entries = head.last.index;
   const entriesBefore = entries - groups.at(-1)!.length;
-  const bytes = Uint8Array.from(Buffer.concat([...parts, new Uint8Array(ROOM_BYTES)]));
+  const bytes = Uint8Array.from(Buffer.concat([...parts, new Uint8Array(FREE_BYTES)]));
   return { bytes, lastGroup, end, entries, entriesBefore };
 }
 

@@ -63,7 +63,7 @@ export class HpackEncoder {
    * Indexed by pin: the number of table entries right after the field was added, or 0 if it is not in the
    * table.
    */
-  readonly #places = new Uint8Array(PINS_MAX);
+  readonly #positions = new Uint8Array(PINS_MAX);
   #count = 0;
   #bytes = 0;
   #bytesMax = TABLE_BYTES_MAX;
@@ -79,7 +79,7 @@ export class HpackEncoder {
     this.#bytesMax = bytesMax;
     if (this.#bytes > bytesMax) {
       this.#isPinning = false;
-      this.#places.fill(0);
+      this.#positions.fill(0);
     }
   }
 
@@ -112,9 +112,9 @@ export class HpackEncoder {
       output[at] = 0x80 | field.staticIndex;
       return at + 1;
     }
-    const place = field.pin < 0 ? 0 : this.#places[field.pin]!;
-    if (place !== 0) {
-      output[at] = 0x80 | (STATIC_LENGTH + 1 + this.#count - place);
+    const position = field.pin < 0 ? 0 : this.#positions[field.pin]!;
+    if (position !== 0) {
+      output[at] = 0x80 | (STATIC_LENGTH + 1 + this.#count - position);
       return at + 1;
     }
     const literal = this.#pin(field) ? field.indexing : field.plain;
@@ -127,7 +127,7 @@ export class HpackEncoder {
     if (field.pin < 0 || !this.#isPinning || !fits) return false;
     this.#count += 1;
     this.#bytes += field.size;
-    this.#places[field.pin] = this.#count;
+    this.#positions[field.pin] = this.#count;
     return true;
   }
 }

@@ -1,6 +1,6 @@
 import type { HeaderField } from "./header-field.ts";
 import { BOMB_FACTOR, HEADER_FIELDS_MAX, HEADER_LIST_BYTES_MAX } from "../limits.ts";
-import { calm } from "../error-codes.ts";
+import { enhanceYourCalm } from "../error-codes.ts";
 
 /**
  * The fields of one block, measured as they are decoded. Fields over the limit are dropped, but decoding
@@ -30,7 +30,7 @@ export class HeaderList {
       this.#bytes > BOMB_FACTOR * HEADER_LIST_BYTES_MAX ||
       this.#count > BOMB_FACTOR * HEADER_FIELDS_MAX
     ) {
-      throw calm("header list too large");
+      throw enhanceYourCalm("header list too large");
     }
   }
 }
