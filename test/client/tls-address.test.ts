@@ -7,7 +7,7 @@ import { networkInterfaces } from "node:os";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { readPage } from "../../packages/ctl/src/diagnosis/member-page.ts";
-import { TestCa } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 
 const authority = new TestCa();
 const EMPTY_GRPC_MESSAGE = Buffer.alloc(5);

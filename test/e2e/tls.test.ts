@@ -14,7 +14,7 @@ import {
   type IssuedFiles,
   toDer,
   writePair,
-} from "../../packages/server/src/tls/testing/authority.ts";
+} from "../../packages/server/src/tls/testing/test-ca.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type CtlName, kvorumctl, openCtl } from "../harness/ctl.ts";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
+import { TestCa, type IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { promoted } from "../e2e/invited.ts";
 import { temporaryFolder } from "./cleanup.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";

@@ -17,7 +17,7 @@ import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
 import { toError } from "./lib/error-code.ts";
 import { CannotApplyError } from "./member/apply/cannot-apply-error.ts";
-import { StartError } from "./member/founding/founding.ts";
+import { StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
 
@@ -88,7 +88,7 @@ async function openServiceReports(daemon: Daemon, env: Env): Promise<ServiceRepo
 async function joinIfNeeded(config: Config, input: ConfigInput, env: Env): Promise<Config> {
   const { join } = config;
   if (join === undefined) return config;
-  const { joinCluster } = await import("./discovery/joining/join-cluster.ts");
+  const { joinCluster } = await import("./discovery/join/join-cluster.ts");
   await joinCluster(config, join, env);
   const result = parseConfig(input);
   if (result.kind === "run") return result.config;

@@ -2,7 +2,7 @@ import { Auth } from "@kvorum/proto";
 import type { AuthChangeKind, AuthChanges, MemberPort } from "../member/ports.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { unaryFor } from "./on-behalf.ts";
+import { unaryFor } from "./caller-scope.ts";
 
 type Change<K extends AuthChangeKind> = UnaryMethod<
   AuthChanges[K]["message"],

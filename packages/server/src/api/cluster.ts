@@ -9,7 +9,7 @@ import {
 import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { unaryFor } from "./on-behalf.ts";
+import { unaryFor } from "./caller-scope.ts";
 import { checkedPeerUrls } from "./validate.ts";
 
 /** The Cluster service. Its headers carry no revision. */

@@ -2,9 +2,9 @@ import { History } from "@kvorum/proto";
 import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { admitScan } from "./long-calls.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
-import { requireClusterSupport } from "./release-gate.ts";
+import { admitScan } from "./admission.ts";
+import { type ResponseStream, serverStreamFor, unaryFor } from "./caller-scope.ts";
+import { requireClusterSupport } from "./cluster-support.ts";
 import { untilWritable } from "./until-writable.ts";
 
 /** The `kvorumpb.History` service, a Kvorum extension. */

@@ -9,8 +9,8 @@ import type { Clock } from "../env/env.ts";
 import type { IssueCredentials, MemberPort } from "../member/ports.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { unaryFor } from "./on-behalf.ts";
-import { requireClusterSupport } from "./release-gate.ts";
+import { unaryFor } from "./caller-scope.ts";
+import { requireClusterSupport } from "./cluster-support.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
 export interface JoinConfig {

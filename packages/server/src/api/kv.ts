@@ -13,7 +13,7 @@ import type { AsyncResult } from "../lib/reply.ts";
 import type { LongRange, MemberPort } from "../member/ports.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "./on-behalf.ts";
+import { type ResponseStream, serverStreamFor, unaryFor } from "./caller-scope.ts";
 import { untilWritable } from "./until-writable.ts";
 
 const RANGE: UnaryMethod<RangeRequest, RangeResponse> = {

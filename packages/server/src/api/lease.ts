@@ -9,7 +9,7 @@ import type { MemberPort } from "../member/ports.ts";
 import { bidi, type MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
-import { credentialsOf, unaryFor } from "./on-behalf.ts";
+import { credentialsOf, unaryFor } from "./caller-scope.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = -1;

@@ -17,8 +17,8 @@ import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import { Headers } from "./header.ts";
-import { admitScan } from "./long-calls.ts";
-import { serverStreamFor, unaryFor } from "./on-behalf.ts";
+import { admitScan } from "./admission.ts";
+import { serverStreamFor, unaryFor } from "./caller-scope.ts";
 import { sendSnapshot } from "./snapshot.ts";
 import { checkDowngrade } from "./validate.ts";
 

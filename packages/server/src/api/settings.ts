@@ -2,8 +2,8 @@ import { Settings } from "@kvorum/proto";
 import type { MemberPort } from "../member/ports.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { unaryFor } from "./on-behalf.ts";
-import { requireClusterSupport } from "./release-gate.ts";
+import { unaryFor } from "./caller-scope.ts";
+import { requireClusterSupport } from "./cluster-support.ts";
 
 /** The `kvorumpb.Settings` service, a Kvorum extension. */
 export function settingsMethods(member: MemberPort): MethodRegistration[] {

@@ -6,8 +6,8 @@ import type { LongMessage } from "../lib/long-message.ts";
 import { PartsMessage } from "../lib/parts-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { BackupStream, MemberPort } from "../member/ports.ts";
-import { admitBackup } from "./long-calls.ts";
-import type { ResponseStream } from "./on-behalf.ts";
+import { admitBackup } from "./admission.ts";
+import type { ResponseStream } from "./caller-scope.ts";
 import { untilWritable } from "./until-writable.ts";
 
 /** etcd sends 32 KiB. Larger blobs are faster, because per-message overhead dominates on the client. */

@@ -21,8 +21,8 @@ import {
   type ResponseSink,
 } from "../rpc/service.ts";
 import { Headers } from "./header.ts";
-import { credentialsOf } from "./on-behalf.ts";
-import { TimeBudget } from "./turn-share.ts";
+import { credentialsOf } from "./caller-scope.ts";
+import { TimeBudget } from "./time-budget.ts";
 
 /** The watch ID of responses that are not tied to a particular watcher. */
 const NO_WATCH_ID = -1;

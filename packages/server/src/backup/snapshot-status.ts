@@ -9,7 +9,7 @@ import { crc32c } from "../lib/crc32c.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { BucketEntry } from "./bolt/bucket-source.ts";
 import { ImageReader, type BucketReference } from "./bolt/image-reader.ts";
-import { PageUsage } from "./bolt/page-use.ts";
+import { PageUsage } from "./bolt/page-usage.ts";
 import { parseRevisionKey } from "./buckets/key-bucket.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";

@@ -12,12 +12,12 @@ import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { assert } from "../lib/assert.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
-import { CorruptRecordError, type VersionId } from "../mvcc/damaged-records.ts";
+import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import { EngineView } from "../storage/engine-view.ts";
 import type { Engine } from "../storage/engine.ts";
 import { checkedLevelOpener, SECONDARY_HANDLE } from "../storage/level/classic-level.ts";
 import type { BackupCorruption, BackupHeader, BackupRequest, StopRequest } from "./backup-threads.ts";
-import { throttledSource } from "./resting-source.ts";
+import { throttledSource } from "./throttled-source.ts";
 
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;

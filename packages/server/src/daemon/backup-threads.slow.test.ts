@@ -14,7 +14,7 @@ import { EntrySlice } from "../lib/entry-slice.ts";
 import { encodeApplied } from "../member/apply/applied.ts";
 import type { SnapshotFile } from "../member/member-options.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
-import { importEtcdRecord } from "../mvcc/etcd-records.ts";
+import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { encodeRevision } from "../mvcc/revision.ts";
 import { historyTarget } from "../mvcc/testing/history-target.ts";
 import { createConfState } from "../raft/messages.ts";

@@ -1,11 +1,11 @@
 /** Creates snapshot files off the event loop, in worker threads (see `backup-thread.ts`). */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
-import { onProcessExit } from "../env/process-end.ts";
+import { onProcessExit } from "../env/process-exit.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
 import type { SnapshotFile } from "../member/member-options.ts";
-import { CorruptRecordError, type VersionId } from "../mvcc/damaged-records.ts";
+import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { EngineSharing } from "../storage/level/classic-level.ts";
 
 /** Each thread uses a few tens of megabytes and one CPU. */

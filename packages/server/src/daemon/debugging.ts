@@ -10,7 +10,7 @@ import { RecentRequests } from "../http/recent-requests.ts";
 import type { Member } from "../member/member.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import { debugVars } from "./debug-vars.ts";
-import { effectiveSettings } from "./settings-in-force.ts";
+import { effectiveSettings } from "./effective-settings.ts";
 
 export interface Debugging {
   readonly documents: ReadonlyMap<string, DocumentSource>;

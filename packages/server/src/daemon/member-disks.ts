@@ -1,4 +1,4 @@
-import { DiskSpaceMonitor } from "../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import type { MemberDisks } from "../member/member-options.ts";
 

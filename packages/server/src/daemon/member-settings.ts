@@ -5,7 +5,7 @@ import type { Env } from "../env/env.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";
 import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
-import type { BootstrapOptions } from "../member/founding/founding.ts";
+import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./overload.ts";
 import { UrlResolver } from "./url-resolver.ts";
@@ -72,7 +72,7 @@ export function bootstrapOptions(
     discover:
       discovery &&
       (async () => {
-        const { discoverInitialMembers } = await import("../discovery/discover-founders.ts");
+        const { discoverInitialMembers } = await import("../discovery/discover-initial-members.ts");
         return discoverInitialMembers(discovery, config, env);
       }),
     resolveUrl: (url) => resolver.resolve(url),

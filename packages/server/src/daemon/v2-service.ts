@@ -7,7 +7,7 @@ import type { Member } from "../member/member.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { authRoute } from "../v2/auth/auth-route.ts";
-import { BasicAuthenticator } from "../v2/auth/sign-in.ts";
+import { BasicAuthenticator } from "../v2/auth/basic-authenticator.ts";
 import { createKeysRoute } from "../v2/http/keys-route.ts";
 import { machinesRoute, MEMBERS, membersRoute } from "../v2/http/members-route.ts";
 import {
@@ -19,8 +19,8 @@ import {
 import { StoreCounts } from "../v2/http/store-counts.ts";
 import { V2Http } from "../v2/http/v2-http.ts";
 import { KeyTree } from "../v2/keys/key-tree.ts";
-import { SequenceNumbers } from "../v2/keys/numbers.ts";
-import { waitForEvents } from "../v2/waiting/wait-for-events.ts";
+import { SequenceNumbers } from "../v2/keys/sequence-numbers.ts";
+import { waitForEvents } from "../v2/watch/wait-for-events.ts";
 import type { Overload } from "./overload.ts";
 
 /** URL encoding expands a byte to at most three. */

@@ -8,7 +8,7 @@ import {
   type InitialCluster,
   type BootstrapOptions,
   StartError,
-} from "../member/founding/founding.ts";
+} from "../member/bootstrap/bootstrap.ts";
 import { discoverByDns, type Resolver } from "./by-dns.ts";
 
 const ADDRESSES: Readonly<Record<string, string>> = {

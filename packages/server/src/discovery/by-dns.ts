@@ -13,7 +13,7 @@ import { toError } from "../lib/error-code.ts";
 import type { InitialMember } from "../lib/initial-cluster.ts";
 import { type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
-import { type InitialCluster, StartError } from "../member/founding/founding.ts";
+import { type InitialCluster, StartError } from "../member/bootstrap/bootstrap.ts";
 
 /** Performs DNS lookups. */
 export interface Resolver {

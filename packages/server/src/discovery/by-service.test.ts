@@ -5,7 +5,7 @@ import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
-import type { InitialCluster } from "../member/founding/founding.ts";
+import type { InitialCluster } from "../member/bootstrap/bootstrap.ts";
 import { discoverByService } from "./by-service.ts";
 import { MEMBERS, serveDiscovery, TOKEN } from "./testing/discovery-service.ts";
 

@@ -3,7 +3,7 @@ import type { ServiceDiscovery } from "../config/discovery-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { type InitialMember, parseInitialCluster } from "../lib/initial-cluster.ts";
-import { StartError, type InitialCluster } from "../member/founding/founding.ts";
+import { StartError, type InitialCluster } from "../member/bootstrap/bootstrap.ts";
 import { computeMemberId, formatId } from "../membership/member.ts";
 import { FullClusterError, Registry } from "./registry.ts";
 import { openServiceClient } from "./service-client.ts";

@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { clientOf } from "../rpc/client.ts";
-import { sendResponse } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-response.ts";
 
 const ANY = "*";
 const CORS_HEADERS = {

@@ -7,7 +7,7 @@ import { versionDocument } from "../lib/version.ts";
 import type { MemberPort } from "../member/ports.ts";
 import { TEXT_FORMAT } from "../metrics/text-format.ts";
 import type { HealthCounts } from "./health-counts.ts";
-import { sendResponse } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-response.ts";
 import { type Checks, checkHealth, LIVEZ, READYZ, runChecks } from "./health.ts";
 
 /** Handles a set of paths, for any HTTP method. */

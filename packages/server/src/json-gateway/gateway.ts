@@ -7,7 +7,7 @@ import { Auth } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { clientOf } from "../rpc/client.ts";
-import { sendResponse } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-response.ts";
 import type { Interceptor } from "../rpc/interceptor.ts";
 import type { ReadAdmission } from "../rpc/read-admission.ts";
 import type {

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
-import { type BaseCallContext, BaseCall } from "../rpc/call-life.ts";
+import { type BaseCallContext, BaseCall } from "../rpc/base-call.ts";
 import { clientOf } from "../rpc/client.ts";
 import type { Delivery, ReadAdmission, Reservation } from "../rpc/read-admission.ts";
 import type { CallClient, Exchange, MethodRegistration } from "../rpc/service.ts";

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
-import { sendResponse } from "../rpc/http1-answer.ts";
+import { sendResponse } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";

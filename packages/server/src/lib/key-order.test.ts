@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { bytesToKey } from "./bytes.ts";
 import { keyOrder } from "./key-order.ts";
-import type { PackedKeys } from "./key-run.ts";
+import type { PackedKeys } from "./run-sorter.ts";
 import { Prng } from "./prng.ts";
 
 const noPause = (): Promise<void> => Promise.resolve();

@@ -6,7 +6,7 @@
  * ranges are therefore radix-sorted two bytes at a time, and smaller ones are sorted natively by V8 as
  * numbers that hold the next bytes of each key.
  */
-import { COMMON_PREFIX_BYTES_MAX, type PackedKeys, type Run, RunSorter } from "./key-run.ts";
+import { COMMON_PREFIX_BYTES_MAX, type PackedKeys, type Run, RunSorter } from "./run-sorter.ts";
 
 /** Yields to the event loop once the current time slice is used up. */
 export type Pause = () => Promise<void>;

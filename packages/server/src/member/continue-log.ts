@@ -3,7 +3,7 @@ import { assert } from "../lib/assert.ts";
 import { type HardState, NONE, type SnapshotMetadata } from "../raft/messages.ts";
 import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
-import { StartError } from "./founding/founding.ts";
+import { StartError } from "./bootstrap/bootstrap.ts";
 import { type LogPosition, StableLog } from "./log/stable-log.ts";
 
 /** Throws StartError if the WAL has released entries that the store does not contain. */

@@ -10,7 +10,7 @@ import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply, thenFinish } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
-import { campaignTermMin } from "./founding/repeated-restore.ts";
+import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";

@@ -13,9 +13,9 @@ import type { OpenedMember } from "./open-member.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
-import type { LowDiskMonitor } from "./space/short-disk.ts";
+import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
-import type { LeaderTransfer } from "./succession/succession.ts";
+import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
 export interface MeteredMember {
   readonly opened: OpenedMember;

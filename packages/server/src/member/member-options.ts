@@ -2,13 +2,13 @@
 import type { PasswordHashing } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
-import type { DiskSpaceMonitor } from "../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
-import type { VersionId } from "../mvcc/damaged-records.ts";
+import type { VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
-import type { BootstrapOptions } from "./founding/founding.ts";
+import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHost, Transport } from "./ports.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 

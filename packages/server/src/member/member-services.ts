@@ -15,9 +15,9 @@ import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
-import { flagsOf } from "./settings/flags-of.ts";
+import { flagsOf } from "./settings/local-flags.ts";
 import { Eraser } from "./space/eraser.ts";
-import type { LowDiskMonitor } from "./space/short-disk.ts";
+import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
 /** The components of a member that are created before its services. */

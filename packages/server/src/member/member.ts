@@ -3,15 +3,15 @@
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
 import { EtcdErrors } from "@kvorum/proto";
-import { isOutOfSpace } from "../env/lack-of-room.ts";
+import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
 import type { Family } from "../metrics/family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
-import { StartError } from "./founding/founding.ts";
-import { howToReplace } from "./founding/rejoin.ts";
+import { StartError } from "./bootstrap/bootstrap.ts";
+import { howToReplace } from "./bootstrap/recovery-hints.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
 import { memberMetrics } from "./member-metrics.ts";
@@ -36,14 +36,14 @@ import { type OpenedMember, openMember } from "./open-member.ts";
 import type { HeaderFields } from "./ports.ts";
 import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
-import { maybeDefragment } from "./routines/defragment-for-gain.ts";
+import { maybeDefragment } from "./routines/maybe-defragment.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
 import { LeaderLoss } from "./routines/leader-loss.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
 import { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { Publisher } from "./routines/publisher.ts";
-import { ReleaseTracker } from "./routines/releases.ts";
+import { ReleaseTracker } from "./routines/release-tracker.ts";
 import type { AuthService } from "./services/auth-service.ts";
 import type { ErasureService } from "./services/erasure-service.ts";
 import type { HistoryService } from "./services/history-service.ts";
@@ -54,11 +54,11 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
 import type { SettingsService } from "./services/settings-service.ts";
-import { flagsOf, logOverriddenFlags } from "./settings/flags-of.ts";
-import { SpaceReclaimer } from "./space/reclaim-space.ts";
-import { LowDiskMonitor } from "./space/short-disk.ts";
+import { flagsOf, logOverriddenFlags } from "./settings/local-flags.ts";
+import { SpaceReclaimer } from "./space/space-reclaimer.ts";
+import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
-import { LeaderTransfer } from "./succession/succession.ts";
+import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
 export class Member {
   readonly identity: Identity;

@@ -14,16 +14,16 @@ import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "./apply/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
-import { forceNewCluster } from "./founding/force-new-cluster.ts";
-import { forceOnce, type ForceOptions } from "./founding/force-once.ts";
-import { bootstrap, StartError } from "./founding/founding.ts";
-import { checkNotFenced } from "./founding/left-behind.ts";
-import { isUnusedRestore, checkNoEarlierRestore } from "./founding/repeated-restore.ts";
-import { checkRestoredMembership } from "./founding/restored-membership.ts";
-import { checkNoUnfinishedRestore } from "./founding/unfinished-restore.ts";
+import { forceNewCluster } from "./bootstrap/force-new-cluster.ts";
+import { forceOnce, type ForceOptions } from "./bootstrap/force-once.ts";
+import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
+import { checkNotFenced } from "./bootstrap/rescue-fence.ts";
+import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
+import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
+import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
-import { flagsOf } from "./settings/flags-of.ts";
+import { flagsOf } from "./settings/local-flags.ts";
 import {
   type Identity,
   leaseTtlSecondsMin,

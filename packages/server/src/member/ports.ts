@@ -72,7 +72,7 @@ import type { AuthChangeKind, AuthChanges, Done } from "./raft-request.ts";
 
 export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
-export { SUPPORTED_SINCE, type NewRequestKind } from "./known-since.ts";
+export { SUPPORTED_SINCE, type NewRequestKind } from "./supported-since.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
 /** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */

@@ -4,7 +4,7 @@
  */
 import { Event, Event_EventType, KeyValue, varintLength, writeVarint } from "@kvorum/proto";
 import { keyToBytes } from "../lib/bytes.ts";
-import type { CorruptRecordError } from "./damaged-records.ts";
+import type { CorruptRecordError } from "./records/corrupt-records.ts";
 
 export type ChangeType = "put" | "delete";
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./etcd-records.ts";
+import { etcdRecordLengths, etcdRecords, importEtcdRecord } from "./records/etcd-records.ts";
 import { toKeyRange } from "./key-range.ts";
 import { historyTarget } from "./testing/history-target.ts";
 import { alwaysYieldClock, TestStore } from "./testing/test-store.ts";

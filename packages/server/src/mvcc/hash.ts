@@ -9,10 +9,10 @@
 import type { Clock } from "../env/env.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { FrozenView } from "../storage/backend.ts";
-import { readCompactRevision, skippedToKey } from "./compact-marks.ts";
-import { type KeyedRecord, keyedRecords } from "./etcd-records.ts";
+import { readCompactRevision, skippedToKey } from "./compaction/compact-marks.ts";
+import { type KeyedRecord, keyedRecords } from "./records/etcd-records.ts";
 import type { StoreState } from "./store-state.ts";
-import { type Foreground, TimeSlicer } from "./turn.ts";
+import { type Foreground, TimeSlicer } from "./time-slicer.ts";
 
 const KEY_BUCKET_CRC = crc32c(Buffer.from("key"));
 const SCAN_KEYS = 1000;

@@ -4,12 +4,12 @@ import type { SlabArena } from "../lib/slab-arena.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
-import { CorruptRecords } from "./damaged-records.ts";
+import { CorruptRecords } from "./records/corrupt-records.ts";
 import { TreeIndex } from "./index/tree-index.ts";
-import { recordSlabs } from "./long-records.ts";
-import { ReadPins } from "./read-pins.ts";
-import { RecordCache } from "./record-cache.ts";
-import { RepeatedReads } from "./repeated-reads.ts";
+import { recordSlabs } from "./records/record-buffer.ts";
+import { ReadPins } from "./range/read-pins.ts";
+import { RecordCache } from "./records/record-cache.ts";
+import { RepeatedReads } from "./range/repeated-reads.ts";
 import { encodeRevision } from "./revision.ts";
 
 export interface CacheLimits {

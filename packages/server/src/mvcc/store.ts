@@ -14,24 +14,24 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { toError } from "../lib/error-code.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
-import { defaultCacheLimits } from "./cache-limits.ts";
+import { defaultCacheLimits } from "./records/cache-limits.ts";
 import type { Change } from "./change.ts";
 import {
   finishedCompactKey,
   readCompactRevision,
   scheduledCompactKey,
   writeCompactRevision,
-} from "./compact-marks.ts";
+} from "./compaction/compact-marks.ts";
 import {
   type CompactionJob,
   type CompactionContext,
   compactIndex,
   runCompaction,
   type VersionArchive,
-} from "./compaction.ts";
-import type { CorruptRecords } from "./damaged-records.ts";
-import { KeyMetaBuffer } from "./held-meta.ts";
-import { type IndexImageOptions, saveImage } from "./image.ts";
+} from "./compaction/compaction.ts";
+import type { CorruptRecords } from "./records/corrupt-records.ts";
+import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
+import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
 import type { KeyIndex } from "./index/key-index.ts";
 import type { KeyInterval } from "./key-range.ts";
 import {
@@ -41,15 +41,15 @@ import {
   type HashScope,
   type KeyValueHash,
 } from "./hash.ts";
-import { repairPages, needsRepair } from "./mend-pages.ts";
-import { planRange } from "./range.ts";
-import { readRange, readRangeSync, recordAt } from "./range-reader.ts";
-import { type RestoredState, restoreState } from "./restore.ts";
-import { type ImageContext, PeriodicImages } from "./running-images.ts";
+import { repairPages, needsRepair } from "./records/repair-pages.ts";
+import { planRange } from "./range/range.ts";
+import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
+import { type RestoredState, restoreState } from "./index/restore.ts";
+import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { StoreCounts } from "./store-counts.ts";
 import type { CacheLimits, StoreState } from "./store-state.ts";
-import type { Foreground } from "./turn.ts";
-import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./write-txn.ts";
+import type { Foreground } from "./time-slicer.ts";
+import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
 const RETAINED_HASHES = 10;
 

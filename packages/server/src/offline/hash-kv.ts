@@ -9,7 +9,7 @@ import { FileSource } from "../backup/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { finishedCompactKey, scheduledCompactKey } from "../mvcc/compact-marks.ts";
+import { finishedCompactKey, scheduledCompactKey } from "../mvcc/compaction/compact-marks.ts";
 import { checkRevisionKey, isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
 import { walk } from "./walk-file.ts";
 

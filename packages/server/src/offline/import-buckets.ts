@@ -1,5 +1,5 @@
 import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUsage } from "../backup/bolt/page-use.ts";
+import { PageUsage } from "../backup/bolt/page-usage.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import type { BucketImport } from "./store-import.ts";
 

@@ -28,7 +28,7 @@ const ROOT = 0;
 
 /** Files written as root get the owner of their directory, so that the member can still use them. */
 async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
-  const { classicLevels } = await import("../storage/level/level-twin.ts");
+  const { classicLevels } = await import("../storage/level/clone.ts");
   const own = createNodeEnv({ logLevel });
   const env = own.fs.uid === ROOT ? { ...own, fs: new RootFileSystem() } : own;
   return { env, engines: classicLevels(env) };
@@ -62,8 +62,8 @@ export async function compareSnapshots(before: string, after: string): Promise<F
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
   const { StoreImport } = await import("./store-import.ts");
-  const { LevelBulkLoader } = await import("../storage/level/level-fill.ts");
-  const { tryLock } = await import("../storage/level/level-lock.ts");
+  const { LevelBulkLoader } = await import("../storage/level/bulk-loader.ts");
+  const { tryLock } = await import("../storage/level/lock.ts");
   const { env, engines } = await createDeps("warn");
   const startImport = (directory: string) => new StoreImport(new LevelBulkLoader(env.fs, directory));
   return restoreInto({ env, engines, tryLock, startImport }, options);
@@ -100,7 +100,7 @@ export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { createPeerProbe } = await import("./rescue/ask-peer.ts");
+  const { createPeerProbe } = await import("./rescue/peer-probe.ts");
   const { findSurvivors } = await import("./rescue/find-survivors.ts");
   const { rescueNewest } = await import("./rescue/rescue.ts");
   const deps = await createDeps("error");

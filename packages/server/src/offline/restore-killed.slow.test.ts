@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FaultFileSystem, mutatingKinds } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
-import { checkNoUnfinishedRestore } from "../member/founding/unfinished-restore.ts";
+import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
 import { etcdSnapshot, Machine, restoreDepsOf } from "./testing/restore-machine.ts";

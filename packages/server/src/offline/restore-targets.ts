@@ -10,12 +10,12 @@ import { pathWithin } from "../env/path-within.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
-import { BOOTSTRAP_TERM } from "../member/founding/founding.ts";
+import { BOOTSTRAP_TERM } from "../member/bootstrap/bootstrap.ts";
 import {
   hasUnfinishedRestore,
   RESTORE_LOCK,
   RESTORE_STAGING,
-} from "../member/founding/unfinished-restore.ts";
+} from "../member/bootstrap/unfinished-restore.ts";
 import { hasWal } from "../wal/open-wal.ts";
 import { preparedName } from "../wal/segment-allocator.ts";
 import { listSegments } from "../wal/segment-files.ts";

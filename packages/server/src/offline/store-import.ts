@@ -9,12 +9,12 @@ import { BUCKET_NAME } from "../backup/buckets/names.ts";
 import { ContentDigest } from "../backup/content-digest.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
-import { finishedCompactKey, scheduledCompactKey, skippedToKey } from "../mvcc/compact-marks.ts";
-import { importEtcdRecord } from "../mvcc/etcd-records.ts";
+import { finishedCompactKey, scheduledCompactKey, skippedToKey } from "../mvcc/compaction/compact-marks.ts";
+import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
 import { type Bucket, buckets } from "../storage/buckets.ts";
 import type { EngineBulkLoader } from "../storage/engine.ts";
-import { StoreBulkLoader } from "../storage/store-fill.ts";
+import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;

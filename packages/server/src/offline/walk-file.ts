@@ -1,6 +1,6 @@
 import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
 import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUsage } from "../backup/bolt/page-use.ts";
+import { PageUsage } from "../backup/bolt/page-usage.ts";
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 
 /**

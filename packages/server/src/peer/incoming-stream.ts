@@ -5,7 +5,7 @@ import { decodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
 import { FrameReader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
-import { IdleDetector } from "./silence.ts";
+import { IdleDetector } from "./idle-detector.ts";
 
 export interface IncomingStreamOptions {
   readonly clock: Clock;

@@ -25,7 +25,7 @@ import {
   STREAM_BUFFERED_BYTES_MAX,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { IdleDetector } from "./silence.ts";
+import { IdleDetector } from "./idle-detector.ts";
 import type { Traffic } from "./traffic.ts";
 
 const REDIAL_DELAY_MS = 100;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SecureContextOptions } from "node:tls";
 import { createMessage } from "../raft/messages.ts";
-import { TestCa } from "../tls/testing/authority.ts";
+import { TestCa } from "../tls/testing/test-ca.ts";
 import { sendRaw, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
 

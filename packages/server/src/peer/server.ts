@@ -23,9 +23,9 @@ import {
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { PeerRejectionLog } from "./refusal-log.ts";
+import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { handlePeerRequest } from "./server-routes.ts";
-import { leaderPriorityOf, peerUrlsOf, releaseOf } from "./stated-by-peer.ts";
+import { leaderPriorityOf, peerUrlsOf, releaseOf } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
 
 export interface PeerServerOptions {

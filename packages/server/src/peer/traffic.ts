@@ -1,7 +1,7 @@
 /** Traffic statistics for one peer, used for metrics. */
 import { counter, type Family, gauge, histogram, labels } from "../metrics/family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
-import { RunningStats } from "../metrics/spread.ts";
+import { RunningStats } from "../metrics/running-stats.ts";
 import { formatHex } from "./identity.ts";
 
 export class Traffic {

@@ -1,6 +1,6 @@
 /** A gRPC call over HTTP/2: the parts that unary and streaming calls share. */
 import { bytesOf, type LongMessage } from "../lib/long-message.ts";
-import { BaseCall, type BaseCallContext } from "./call-life.ts";
+import { BaseCall, type BaseCallContext } from "./base-call.ts";
 import { gzipMessage, isWorthGzip } from "./compression.ts";
 import type { Deadlines, Expiring } from "./deadlines.ts";
 import type { Http2Connection } from "./http2/connection.ts";

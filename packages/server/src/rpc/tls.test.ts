@@ -23,7 +23,7 @@ import { RpcServer } from "./server.ts";
 import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
 import { Toy } from "./testing/toy-service.ts";
-import { TestCa } from "../tls/testing/authority.ts";
+import { TestCa } from "../tls/testing/test-ca.ts";
 
 const authority = new TestCa();
 const { cert, key } = authority.issue();

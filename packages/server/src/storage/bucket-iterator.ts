@@ -1,6 +1,6 @@
 import { assert, fail } from "../lib/assert.ts";
 import type { BucketIterator, BucketRange, BucketSpan, RecordScanner } from "./backend.ts";
-import { EngineRecordScanner } from "./blocks/record-walk.ts";
+import { EngineRecordScanner } from "./blocks/record-scanner.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
 import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";

@@ -15,7 +15,7 @@ import type { Fault } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { buckets } from "./buckets.ts";
 import { ListBatch } from "./engine.ts";
-import { classicLevels } from "./level/level-twin.ts";
+import { classicLevels } from "./level/clone.ts";
 import { MemoryEngines } from "./memory.ts";
 import { openStoreDir } from "./store-dir.ts";
 import type { StoreDir, StoreDirOptions } from "./store-dir.ts";

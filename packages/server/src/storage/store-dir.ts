@@ -15,7 +15,7 @@
  * to. The engine's lock, which clones share, also locks the data directory, so open the engine before
  * touching the log.
  */
-import type { DiskSpaceMonitor } from "../env/disk-room.ts";
+import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { tryStat } from "../env/file-io.ts";
@@ -30,7 +30,7 @@ import { ValueError } from "../lib/value-error.ts";
 import type { Backend } from "./backend.ts";
 import { legacyKeyValue } from "./buckets.ts";
 import { type Engine, EngineError, type Engines } from "./engine.ts";
-import { EngineRelocator } from "./engine-moves.ts";
+import { EngineRelocator } from "./engine-relocator.ts";
 import { openBackend } from "./open-backend.ts";
 import {
   createStore,

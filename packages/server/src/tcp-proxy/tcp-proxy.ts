@@ -7,7 +7,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import type { ServiceAddress } from "@kvorum/client";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
-import { EndpointPicker } from "./endpoint-choice.ts";
+import { EndpointPicker } from "./endpoint-picker.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
 /**

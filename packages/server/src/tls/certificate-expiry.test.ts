@@ -8,8 +8,8 @@ import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { daysLeft } from "./certificate-dates.ts";
-import { CertificateReloader } from "./renewed-certificates.ts";
-import { TestCa, type Issued } from "./testing/authority.ts";
+import { CertificateReloader } from "./certificate-reloader.ts";
+import { TestCa, type Issued } from "./testing/test-ca.ts";
 
 const DAY_MS = 24 * 3600 * 1000;
 const START_MS = Date.UTC(2030, 0, 1);

@@ -6,8 +6,8 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { type CertificateFiles, readContents, toCertificates } from "./certificate-files.ts";
-import { CertificateReloader } from "./renewed-certificates.ts";
-import { TestCa, toDer } from "./testing/authority.ts";
+import { CertificateReloader } from "./certificate-reloader.ts";
+import { TestCa, toDer } from "./testing/test-ca.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 
 const ca = new TestCa();

@@ -6,7 +6,7 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { readFile } from "../env/file-io.ts";
 import { hostsOf } from "./certificate-names.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
-import { TestCa } from "./testing/authority.ts";
+import { TestCa } from "./testing/test-ca.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 
 test("a certificate has the requested fields and a valid signature from its CA", () => {

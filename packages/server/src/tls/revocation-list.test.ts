@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { readRevokedSerials } from "./revocation-list.ts";
-import { TestCa, toDer } from "./testing/authority.ts";
+import { TestCa, toDer } from "./testing/test-ca.ts";
 
 const ca = new TestCa();
 

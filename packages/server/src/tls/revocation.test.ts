@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { checkRevocation } from "./revocation.ts";
-import { TestCa } from "./testing/authority.ts";
+import { TestCa } from "./testing/test-ca.ts";
 
 const root = new TestCa("root");
 const intermediate = new TestCa("branch", root);

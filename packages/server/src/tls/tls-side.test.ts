@@ -15,7 +15,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { listen } from "../rpc/listener.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
-import { TestCa, type IssueOptions } from "./testing/authority.ts";
+import { TestCa, type IssueOptions } from "./testing/test-ca.ts";
 import { TlsSide } from "./tls-side.ts";
 
 const ca = new TestCa();

@@ -16,7 +16,7 @@ import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
 import { checkAddress, isAllowed } from "./certificate-names.ts";
 import { RejectionLog } from "./rejection-log.ts";
-import { CertificateReloader } from "./renewed-certificates.ts";
+import { CertificateReloader } from "./certificate-reloader.ts";
 import { type ChainLink, checkRevocation } from "./revocation.ts";
 
 const NOT_ALLOWED = new Error("client certificate authentication failed");

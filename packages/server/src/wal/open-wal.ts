@@ -16,7 +16,7 @@ import { readWal } from "./wal-reader.ts";
 import type { WalContent, WalReadResult } from "./wal-reader.ts";
 import { Wal } from "./wal.ts";
 import type { WalObserver } from "./wal.ts";
-import { truncateTornTail, openDurably } from "./write-anew.ts";
+import { truncateTornTail, openDurably } from "./rewrite-tail.ts";
 
 const MIB = 1024 * 1024;
 

@@ -3,7 +3,7 @@ import { getUint32, putUint32 } from "../lib/bytes.ts";
 import type { crc32c } from "../lib/crc32c.ts";
 import { Crc32cParts, combineCrc32c } from "../lib/crc32c-parts.ts";
 import { readSeal, type Seal, SEALED_BYTES } from "./header-seal.ts";
-import { isSingleBitFlip } from "./one-bit.ts";
+import { isSingleBitFlip } from "./single-bit-flip.ts";
 import { padded, PAYLOAD_BYTES_MIN, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 

@@ -14,10 +14,10 @@ import {
 import type { KvPort, MemberPort } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
 import { Headers } from "../header.ts";
-import { type ResponseStream, serverStreamFor, unaryFor } from "../on-behalf.ts";
+import { type ResponseStream, serverStreamFor, unaryFor } from "../caller-scope.ts";
 import { untilWritable } from "../until-writable.ts";
 import { findLeader, type ObservedLeader, observeLeader } from "./leaders.ts";
-import { type Held, WaitQueue } from "./queue.ts";
+import { type Held, WaitQueue } from "./wait-queue.ts";
 import { throwWithoutCode, withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Election service. `campaign` returns a key whose owner is the leader for as long as the key exists. */

@@ -10,8 +10,8 @@ import {
 import type { MemberPort } from "../../member/ports.ts";
 import { type Call, type MethodRegistration, openEnded } from "../../rpc/service.ts";
 import { Headers } from "../header.ts";
-import { unaryFor } from "../on-behalf.ts";
-import { WaitQueue } from "./queue.ts";
+import { unaryFor } from "../caller-scope.ts";
+import { WaitQueue } from "./wait-queue.ts";
 import { withoutErrorCodes } from "./without-error-codes.ts";
 
 /** The Lock service. `lock` returns a key whose owner holds the lock for as long as the key exists. */

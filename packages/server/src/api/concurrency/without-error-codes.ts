@@ -2,7 +2,7 @@ import { EtcdError } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import type { Call } from "../../rpc/service.ts";
 import { RpcError, StatusCode } from "../../rpc/status.ts";
-import type { ClientHandler } from "../on-behalf.ts";
+import type { ClientHandler } from "../caller-scope.ts";
 
 /**
  * Wraps a handler to report errors as etcd's Lock and Election services do. In etcd these are clients of the

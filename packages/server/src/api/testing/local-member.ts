@@ -5,8 +5,8 @@ import {
   LeaseGrantResponse,
   LeaseRevokeResponse,
 } from "@kvorum/proto";
-import { applyDeleteRange, applyPut } from "../../mvcc/apply-kv.ts";
-import { applyTxn } from "../../mvcc/apply-txn.ts";
+import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
+import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import { scriptMember, type ScriptedMember } from "./scripted-member.ts";
 

@@ -4,7 +4,7 @@ import { planImage } from "../bolt/image-plan.ts";
 import { ImageReader } from "../bolt/image-reader.ts";
 import { writeImage } from "../bolt/image-writer.ts";
 import { PageSlabs } from "../bolt/page-slabs.ts";
-import { PageUsage } from "../bolt/page-use.ts";
+import { PageUsage } from "../bolt/page-usage.ts";
 import { bytesSource } from "../random-access-source.ts";
 
 /** Ordered buckets with hex-encoded entries, for comparison in tests. */

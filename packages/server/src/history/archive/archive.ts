@@ -21,11 +21,11 @@ import type {
   CompactionContext,
   DroppedRevisionSink,
   VersionArchive,
-} from "../../mvcc/compaction.ts";
+} from "../../mvcc/compaction/compaction.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import { type Foreground, TimeSlicer } from "../../mvcc/turn.ts";
+import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Backend } from "../../storage/backend.ts";
-import type { RevisionMetaStore } from "../origins/origins.ts";
+import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import {
   CHUNK_BYTES,
   fetchSegment,
@@ -34,15 +34,15 @@ import {
   type Transfer,
   unlessAborted,
 } from "./backfill.ts";
-import { mergeCandidates } from "./chain.ts";
-import { CompactionArchiver } from "./kept-compaction.ts";
+import { mergeCandidates } from "./segment-chain.ts";
+import { CompactionArchiver } from "./compaction-archiver.ts";
 import type { Purge, Purges } from "./purges.ts";
 import { writeRemovalMark, readRemovalMark } from "./removal-mark.ts";
 import { mergeSegments, type NextChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
 import { type ArchiveLimits, Segments } from "./segments.ts";
-import { UpgradableLock } from "./turns.ts";
+import { UpgradableLock } from "./upgradable-lock.ts";
 
 export interface ArchiveOptions {
   readonly fs: FileSystem;

@@ -11,7 +11,7 @@
 import type { Clock } from "../../env/env.ts";
 import { writeFully } from "../../env/file-io.ts";
 import { sleep } from "../../env/sleep.ts";
-import type { TimeSlicer } from "../../mvcc/turn.ts";
+import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { mergeSegments } from "./rewrite-segments.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";

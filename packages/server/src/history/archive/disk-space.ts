@@ -1,4 +1,4 @@
-import { lowDiskClearBytes } from "../../env/disk-room.ts";
+import { lowDiskClearBytes } from "../../env/disk-space-monitor.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** The versions that a compaction drops from the index, ordered by key and revision. */
-import { ChunkedList, ChunkedNumberList } from "../../lib/long-list.ts";
-import { sortedRevisions } from "../../mvcc/sorted-revisions.ts";
+import { ChunkedList, ChunkedNumberList } from "../../lib/chunked-list.ts";
+import { sortedRevisions } from "../../mvcc/compaction/sorted-revisions.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { TimeSlicer } from "../../mvcc/turn.ts";
+import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { type Gap, extendGap } from "./gaps.ts";
 import { singleKey } from "./key-ranges.ts";
 import { type Purge, findPurge, type Purges, purgesForKey } from "./purges.ts";

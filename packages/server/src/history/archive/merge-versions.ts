@@ -1,5 +1,5 @@
 import { Heap, type HeapItem } from "../../lib/heap.ts";
-import { compareVersions, type HistoryVersion } from "./past-version.ts";
+import { compareVersions, type HistoryVersion } from "./history-version.ts";
 
 const BATCH = 512;
 

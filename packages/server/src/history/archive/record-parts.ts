@@ -6,8 +6,8 @@
 import type { Pause } from "../../lib/key-order.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
-import { RecordBuffer, recordSlabs } from "../../mvcc/long-records.ts";
-import { fullOrder } from "../../mvcc/read-order.ts";
+import { RecordBuffer, recordSlabs } from "../../mvcc/records/record-buffer.ts";
+import { fullOrder } from "../../mvcc/range/read-order.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */

@@ -3,7 +3,7 @@
  * that compaction is retried and the archive lacks those versions, they are lost, and the versions left in
  * the store must not be treated as the complete history.
  */
-import { readCompactRevision, writeCompactRevision } from "../../mvcc/compact-marks.ts";
+import { readCompactRevision, writeCompactRevision } from "../../mvcc/compaction/compact-marks.ts";
 import type { Backend } from "../../storage/backend.ts";
 
 const KEY = Buffer.from("removedToRev");

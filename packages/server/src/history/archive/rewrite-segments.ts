@@ -1,9 +1,9 @@
-import type { TimeSlicer } from "../../mvcc/turn.ts";
-import { RevisionMetaPage } from "../origins/origin-page.ts";
+import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { type Gap, extendGap } from "./gaps.ts";
 import { hasKey } from "./key-ranges.ts";
 import { mergeVersions } from "./merge-versions.ts";
-import { compareVersions, type HistoryVersion } from "./past-version.ts";
+import { compareVersions, type HistoryVersion } from "./history-version.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import { type KeyInterval, type Segment, SegmentReader } from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";

@@ -15,7 +15,7 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import type { TimeSpan } from "../origins/origin-page.ts";
+import type { TimeSpan } from "../revision-meta/revision-meta-page.ts";
 import type { Gap } from "./gaps.ts";
 
 const FORMAT = 1;

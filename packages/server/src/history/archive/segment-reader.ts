@@ -6,11 +6,11 @@ import { readFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { KeyMetaReader } from "../../mvcc/key-meta.ts";
-import { type RevisionMeta, RevisionMetaPage, type TimedPage } from "../origins/origin-page.ts";
+import { KeyMetaReader } from "../../mvcc/records/key-meta.ts";
+import { type RevisionMeta, RevisionMetaPage, type TimedPage } from "../revision-meta/revision-meta-page.ts";
 import type { Gap } from "./gaps.ts";
 import { isSingleKey } from "./key-ranges.ts";
-import type { HistoryVersion } from "./past-version.ts";
+import type { HistoryVersion } from "./history-version.ts";
 import {
   decodeDirectory,
   decodeFooter,

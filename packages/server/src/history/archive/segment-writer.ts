@@ -3,9 +3,9 @@ import { writeFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/key-meta.ts";
-import { RecordHead } from "../../mvcc/record-head.ts";
-import type { RevisionMetaPage } from "../origins/origin-page.ts";
+import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/records/key-meta.ts";
+import { RecordHead } from "../../mvcc/records/record-head.ts";
+import type { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { coalesceGaps, type Gap } from "./gaps.ts";
 import {
   compress,

@@ -1,11 +1,11 @@
 /** The archive's contiguous list of segments, oldest first. The caller must exclude readers while it changes. */
 import type { Clock, Log } from "../../env/env.ts";
 import { errorCode } from "../../lib/error-code.ts";
-import type { CompactionJob } from "../../mvcc/compaction.ts";
-import { TimeSlicer } from "../../mvcc/turn.ts";
+import type { CompactionJob } from "../../mvcc/compaction/compaction.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { captureCallSite } from "../../lib/call-site.ts";
 import type { OfferedSegment } from "./backfill.ts";
-import { chainTo, countExpired } from "./chain.ts";
+import { chainTo, countExpired } from "./segment-chain.ts";
 import { bytesToFree } from "./disk-space.ts";
 import type { Purge } from "./purges.ts";
 import { type NextChange, purgeSegment } from "./rewrite-segments.ts";

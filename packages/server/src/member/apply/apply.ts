@@ -23,10 +23,10 @@ import {
   ResponseHeader,
   type TxnRequest,
 } from "@kvorum/proto";
-import { applyDeleteRange, applyPut } from "../../mvcc/apply-kv.ts";
-import { applyTxn } from "../../mvcc/apply-txn.ts";
+import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
+import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { toKeyRange } from "../../mvcc/key-range.ts";
-import { IncrementalDelete } from "../../mvcc/long-delete.ts";
+import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import type {
   ApplyResponse,
   CompactionOutcome,

@@ -4,18 +4,18 @@ import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { decodeMemberChange, kindOf } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import { CorruptRecordError, formatVersions, ResponseUnavailableError } from "../../mvcc/damaged-records.ts";
-import { IncrementalDelete } from "../../mvcc/long-delete.ts";
+import { CorruptRecordError, formatVersions, ResponseUnavailableError } from "../../mvcc/records/corrupt-records.ts";
+import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
 import type { Pending, Proposals } from "../log/proposals.ts";
 import type { Transport } from "../ports.ts";
-import { supportedSince } from "../known-since.ts";
+import { supportedSince } from "../supported-since.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
 import { type LongApply, thenFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
-import { recordAuthor } from "./note-author.ts";
+import { recordAuthor } from "./record-author.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface EntryApplierOptions {

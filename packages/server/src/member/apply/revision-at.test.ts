@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterMemberAttrSetRequest, CompactionRequest, PutRequest } from "@kvorum/proto";
-import { LargeQuerySlots } from "../../history/reading/changes.ts";
+import { LargeQuerySlots } from "../../history/query/change-reader.ts";
 import { Prng } from "../../lib/prng.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { RaftRequest } from "../raft-request.ts";
-import { changesOf } from "../testing/questions.ts";
+import { changesOf } from "../testing/history-queries.ts";
 import { DAY_MS, Replica } from "../testing/replica.ts";
 
 const MINUTE_MS = 60_000;

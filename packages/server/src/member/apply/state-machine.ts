@@ -3,7 +3,7 @@
  * changes only when log entries are applied, and is replaced entirely when a snapshot is installed.
  */
 import { AuthStore } from "../../auth/auth-store.ts";
-import { RequestPermissions } from "../../auth/request-rights.ts";
+import { RequestPermissions } from "../../auth/request-permissions.ts";
 import { SimpleTokens } from "../../auth/simple-tokens.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import {
@@ -13,7 +13,7 @@ import {
 } from "../../history/archive/archive.ts";
 import type { ArchiveLimits } from "../../history/archive/segments.ts";
 import { Purges } from "../../history/archive/purges.ts";
-import { RevisionMetaStore } from "../../history/origins/origins.ts";
+import { RevisionMetaStore } from "../../history/revision-meta/revision-meta-store.ts";
 import { Invitations } from "../../invitation/invitations.ts";
 import { LeaseClock } from "../../lease/lease-clock.ts";
 import { Lessor } from "../../lease/lessor.ts";
@@ -22,19 +22,19 @@ import {
   finishedCompactKey,
   readCompactRevision,
   scheduledCompactKey,
-} from "../../mvcc/compact-marks.ts";
-import type { IndexImageOptions } from "../../mvcc/image.ts";
-import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/long-delete.ts";
+} from "../../mvcc/compaction/compact-marks.ts";
+import type { IndexImageOptions } from "../../mvcc/index/image-policy.ts";
+import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/txn/incremental-delete.ts";
 import { Store } from "../../mvcc/store.ts";
-import { Foreground } from "../../mvcc/turn.ts";
+import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
-import { SUPPORTED_SINCE } from "../known-since.ts";
+import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
-import { checkRecordCounts, saveRecordCounts } from "./census.ts";
-import { YieldingView } from "./patient-view.ts";
+import { checkRecordCounts, saveRecordCounts } from "./record-counts.ts";
+import { YieldingView } from "./yielding-view.ts";
 
 export interface StateMachineOptions {
   readonly backend: Backend;

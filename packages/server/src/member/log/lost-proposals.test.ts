@@ -4,7 +4,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus, PutRequest } from "@kvorum/prot
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
-import { Foreground } from "../../mvcc/turn.ts";
+import { Foreground } from "../../mvcc/time-slicer.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
 import { decodeRaftRequest } from "../raft-request.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, InternalRaftRequest, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
-import { Foreground } from "../../mvcc/turn.ts";
+import { Foreground } from "../../mvcc/time-slicer.ts";
 import { SimTime } from "../../testing/sim/sim-clock.ts";
 import { encodeRaftRequest } from "../raft-request.ts";
 import { Proposals } from "./proposals.ts";

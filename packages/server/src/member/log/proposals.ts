@@ -11,7 +11,7 @@ import type { Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { Reply } from "../../lib/reply.ts";
 import { RingBuffer } from "../../lib/ring-buffer.ts";
-import type { Foreground } from "../../mvcc/turn.ts";
+import type { Foreground } from "../../mvcc/time-slicer.ts";
 import type { Entry } from "../../raft/messages.ts";
 import {
   type ApplyResponse,

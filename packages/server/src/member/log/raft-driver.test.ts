@@ -4,7 +4,7 @@ import { EtcdError, EtcdErrors, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { Prng } from "../../lib/prng.ts";
-import { Foreground } from "../../mvcc/turn.ts";
+import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, createMessage, type Message } from "../../raft/messages.ts";
 import { createWal } from "../../wal/open-wal.ts";
 import { testEnv } from "../../wal/testing/wal-fixture.ts";

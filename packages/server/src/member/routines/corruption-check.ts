@@ -14,7 +14,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { formatId } from "../../membership/member.ts";
-import { StartError } from "../founding/founding.ts";
+import { StartError } from "../bootstrap/bootstrap.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 const RETRY_MS = 100;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
-import { yieldToEventLoop } from "../../mvcc/turn.ts";
+import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
 test("an aborted backup closes without waiting for its reader, which gets the error instead of a truncated file", async (t) => {

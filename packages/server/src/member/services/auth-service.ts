@@ -14,7 +14,7 @@ import {
 import { type AuthStore, hasNoPassword, ROOT } from "../../auth/auth-store.ts";
 import { ANONYMOUS, type Caller, type GetCaller } from "../../auth/caller.ts";
 import type { Passwords } from "../../auth/passwords.ts";
-import type { KeyRangeRequest } from "../../auth/request-rights.ts";
+import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { StateMachine } from "../apply/state-machine.ts";

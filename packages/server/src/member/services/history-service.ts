@@ -22,9 +22,9 @@ import {
 import type { GetCaller } from "../../auth/caller.ts";
 import { isSingleKey } from "../../history/archive/key-ranges.ts";
 import type { KeyInterval } from "../../history/archive/segment-reader.ts";
-import type { RevisionMeta as KnownOrigin } from "../../history/origins/origin-page.ts";
-import { type KeyChange, LargeQuerySlots } from "../../history/reading/changes.ts";
-import { HistoryReader } from "../../history/reading/past.ts";
+import type { RevisionMeta as KnownOrigin } from "../../history/revision-meta/revision-meta-page.ts";
+import { type KeyChange, LargeQuerySlots } from "../../history/query/change-reader.ts";
+import { HistoryReader } from "../../history/query/history-reader.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { toKeyRange } from "../../mvcc/key-range.ts";

@@ -28,7 +28,7 @@ import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { Identity } from "../member-options.ts";
 import type { IssueCredentials } from "../ports.ts";
-import { unstartedLearnerAt, withLearnerLimitHint } from "./announced-learners.ts";
+import { unstartedLearnerAt, withLearnerLimitHint } from "./unstarted-learners.ts";
 import type { MembershipService } from "./membership-service.ts";
 
 const TTL_SECONDS = 60 * 60;

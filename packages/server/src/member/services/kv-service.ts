@@ -16,9 +16,9 @@ import {
 import type { GetCaller } from "../../auth/caller.ts";
 import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
 import type { AsyncResult, Reply } from "../../lib/reply.ts";
-import { applyTxn, checkTxnReadable } from "../../mvcc/apply-txn.ts";
-import { CorruptRecordError } from "../../mvcc/damaged-records.ts";
-import { rangeStream } from "../../mvcc/range-stream.ts";
+import { applyTxn, checkTxnReadable } from "../../mvcc/txn/apply-txn.ts";
+import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
+import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
@@ -28,8 +28,8 @@ import {
   dependsOnValues,
   isReadOnlyTxn,
   isSerializableTxn,
-} from "../../mvcc/txn-check.ts";
-import { estimateTxn, mayReadManyKeys, measureTxn } from "../../mvcc/txn-size.ts";
+} from "../../mvcc/txn/txn-check.ts";
+import { estimateTxn, mayReadManyKeys, measureTxn } from "../../mvcc/txn/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";

@@ -9,7 +9,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { IncrementalDelete } from "../../mvcc/long-delete.ts";
+import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { StateMachine, type StateMachineOptions } from "../apply/state-machine.ts";

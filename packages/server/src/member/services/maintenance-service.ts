@@ -24,7 +24,7 @@ import {
   type CorruptRecords,
   formatVersions,
   type VersionId,
-} from "../../mvcc/damaged-records.ts";
+} from "../../mvcc/records/corrupt-records.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
@@ -34,7 +34,7 @@ import { type Measurements, timed } from "../measurements.ts";
 import type { SnapshotFile } from "../member-options.ts";
 import type { BackupStream } from "../ports.ts";
 import { etcdBuckets, hashBuckets } from "../snapshots/etcd-buckets.ts";
-import type { LowDiskMonitor } from "../space/short-disk.ts";
+import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 export interface MaintenanceServiceOptions {

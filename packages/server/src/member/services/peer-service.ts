@@ -10,20 +10,20 @@ import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
-import type { BootstrapOptions } from "../founding/founding.ts";
-import { HOW_TO_RESTORE, howToReplace } from "../founding/rejoin.ts";
+import type { BootstrapOptions } from "../bootstrap/bootstrap.ts";
+import { HOW_TO_RESTORE, howToReplace } from "../bootstrap/recovery-hints.ts";
 import {
   EarlierRestoreFilter,
   isOtherOrigin,
   isUnusedRestore,
-} from "../founding/repeated-restore.ts";
+} from "../bootstrap/repeated-restore.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
 import type { EraseStep, OfferedSegment, PeerHost, SegmentChunkRequest } from "../ports.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
-import type { LowDiskMonitor } from "../space/short-disk.ts";
+import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { ErasureService } from "./erasure-service.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";

@@ -14,9 +14,9 @@ import {
   finishedCompactKey,
   readCompactRevision,
   scheduledCompactKey,
-} from "../../mvcc/compact-marks.ts";
-import type { VersionId } from "../../mvcc/damaged-records.ts";
-import { etcdRecordLengths, etcdRecords, salvagedRecords } from "../../mvcc/etcd-records.ts";
+} from "../../mvcc/compaction/compact-marks.ts";
+import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
+import { etcdRecordLengths, etcdRecords, salvagedRecords } from "../../mvcc/records/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";

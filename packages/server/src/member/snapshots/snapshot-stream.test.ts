@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import { encodePutMeta } from "../../mvcc/key-meta.ts";
+import { encodePutMeta } from "../../mvcc/records/key-meta.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
 import type { BucketIterator, FrozenView, RecordScanner } from "../../storage/backend.ts";
 import { type Bucket, buckets, legacyKeyValue } from "../../storage/buckets.ts";

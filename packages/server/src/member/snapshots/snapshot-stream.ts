@@ -10,8 +10,8 @@
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import type { VersionId } from "../../mvcc/damaged-records.ts";
-import { storedRecords } from "../../mvcc/etcd-records.ts";
+import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
+import { storedRecords } from "../../mvcc/records/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { type Bucket, buckets, isBucket, isInternalBucket } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";

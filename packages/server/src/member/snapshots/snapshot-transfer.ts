@@ -6,7 +6,7 @@
  */
 import type { Clock, Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
-import { formatVersions, type VersionId } from "../../mvcc/damaged-records.ts";
+import { formatVersions, type VersionId } from "../../mvcc/records/corrupt-records.ts";
 import type { Message, SnapshotMetadata } from "../../raft/messages.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { StagedStore } from "../../storage/store-dir.ts";

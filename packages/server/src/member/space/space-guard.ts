@@ -9,7 +9,7 @@ import type { Proposals } from "../log/proposals.ts";
 import { HourlyGrowth } from "./hourly-growth.ts";
 import { LiveSize } from "./live-size.ts";
 import { QuotaWarnings } from "./quota-warnings.ts";
-import type { LowDiskMonitor } from "./short-disk.ts";
+import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 
 export interface SpaceGuardOptions {

@@ -7,7 +7,7 @@ import type { CrashOutcome } from "../../env/memory-inode.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/prng.ts";
-import { HistoryReader } from "../../history/reading/past.ts";
+import { HistoryReader } from "../../history/query/history-reader.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { EntryApplier, type EntryApplierOptions } from "../apply/entry-applier.ts";

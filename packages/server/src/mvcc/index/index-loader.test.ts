@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { Prng } from "../../lib/prng.ts";
-import { encodePutMeta, encodeTombstoneMeta } from "../key-meta.ts";
+import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
 import { type BaseIndex, IndexLoader } from "./index-loader.ts";
 import { KeyIndex } from "./key-index.ts";
 import { visitLeases } from "./leaf-writer.ts";

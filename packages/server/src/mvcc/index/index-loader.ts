@@ -5,7 +5,7 @@
  * rather than the history length.
  */
 import type { Pause } from "../../lib/key-order.ts";
-import { VersionSorter } from "./gathered-versions.ts";
+import { VersionSorter } from "./version-sorter.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 
 /** Versions are merged at this count, or at twice the key count if that is larger. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodePutMeta } from "../key-meta.ts";
-import { VersionSorter } from "./gathered-versions.ts";
+import { encodePutMeta } from "../records/key-meta.ts";
+import { VersionSorter } from "./version-sorter.ts";
 import { contentOf } from "./leaf-writer.ts";
 import { addVersion, Merge } from "./merge.ts";
 

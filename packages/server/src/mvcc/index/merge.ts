@@ -1,9 +1,9 @@
 /** Merges versions, sorted by key, with the leaves of an index. */
-import { KeyMetaReader } from "../key-meta.ts";
-import type { SortedVersions } from "./gathered-versions.ts";
+import { KeyMetaReader } from "../records/key-meta.ts";
+import type { SortedVersions } from "./version-sorter.ts";
 import { KeyIndex } from "./key-index.ts";
 import { type IndexLeaf, LeafWriter } from "./leaf-writer.ts";
-import { BaseKeyCursor } from "./old-keys.ts";
+import { BaseKeyCursor } from "./base-key-cursor.ts";
 import type { KeySpan } from "./packed-entry.ts";
 
 /** Maximum versions of one key per step, so that a long history does not block the event loop. */

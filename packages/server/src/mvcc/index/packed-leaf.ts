@@ -17,7 +17,7 @@ import {
 } from "./frozen-block.ts";
 import { ImageError } from "./image-error.ts";
 import { KeyIndex } from "./key-index.ts";
-import type { Region, LeafAllocator } from "./leaf-memory.ts";
+import type { Region, LeafAllocator } from "./leaf-allocator.ts";
 import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";
 
 const TABLE_BYTES = 2 * 4 * BLOCK_KEYS_MAX;

@@ -16,7 +16,7 @@ import type { Pause } from "../../lib/key-order.ts";
 import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyShards } from "./key-shards.ts";
-import { LeafAllocator } from "./leaf-memory.ts";
+import { LeafAllocator } from "./leaf-allocator.ts";
 import { firstKeyOf, type IndexLeaf } from "./leaf-writer.ts";
 import { EntryReader } from "./packed-entry.ts";
 import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.ts";

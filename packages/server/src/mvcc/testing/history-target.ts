@@ -1,6 +1,6 @@
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import type { HistoryTarget } from "../etcd-records.ts";
+import type { HistoryTarget } from "../records/etcd-records.ts";
 
 /** Lets `importEtcdRecord` write to a live store. */
 export function historyTarget(backend: Backend): HistoryTarget {

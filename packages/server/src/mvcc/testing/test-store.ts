@@ -12,7 +12,7 @@ import { type Engine, ListBatch } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import type { IndexImageOptions } from "../image.ts";
+import type { IndexImageOptions } from "../index/image-policy.ts";
 import { toKeyRange } from "../key-range.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store, type StoreOptions } from "../store.ts";

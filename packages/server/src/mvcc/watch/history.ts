@@ -11,7 +11,7 @@ import { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
-import { TimeSlicer } from "../turn.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 
 const SLICE_KEYS = 1000;
 const CHANGES_MAX = 50_000;

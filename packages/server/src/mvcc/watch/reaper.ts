@@ -1,5 +1,5 @@
 import type { Clock } from "../../env/env.ts";
-import { TimeSlicer } from "../turn.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Watchers removed between clock checks. */

@@ -9,10 +9,10 @@ import {
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Due } from "../../lib/due-queue.ts";
-import { FifoQueue } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
-import type { CorruptRecordError } from "../damaged-records.ts";
-import type { Throttled } from "./pace.ts";
+import type { CorruptRecordError } from "../records/corrupt-records.ts";
+import type { Throttled } from "./watch-throttle.ts";
 import type { WatchableStore } from "./watchable-store.ts";
 import { EventsResponse, eventBytes } from "./watch-response.ts";
 import { Watcher, type WatcherFilters, type WatcherSpec } from "./watcher.ts";

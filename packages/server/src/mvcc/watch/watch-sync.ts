@@ -5,15 +5,15 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
-import { FifoQueue } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
-import { CorruptRecordError } from "../damaged-records.ts";
+import { CorruptRecordError } from "../records/corrupt-records.ts";
 import type { Store } from "../store.ts";
-import { yieldToEventLoop, TimeSlicer } from "../turn.ts";
+import { yieldToEventLoop, TimeSlicer } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
 import { Cohorts } from "./cohorts.ts";
 import { readHistory } from "./history.ts";
-import type { WatchThrottle } from "./pace.ts";
+import type { WatchThrottle } from "./watch-throttle.ts";
 import { eventBytes } from "./watch-response.ts";
 import type { Watcher } from "./watcher.ts";
 

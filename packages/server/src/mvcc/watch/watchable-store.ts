@@ -10,11 +10,11 @@
 import type { Clock, Random } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { DueQueue } from "../../lib/due-queue.ts";
-import type { FifoQueue } from "../../lib/line.ts";
+import type { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { Store } from "../store.ts";
 import { ChangeWindow } from "./change-window.ts";
-import { WatchThrottle } from "./pace.ts";
+import { WatchThrottle } from "./watch-throttle.ts";
 import { Reaper } from "./reaper.ts";
 import { WatchSync } from "./watch-sync.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";

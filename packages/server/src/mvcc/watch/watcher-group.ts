@@ -1,4 +1,4 @@
-import { FifoQueue } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/fifo-queue.ts";
 import { RangeMap } from "./range-map.ts";
 import type { Watcher } from "./watcher.ts";
 

@@ -1,4 +1,4 @@
-import type { QueueItem } from "../../lib/line.ts";
+import type { QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { WatchedRange } from "./range-map.ts";
 import type { WatchStream } from "./watch-stream.ts";

@@ -1,7 +1,7 @@
 /** The recoverable data of a cluster: its surviving data directories, ranked by which member to recover from. */
 import { ValueError } from "../../lib/value-error.ts";
-import { type ProbePeer, requireMembersStopped } from "./answering.ts";
-import { rankSurvivors, type SurvivorRanking } from "./judge.ts";
+import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
+import { rankSurvivors, type SurvivorRanking } from "./rank-survivors.ts";
 import type { DataLocation, RescueDeps } from "./opened-directory.ts";
 import { type CorruptDirectory, readSurvivor, type Survivor } from "./survivor.ts";
 

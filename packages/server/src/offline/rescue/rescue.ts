@@ -7,13 +7,13 @@
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { type ContinuedLog, continueLog, logAfter } from "../../member/continue-log.ts";
-import { removeOthers } from "../../member/founding/force-new-cluster.ts";
-import { fenceMember, unfenceMember } from "../../member/founding/left-behind.ts";
+import { removeOthers } from "../../member/bootstrap/force-new-cluster.ts";
+import { fenceMember, unfenceMember } from "../../member/bootstrap/rescue-fence.ts";
 import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
-import { type ProbePeer, requireMembersStopped } from "./answering.ts";
-import type { SurvivorRanking } from "./judge.ts";
+import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
+import type { SurvivorRanking } from "./rank-survivors.ts";
 import { type OpenedDirectory, type RescueDeps, withDirectory } from "./opened-directory.ts";
 import type { Survivor } from "./survivor.ts";
 

@@ -15,7 +15,7 @@ import type { SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
-import { WriteThroughLoader } from "../../storage/testing/opened-fill.ts";
+import { WriteThroughLoader } from "../../storage/testing/write-through-loader.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
 import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { NodeId } from "../messages.ts";
-import { naiveCommittedIndex, naiveVoteResult } from "../testing/dumb-quorum.ts";
+import { naiveCommittedIndex, naiveVoteResult } from "../testing/naive-quorum.ts";
 import { jointCommittedIndex, jointVoteResult } from "./joint.ts";
 import { majorityCommittedIndex, majorityVoteResult } from "./majority.ts";
 

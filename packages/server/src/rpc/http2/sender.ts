@@ -4,7 +4,7 @@
  * round-robin, one frame each.
  */
 import type { Clock } from "../../env/env.ts";
-import { FifoQueue } from "../../lib/line.ts";
+import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import { ConnectionError, Http2Code } from "./error-codes.ts";
 import { Flag, FRAME_HEADER_BYTES, FrameType, putFrameHeader, STREAM_ID_MAX } from "./frames.ts";

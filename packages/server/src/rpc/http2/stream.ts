@@ -1,4 +1,4 @@
-import type { QueueItem } from "../../lib/line.ts";
+import type { QueueItem } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Reservation } from "../read-admission.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";

@@ -10,7 +10,7 @@ import { sealValue } from "../checked-value.ts";
 import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from "../engine.ts";
 import { BlockDirectory } from "./block-directory.ts";
 import { BlockView } from "./block-view.ts";
-import { repairDirectory } from "./mend-directory.ts";
+import { repairDirectory } from "./repair-directory.ts";
 import { readBlock, readBlocks } from "./read-blocks.ts";
 import { findInBlock, withoutRecords } from "./record-block.ts";
 

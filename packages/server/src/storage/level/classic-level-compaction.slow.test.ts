@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { ClassicLevel } from "classic-level";
-import { DiskSpaceMonitor } from "../../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
@@ -14,7 +14,7 @@ import { type Engine, ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
 import { SECONDARY_HANDLE } from "./classic-level.ts";
-import { classicLevels } from "./level-twin.ts";
+import { classicLevels } from "./clone.ts";
 import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
 
 const root = await mkdtemp(join(tmpdir(), "kvorum-compaction-"));

@@ -4,7 +4,7 @@
  * which is a tombstone for a nonexistent key, creates the overlap.
  */
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
-import type { TableFile } from "./level-manifest.ts";
+import type { TableFile } from "./manifest.ts";
 import { isTombstone, userKey } from "./manifest-follower.ts";
 
 /** Returns one marker per table that overlaps [gte, lt). No other write may run until the batch is written. */

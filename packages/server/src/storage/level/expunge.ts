@@ -4,7 +4,7 @@
  */
 import { EngineError } from "../engine.ts";
 import { isSingleValue } from "./compaction-markers.ts";
-import type { TableFile } from "./level-manifest.ts";
+import type { TableFile } from "./manifest.ts";
 
 const PASSES_MAX = 4;
 const LEVELS = [0, 1, 2, 3, 4, 5, 6];

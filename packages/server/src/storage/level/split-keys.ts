@@ -8,7 +8,7 @@
  */
 import { bytesToKey } from "../../lib/bytes.ts";
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
-import type { TableFile } from "./level-manifest.ts";
+import type { TableFile } from "./manifest.ts";
 import { userKey } from "./manifest-follower.ts";
 
 /** The number of tracked deletes is between this and twice this. */

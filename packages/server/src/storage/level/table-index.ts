@@ -6,10 +6,10 @@ import { readFully } from "../../env/file-io.ts";
 import type { File } from "../../env/file-system.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VarintReader } from "../../lib/varint.ts";
-import { maskedCrc32c } from "./level-block.ts";
-import { entriesOfBlock } from "./level-entries.ts";
-import { FOOTER_BYTES } from "./level-table.ts";
-import { parseFooter } from "./level-table-check.ts";
+import { maskedCrc32c } from "./block-builder.ts";
+import { entriesOfBlock } from "./entries.ts";
+import { FOOTER_BYTES } from "./table-builder.ts";
+import { parseFooter } from "./table-check.ts";
 
 /** Size of the trailer of an internal key: kind and sequence number. */
 const KEY_TRAILER_BYTES = 8;

@@ -5,10 +5,10 @@
  */
 import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
-import type { BootstrapOptions } from "../../member/founding/founding.ts";
+import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
-import { checkHistory, isPurge } from "./check-past.ts";
+import { checkHistory, isPurge } from "./check-history.ts";
 import {
   checkLeases,
   checkReads,
@@ -26,7 +26,7 @@ import { buildShadow, type Shadow } from "./shadow.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
-import { StalledLeader } from "./troubled-leader.ts";
+import { StalledLeader } from "./stalled-leader.ts";
 import { Workload } from "./workload.ts";
 
 export interface SeedOptions {

@@ -3,11 +3,11 @@
  * member's process is one incarnation.
  */
 import type { PasswordHashing } from "../../auth/passwords.ts";
-import { DiskSpaceMonitor } from "../../env/disk-room.ts";
+import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
-import { type BootstrapOptions, StartError } from "../../member/founding/founding.ts";
+import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
@@ -15,7 +15,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecord } from "./commit-record.ts";
-import { NoWalSyncFileSystem } from "./forgetful-file-system.ts";
+import { NoWalSyncFileSystem } from "./no-wal-sync-file-system.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork } from "./sim-network.ts";

@@ -1,5 +1,5 @@
 /** Parses the users and roles that clients send. Fields may be missing or null. */
-import { V2AuthError } from "./refusal.ts";
+import { V2AuthError } from "./v2-auth-error.ts";
 import type { Paths, RoleChange } from "./roles.ts";
 import type { UserRequest } from "./users.ts";
 

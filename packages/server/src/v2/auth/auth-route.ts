@@ -4,7 +4,7 @@ import type { MemberPort } from "../../member/ports.ts";
 import { notAllowed } from "../not-allowed.ts";
 import type { V2Response, V2Request, V2Route } from "../route.ts";
 import { readRole, readUser } from "./auth-json.ts";
-import { V2AuthError, toV2AuthError, mapError } from "./refusal.ts";
+import { V2AuthError, toV2AuthError, mapError } from "./v2-auth-error.ts";
 import { type Paths, Roles } from "./roles.ts";
 import { Users } from "./users.ts";
 

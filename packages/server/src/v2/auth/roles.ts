@@ -11,7 +11,7 @@ import {
 } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
 import { patternOf, rangesOf } from "./patterns.ts";
-import { V2AuthError, mapError } from "./refusal.ts";
+import { V2AuthError, mapError } from "./v2-auth-error.ts";
 
 /** The name of both the root role and the root user. */
 export const ROOT = "root";

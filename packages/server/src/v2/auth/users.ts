@@ -8,7 +8,7 @@ import {
   EtcdErrors,
 } from "@kvorum/proto";
 import type { MemberPort } from "../../member/ports.ts";
-import { V2AuthError, mapError } from "./refusal.ts";
+import { V2AuthError, mapError } from "./v2-auth-error.ts";
 import { type Role, ROOT, type Roles } from "./roles.ts";
 
 /** The body of a request to create or update a user. Everything but the name may be empty. */

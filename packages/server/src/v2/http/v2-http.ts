@@ -4,7 +4,7 @@ import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { ClientConnection, MemberPort } from "../../member/ports.ts";
 import { clientOf } from "../../rpc/client.ts";
-import { sendResponse } from "../../rpc/http1-answer.ts";
+import { sendResponse } from "../../rpc/http1-response.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import type { ReadAdmission } from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";

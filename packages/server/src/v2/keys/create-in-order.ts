@@ -7,7 +7,7 @@ import { type Compare, compare, type KeyRange, keyRange } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import type { SetOptions } from "../tree.ts";
 import type { Change, SetContext } from "./change.ts";
-import type { SequenceNumbers } from "./numbers.ts";
+import type { SequenceNumbers } from "./sequence-numbers.ts";
 import { markerOf, prefixesOf } from "./paths.ts";
 import { setNode } from "./set-node.ts";
 import type { Snapshot } from "./snapshot.ts";

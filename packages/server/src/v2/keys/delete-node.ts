@@ -12,7 +12,7 @@ import {
   previousFile,
 } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { deletionOf, preserveParent, type Span, spanBelow, spanOf } from "./last-node.ts";
+import { deletionOf, preserveParent, type Span, spanBelow, spanOf } from "./preserve-parent.ts";
 import { notFoundError, type Parents, parentsOf } from "./parents.ts";
 import { keysBelow, toText } from "./paths.ts";
 import type { Snapshot } from "./snapshot.ts";

@@ -11,7 +11,7 @@ import { deleteNode } from "./delete-node.ts";
 import { getNode } from "./get-node.ts";
 import { type LeasePort, Lifetimes } from "./lifetimes.ts";
 import { isOutcomeUnknown, isConflict, toTreeError } from "./member-errors.ts";
-import { SequenceNumbers } from "./numbers.ts";
+import { SequenceNumbers } from "./sequence-numbers.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
 import { setNode } from "./set-node.ts";

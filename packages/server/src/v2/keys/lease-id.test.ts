@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TreeClient } from "../testing/tree-client.ts";
-import { waitForEvents } from "../waiting/wait-for-events.ts";
+import { waitForEvents } from "../watch/wait-for-events.ts";
 
 test("watchers are not notified of a TTL change", async () => {
   const client = await TreeClient.start();

@@ -5,7 +5,7 @@ import { TreeError } from "../tree-error.ts";
 import type { Action, Conditions, SetOptions } from "../tree.ts";
 import { type Change, type TreeContext, type SetContext, previousFile } from "./change.ts";
 import { checkConditions, hasConditions } from "./conditions.ts";
-import { setDirectoryTtl } from "./directory-time.ts";
+import { setDirectoryTtl } from "./directory-ttl.ts";
 import { notFoundError, parentsOf } from "./parents.ts";
 import { toText } from "./paths.ts";
 import type { PreviousLease } from "./request-lease.ts";

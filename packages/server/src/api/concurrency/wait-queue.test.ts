@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { EtcdErrors } from "@kvorum/proto";
+import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
+import { type Held, WaitQueue } from "./wait-queue.ts";
+
+const name = Buffer.from("q");
+
+/** A call that the test can abort. */
+class Contender {
+  readonly abort: () => void;
+  readonly held: Promise<Held>;
+  #isSettled = false;
+
+  constructor(local: LocalMember, lease: bigint, value?: string) {
+    const controller = new AbortController();
+    this.abort = () => controller.abort();
+    const queue = new WaitQueue(local.member, EtcdErrors.sessionExpired);
+    const params = { name, lease, value: value === undefined ? undefined : Buffer.from(value) };
+    this.held = queue.acquire(params, controller.signal);
+    const settle = (): void => {
+      this.#isSettled = true;
+    };
+    this.held.then(settle, settle);
+  }
+
+  get isWaiting(): boolean {
+    return !this.#isSettled;
+  }
+}
+
+test("one call at a time is at the head, in order of arrival", async () => {
+  const local = await openLocalMember(1n, 2n, 3n);
+  const contenders = [1n, 2n, 3n].map((lease) => new Contender(local, lease));
+  for (const [index, { held }] of contenders.entries()) {
+    assert.equal((await held).lease, BigInt(index + 1));
+    await local.watch.settle();
+    assert.ok(contenders.slice(index + 1).every(({ isWaiting }) => isWaiting));
+    local.watch.t.delete(`q/${index + 1}`);
+  }
+});
+
+test("an aborted waiter leaves the queue, and the next one keeps waiting", async () => {
+  const local = await openLocalMember(1n, 2n, 3n);
+  const [first, second, third] = [1n, 2n, 3n].map((lease) => new Contender(local, lease));
+  await first!.held;
+  await local.watch.settle();
+  second!.abort();
+  await assert.rejects(second!.held, { message: "context canceled" });
+  await local.watch.settle();
+  assert.deepEqual(local.keys(), ["q/1", "q/3"]);
+  assert.ok(third!.isWaiting);
+  local.revokeLease(1n);
+  assert.equal((await third!.held).lease, 3n);
+  assert.equal(local.watch.watchable.counts.streams, 0);
+});
+
+test("a waiter whose lease expires fails immediately, before reaching the head", async () => {
+  const local = await openLocalMember(1n, 2n);
+  await new Contender(local, 1n).held;
+  const second = new Contender(local, 2n);
+  await local.watch.settle();
+  local.revokeLease(2n);
+  await assert.rejects(second.held, { message: "mutex: session is expired" });
+  assert.deepEqual(local.keys(), ["q/1"]);
+});
+
+test("a server-granted lease is revoked if the call is aborted", async () => {
+  const local = await openLocalMember(1n);
+  await new Contender(local, 1n).held;
+  const second = new Contender(local, 0n);
+  await local.watch.settle();
+  assert.deepEqual(local.keys(), ["q/1", `q/${ASSIGNED_LEASE.toString(16)}`]);
+  second.abort();
+  await assert.rejects(second.held);
+  assert.deepEqual([...local.leases], [1n]);
+  assert.deepEqual(local.keys(), ["q/1"]);
+});
+
+test("a call aborted before its response leaves no key, unless the key was already held", async () => {
+  const local = await openLocalMember(1n);
+  const late = new Contender(local, 1n);
+  late.abort();
+  await assert.rejects(late.held, { message: "context canceled" });
+  assert.deepEqual(local.keys(), []);
+  await new Contender(local, 1n).held;
+  const repeated = new Contender(local, 1n);
+  repeated.abort();
+  await repeated.held;
+  assert.deepEqual(local.keys(), ["q/1"]);
+});
+
+test("a repeated call with a different value updates the value and keeps its position", async () => {
+  const local = await openLocalMember(1n);
+  const { entry } = await new Contender(local, 1n, "one").held;
+  const repeated = await new Contender(local, 1n, "two").held;
+  assert.equal(repeated.entry.createRevision, entry.createRevision);
+  assert.equal(Buffer.from(local.watch.t.range("q/1").kvs[0]!.value).toString(), "two");
+});
+
+test("a call that shares its key with an aborted call keeps waiting", async () => {
+  const local = await openLocalMember(1n, 2n);
+  await new Contender(local, 1n).held;
+  const given = new Contender(local, 2n);
+  await local.watch.settle();
+  const repeated = new Contender(local, 2n);
+  await local.watch.settle();
+  given.abort();
+  await assert.rejects(given.held);
+  await local.watch.settle();
+  assert.deepEqual(local.keys(), ["q/1", "q/2"]);
+  local.watch.t.delete("q/1");
+  await repeated.held;
+});
+
+test("a compaction does not interrupt the wait", async () => {
+  const local = await openLocalMember(1n, 2n);
+  await new Contender(local, 1n).held;
+  const txn = local.member.txn.bind(local.member);
+  // The compaction happens between a read of the queue and the watch that follows it.
+  let reads = 0;
+  local.member.txn = async (request) => {
+    const response = await txn(request);
+    if (request.compare.length === 0 && reads++ === 0) {
+      for (const value of ["1", "2", "3"]) local.watch.t.put("other", value);
+      await local.watch.t.store.compact(local.watch.t.store.currentRevision);
+    }
+    return response;
+  };
+  const second = new Contender(local, 2n);
+  await local.watch.settle();
+  assert.equal(reads, 2);
+  assert.ok(second.isWaiting);
+  local.watch.t.delete("q/1");
+  assert.equal((await second.held).lease, 2n);
+});

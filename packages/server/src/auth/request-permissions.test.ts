@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Permission_Type, PutRequest, RequestOp, TxnRequest } from "@kvorum/proto";
+import { nodeClock } from "../env/node-env.ts";
+import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryEngines } from "../storage/memory.ts";
+import { openBackend } from "../storage/open-backend.ts";
+import { AuthStore, ROOT } from "./auth-store.ts";
+import type { Caller } from "./caller.ts";
+import { RequestPermissions } from "./request-permissions.ts";
+
+/** A store in which Ann can write keys with the prefix "a". */
+async function setUp(): Promise<{ auth: AuthStore; ann: Caller }> {
+  const fs = new MemoryFileSystem({ clock: nodeClock });
+  await fs.mkdir("store", 0o700);
+  const auth = await AuthStore.load(await openBackend(await new MemoryEngines(fs).open("store")));
+  const [key, rangeEnd] = ["a", "b"].map((text) => Buffer.from(text));
+  for (const name of [ROOT, "ann"]) auth.addUser(name, Buffer.from("hash"), false);
+  auth.addRole("some");
+  auth.grantPermission("some", { permType: Permission_Type.WRITE, key: key!, rangeEnd: rangeEnd! });
+  auth.grantRole("ann", "some");
+  auth.grantRole(ROOT, ROOT);
+  auth.enable();
+  return { auth, ann: { user: "ann", authRevision: auth.revision } };
+}
+
+/** Nested transactions, each with a put using the lease in both branches. */
+function nested(depth: number, lease: bigint): TxnRequest {
+  const requestPut = PutRequest.create({ key: Buffer.from("a"), lease });
+  const requestTxn = depth === 0 ? undefined : nested(depth - 1, lease);
+  const branch = [RequestOp.create({ requestPut }), RequestOp.create({ requestTxn })];
+  return TxnRequest.create({ success: branch, failure: branch });
+}
+
+test("a transaction checks a lease's keys only once, however many puts reference it", async () => {
+  const { auth, ann } = await setUp();
+  let lookups = 0;
+  const keysOf = (lease: bigint): string[] => {
+    lookups += 1;
+    return lease === 1n ? ["a/1", "a/2"] : ["a/1", "b"];
+  };
+  const permissions = new RequestPermissions({ auth, keysOf });
+  permissions.txn(ann, nested(5, 1n));
+  assert.equal(lookups, 1);
+  const denied = { message: "etcdserver: permission denied" };
+  assert.throws(() => permissions.txn(ann, nested(5, 2n)), denied);
+  assert.throws(
+    () => permissions.put(ann, PutRequest.create({ key: Buffer.from("a"), lease: 2n })),
+    denied,
+  );
+});

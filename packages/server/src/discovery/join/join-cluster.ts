@@ -1,0 +1,71 @@
+/**
+ * `kvorum --join`: asks a running cluster to add this host as a member, and stores the response in the data
+ * directory. The member then starts like any other member that joins an existing cluster.
+ */
+import type { JoinResponse } from "@kvorum/proto";
+import type { Config } from "../../config/config.ts";
+import type { JoinSettings } from "../../config/join-settings.ts";
+import type { Env } from "../../env/env.ts";
+import { tryStat } from "../../env/file-io.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { isJoinToken, type JoinToken, parseJoinToken } from "../../lib/join-token.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { checkNoUnfinishedRestore } from "../../member/bootstrap/unfinished-restore.ts";
+import { formatId } from "../../membership/member.ts";
+import { requestJoin } from "./request-join.ts";
+import { findSourceAddress } from "./source-address.ts";
+import { saveJoinSettings } from "./save-join-settings.ts";
+import { createJoinerKey } from "./joiner-key.ts";
+import { chooseUrls } from "./joiner-urls.ts";
+import { trustedTls } from "./trust.ts";
+
+/** Rejects with StartError, leaving the cluster and this host unchanged. */
+export async function joinCluster(config: Config, join: JoinSettings, env: Env): Promise<void> {
+  const { dataDir, name } = config;
+  await checkDirectoryUnused(dataDir, env);
+  await checkNoUnfinishedRestore(env.fs, dataDir);
+  const token = tokenOf(join.from);
+  const address = await findSourceAddress(token.endpoints);
+  const own = await chooseUrls(config, join.given, address);
+  const tls = await trustedTls(token, config, env);
+  const key = token.caFingerprint === "" ? undefined : await createJoinerKey(own);
+  const isNew = await createPrivateDirectory(env.fs, dataDir);
+  const peerUrls = [...own.peers.advertise];
+  const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls };
+  env.log.info("joining a running cluster", { ...fields, "data-dir": dataDir });
+  let response: JoinResponse;
+  try {
+    response = await requestJoin(token, { name, peerUrls, ...key?.request }, { env, tls });
+  } catch (error) {
+    if (isNew) await env.fs.remove(dataDir);
+    throw error;
+  }
+  await saveJoinSettings({ config, join, token, own, key, response }, env.fs);
+  const msg = "the cluster added this member and will promote it once it has caught up";
+  const id = formatId(response.memberId);
+  env.log.info(msg, { "local-member-id": id, "data-dir": dataDir });
+}
+
+/** A member's URL can be used instead of a token if the cluster requires no invitation. */
+function tokenOf(from: string): JoinToken {
+  if (isJoinToken(from)) return parseJoinToken(from);
+  return {
+    endpoints: from.split(","),
+    clusterId: 0n,
+    invitation: "",
+    secret: new Uint8Array(),
+    expiresMs: 0,
+    name: "",
+    caFingerprint: "",
+    certificate: new Uint8Array(),
+  };
+}
+
+async function checkDirectoryUnused(dataDir: string, { fs }: Env): Promise<void> {
+  if ((await tryStat(fs, `${dataDir}/member`)) === undefined) return;
+  const isEtcd = (await tryStat(fs, `${dataDir}/member/snap/db`)) !== undefined;
+  throw new StartError(
+    `data directory ${dataDir} already contains ${isEtcd ? "an etcd member" : "a member"}: ` +
+      "choose another directory with --data-dir, or start the member there without --join",
+  );
+}

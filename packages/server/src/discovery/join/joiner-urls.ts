@@ -1,0 +1,96 @@
+/**
+ * Chooses the URLs of a joining member: those that the operator specified, or else etcd's default ports on
+ * the address that this host uses to reach the cluster.
+ */
+import { isIP } from "node:net";
+import { withScheme } from "@kvorum/proto";
+import type { Config } from "../../config/config.ts";
+import { freePorts, isFree } from "../../env/free-ports.ts";
+import { isSocketUrl, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+
+const CLIENT_PORT = 2379;
+const PEER_PORT = 2380;
+const LOOPBACK = "127.0.0.1";
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
+
+/** A defaulted URL has no scheme yet, because the cluster determines whether TLS is used. */
+export interface ListenerUrls {
+  readonly listen: readonly string[];
+  readonly advertise: readonly string[];
+}
+
+export interface JoinerUrls {
+  readonly clients: ListenerUrls;
+  readonly peers: ListenerUrls;
+}
+
+/** `address` is the local address used to reach the cluster. Rejects with StartError if a port is in use. */
+export async function chooseUrls(
+  config: Config,
+  given: ReadonlyMap<string, string>,
+  address: string,
+): Promise<JoinerUrls> {
+  const isLocal = address === "::1" || address.startsWith("127.");
+  const [clientPort = 0, peerPort = 0] = isLocal
+    ? await loopbackPorts(address)
+    : [CLIENT_PORT, PEER_PORT];
+  const client = joinHostPort(address, clientPort);
+  const clients = withDefaults(
+    given.has("listen-client-urls") ? config.listenClientUrls : undefined,
+    given.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
+    { listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)], advertise: [client] },
+  );
+  const peer = joinHostPort(address, peerPort);
+  const peers = withDefaults(
+    given.has("listen-peer-urls") ? config.listenPeerUrls : undefined,
+    given.has("initial-advertise-peer-urls") ? config.advertisePeerUrls : undefined,
+    { listen: [peer], advertise: [peer] },
+  );
+  for (const url of clients.listen) await checkPortFree(url, "--listen-client-urls");
+  for (const url of peers.listen) await checkPortFree(url, "--listen-peer-urls");
+  return { clients, peers };
+}
+
+function joinHostPort(address: string, port: number): string {
+  return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
+}
+
+/** Several members on one host are a test setup, so any free ports will do if the defaults are in use. */
+async function loopbackPorts(address: string): Promise<readonly number[]> {
+  const defaults = [CLIENT_PORT, PEER_PORT];
+  const free = await Promise.all(defaults.map((port) => isFree(port, address)));
+  return free.includes(false) ? freePorts(2) : defaults;
+}
+
+function withDefaults(
+  listen: readonly MemberUrl[] | undefined,
+  advertise: readonly MemberUrl[] | undefined,
+  defaults: ListenerUrls,
+): ListenerUrls {
+  const texts = (urls: readonly MemberUrl[]): string[] => urls.map(({ text }) => text);
+  if (listen !== undefined) {
+    const reachable = listen.map(({ port }) => defaults.advertise[0]!.replace(/[0-9]+$/, port));
+    const isWildcard = listen.some(({ hostname }) => WILDCARD_HOSTS.has(hostname));
+    const derived = isWildcard ? reachable : texts(listen);
+    return {
+      listen: texts(listen),
+      advertise: advertise === undefined ? derived : texts(advertise),
+    };
+  }
+  if (advertise === undefined) return defaults;
+  return { listen: advertise.map(listenUrlOf), advertise: texts(advertise) };
+}
+
+/** A listener needs an IP address, and an advertised host name may resolve to a router. */
+function listenUrlOf(url: MemberUrl): string {
+  if (isSocketUrl(url) || isIP(url.hostname) !== 0) return url.text;
+  return `${url.scheme}://0.0.0.0:${url.port}`;
+}
+
+/** Checked before the join request is sent. Otherwise the cluster would wait for a member that cannot start. */
+async function checkPortFree(text: string, flag: string): Promise<void> {
+  const url = parseUrl(withScheme(text, "http"));
+  if (isSocketUrl(url) || (await isFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
+  throw new StartError(`cannot listen on ${text}: specify another address with ${flag}`);
+}

@@ -1,0 +1,107 @@
+/** Archives the versions that one compaction drops, in a new segment. */
+import type { Clock } from "../../env/env.ts";
+import type { CompactionJob, CompactionContext, DroppedRevisionSink } from "../../mvcc/compaction/compaction.ts";
+import type { DropRevision } from "../../mvcc/index/key-index.ts";
+import type { StoreState } from "../../mvcc/store-state.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import { pruneRevisionMeta } from "../revision-meta/prune-revision-meta.ts";
+import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
+import { DroppedVersions } from "./dropped-versions.ts";
+import { segmentRevisionMeta } from "./segment-revision-meta.ts";
+import type { Purge, Purges } from "./purges.ts";
+import { writeRemovalMark } from "./removal-mark.ts";
+import type { Segment } from "./segment-reader.ts";
+import type { SegmentWriter } from "./segment-writer.ts";
+import type { Segments } from "./segments.ts";
+import type { LockGuard } from "./upgradable-lock.ts";
+
+export interface CompactionArchiverOptions {
+  readonly state: StoreState;
+  readonly job: CompactionJob;
+  readonly tools: CompactionContext;
+  readonly guard: LockGuard;
+  readonly segments: Segments;
+  /** Everything up to this revision is already archived, or lost. */
+  readonly archivedTo: number;
+  readonly clock: Clock;
+  readonly revisionMeta: RevisionMetaStore;
+  readonly purges: Purges;
+  /** Called when the index has dropped the versions. Never rejects. */
+  readonly onDropped: () => Promise<void>;
+}
+
+export class CompactionArchiver implements DroppedRevisionSink {
+  readonly needsRevisions: boolean;
+  readonly add: DropRevision;
+  readonly #options: CompactionArchiverOptions;
+  readonly #versions: DroppedVersions;
+  /** The purges that are applied to the segment. */
+  readonly #appliedPurges: readonly Purge[];
+  readonly #slicer: TimeSlicer;
+  /** The segment after it is written and before it becomes visible to readers. */
+  #segment: Segment | undefined;
+
+  constructor(options: CompactionArchiverOptions) {
+    const { archivedTo, purges, clock, tools, job } = options;
+    this.#options = options;
+    this.needsRevisions = archivedTo < job.revision;
+    this.#versions = new DroppedVersions({ archivedTo, purges });
+    this.#appliedPurges = purges.all;
+    this.#slicer = new TimeSlicer(clock, tools.foreground);
+    this.add = this.#versions.add;
+  }
+
+  endKey(key: string, nextMain: number | undefined): void {
+    this.#versions.endKey(key, nextMain);
+  }
+
+  async persist(): Promise<void> {
+    const { segments, tools, guard } = this.#options;
+    try {
+      if (this.needsRevisions) this.#segment = await this.#write();
+      await guard.upgrade();
+    } catch (error) {
+      await guard.upgrade();
+      if (!tools.isCanceled()) await segments.resetAfterError("failed to archive the history", error);
+    }
+  }
+
+  async commit(): Promise<void> {
+    const { state, job, tools, segments, revisionMeta, purges, onDropped } = this.#options;
+    if (this.#segment !== undefined) segments.add(this.#segment);
+    this.#segment = undefined;
+    await onDropped();
+    if (tools.isCanceled()) return;
+    writeRemovalMark(state.backend, job.revision);
+    purges.compacted(job.revision, this.#appliedPurges);
+    await pruneRevisionMeta(revisionMeta, state, job.revision, this.#slicer);
+  }
+
+  async close(): Promise<void> {
+    const { segments, guard } = this.#options;
+    if (this.#segment !== undefined) await segments.discard(this.#segment);
+    guard.release();
+  }
+
+  /** Resolves to undefined if the compaction is canceled. */
+  #write(): Promise<Segment | undefined> {
+    const { state, job, tools, guard, segments, archivedTo: previous, clock, revisionMeta } = this.#options;
+    const { revision } = job;
+    // A timestamp in the future would keep this segment, and all later ones, beyond the retention.
+    const timeMs = Math.min(revisionMeta.timeFrom(revision) ?? Infinity, Math.floor(clock.wallMs()));
+    const span = { previous, revision, timeMs };
+    const pause = (): Promise<void> => this.#slicer.pause();
+    const write = async (writer: SegmentWriter): Promise<boolean> => {
+      const { isCanceled } = tools;
+      await this.#versions.writeTo(writer, state, { slicer: this.#slicer, isCanceled });
+      if (isCanceled()) return false;
+      const mains = await this.#versions.earlierMains(pause);
+      for await (const page of segmentRevisionMeta(revisionMeta, mains, span, pause)) {
+        writer.addRevisionMeta(page);
+        await pause();
+      }
+      return !tools.isCanceled();
+    };
+    return segments.write(span, write, (work) => guard.exclusive(work));
+  }
+}

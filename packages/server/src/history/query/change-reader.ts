@@ -1,0 +1,205 @@
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { mergeVersions } from "../archive/merge-versions.ts";
+import type { HistoryVersion } from "../archive/history-version.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
+import { ChangeQueue, type FoundChange } from "./change-queue.ts";
+import { BatchSizer } from "./batch-sizer.ts";
+import type { HistoryView } from "./history-view.ts";
+
+/** The memory that a query may use to save CPU time. */
+interface MemoryBudget {
+  /** Maximum number of changes selected per key scan. More changes require further scans. */
+  readonly changes: number;
+  /** Segments are in key order, so reading more records at once inflates fewer blocks twice. */
+  readonly prefetchBytes: number;
+}
+
+const SMALL: MemoryBudget = { changes: 20_000, prefetchBytes: 0 };
+/** About 60 MB. */
+const LARGE: MemoryBudget = { changes: 250_000, prefetchBytes: 16 * 1024 * 1024 };
+/** Memory used by a prefetched change, excluding its records. */
+const CHANGE_OVERHEAD_BYTES = 512;
+
+/** Limits how many of a member's queries use the large budget. The others run more slowly but never wait. */
+export class LargeQuerySlots {
+  free = 2;
+}
+
+export interface ChangesQuery {
+  readonly keys: KeyInterval;
+  /** First and last revision, inclusive. */
+  readonly from: number;
+  readonly to: number;
+  /**
+   * The oldest readable revision as reported to the client. If `from` is above it, the client expects all
+   * changes.
+   */
+  readonly oldestRevision: number;
+  readonly newestFirst: boolean;
+  readonly limit: number;
+  readonly withPrevious: boolean;
+  /** The results start after this change. */
+  readonly after: ChangePosition | undefined;
+}
+
+export interface ChangePosition {
+  readonly main: number;
+  readonly sub: number;
+}
+
+export interface KeyChange {
+  readonly version: HistoryVersion;
+  /** The encoded `mvccpb.KeyValue`; undefined for a deletion. */
+  readonly record: Uint8Array | undefined;
+  readonly previous: Uint8Array | undefined;
+  readonly meta: RevisionMeta | undefined;
+}
+
+/** Reads the changes to a key range in batches. Writes and compactions may happen between batches. */
+export class ChangeReader {
+  readonly #query: ChangesQuery;
+  readonly #large: LargeQuerySlots;
+  readonly #size = new BatchSizer();
+  #budget = SMALL;
+  #after: ChangePosition | undefined;
+  #remaining: number;
+  /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
+  #found: ChangeQueue | undefined;
+  #version = -1;
+  /** The head of `#found`, whose archived records have been prefetched. */
+  #prefetched: FoundChange[] = [];
+  #records = new Map<HistoryVersion, Uint8Array>();
+
+  constructor(query: ChangesQuery, large: LargeQuerySlots) {
+    this.#query = query;
+    this.#large = large;
+    this.#after = query.after;
+    this.#remaining = query.limit;
+  }
+
+  /** True if there are more changes than the limit allows. Valid after the last batch. */
+  get hasMore(): boolean {
+    return this.#remaining === 0 && !this.#isExhausted;
+  }
+
+  /**
+   * Returns the next batch; empty at the end. Throws the compacted error if expected changes have since been
+   * removed.
+   */
+  async next(view: HistoryView): Promise<KeyChange[]> {
+    if (this.#remaining === 0 || this.#isExhausted) return [];
+    if (this.#isTruncated(view)) throw EtcdError.from(EtcdErrors.compacted);
+    const isUsable = this.#version === view.version && this.#found?.length !== 0;
+    const found = (isUsable ? this.#found : undefined) ?? (await this.#find(view));
+    const count = Math.min(this.#size.versions, this.#remaining, found.length);
+    if (count === 0) return [];
+    if (this.#prefetched.length === 0) await this.#prefetch(view, found, count);
+    const changes = await this.#read(view, this.#prefetched.slice(0, count));
+    // Advance only after success, so that a failed batch can be retried.
+    this.#prefetched.splice(0, changes.length);
+    found.drop(changes.length);
+    this.#remaining -= changes.length;
+    this.#after = changes.at(-1)!.version;
+    return changes;
+  }
+
+  /** Must always be called, even after an error. */
+  close(): void {
+    if (this.#budget === LARGE) this.#large.free++;
+    this.#budget = SMALL;
+  }
+
+  get #isExhausted(): boolean {
+    return this.#found?.isComplete === true && this.#found.length === 0;
+  }
+
+  #isTruncated(view: HistoryView): boolean {
+    const { from, oldestRevision, newestFirst } = this.#query;
+    const oldestRemaining = newestFirst ? from : Math.max(from, this.#after?.main ?? 0);
+    return from > oldestRevision && oldestRemaining < view.oldestRevision;
+  }
+
+  async #prefetch(view: HistoryView, found: ChangeQueue, countMin: number): Promise<void> {
+    const countMax = Math.min(this.#remaining, found.length);
+    const changes: FoundChange[] = [];
+    let remainingBytes = this.#budget.prefetchBytes;
+    while (changes.length < countMin || (remainingBytes > 0 && changes.length < countMax)) {
+      const change = found.at(changes.length);
+      remainingBytes -= change.version.recordBytes + (change.previous?.recordBytes ?? 0);
+      remainingBytes -= CHANGE_OVERHEAD_BYTES;
+      changes.push(change);
+      if (view.slicer.shouldYield) await view.slicer.pause();
+    }
+    this.#records.clear();
+    this.#records = await view.records(putsOf(changes).filter(({ segment }) => segment));
+    this.#prefetched = changes;
+  }
+
+  async #read(view: HistoryView, batch: readonly FoundChange[]): Promise<KeyChange[]> {
+    const puts = putsOf(batch);
+    const live = await view.records(puts.filter(({ segment }) => segment === undefined));
+    const recordOf = (version: HistoryVersion | undefined): Uint8Array | undefined =>
+      version && (live.get(version) ?? this.#records.get(version));
+    this.#size.adapt(puts.map((version) => recordOf(version)!));
+    const changes: KeyChange[] = [];
+    for (const { version, previous } of batch) {
+      const meta = await view.metaOf(version);
+      changes.push({ version, record: recordOf(version), previous: recordOf(previous), meta });
+    }
+    return changes;
+  }
+
+  async #find(view: HistoryView): Promise<ChangeQueue> {
+    const { keys, from, to, newestFirst, withPrevious } = this.#query;
+    this.#found = undefined;
+    this.#prefetched = [];
+    if (this.#budget === SMALL && this.#remaining > SMALL.changes && this.#large.free > 0) {
+      this.#large.free--;
+      this.#budget = LARGE;
+    }
+    const capacity = Math.min(this.#budget.changes, this.#remaining + 1);
+    const found = new ChangeQueue(capacity, newestFirst, view.readers);
+    const upTo = newestFirst ? Math.min(to, this.#after?.main ?? to) : to;
+    let last: HistoryVersion | undefined;
+    // A version written at revision R can only be dropped by a compaction to R or later.
+    for await (const versions of mergeVersions(view.sources(keys, from - 1, upTo))) {
+      for (const version of versions) {
+        // The placeholder for a corrupt record is not a change, because the key was never deleted.
+        const isChange = version.segment?.isPlaceholder(version) !== true;
+        if (isChange && version.main >= from && this.#isAfterCursor(version)) {
+          const isKnown = withPrevious && version.main > view.oldestRevision && replaces(version, last);
+          found.add(version, isKnown ? last : undefined);
+        }
+        last = version;
+      }
+      await view.slicer.pause();
+    }
+    await found.sort(() => view.slicer.pause());
+    this.#found = found;
+    this.#version = view.version;
+    return found;
+  }
+
+  #isAfterCursor({ main, sub }: HistoryVersion): boolean {
+    const after = this.#after;
+    if (after === undefined) return true;
+    const distance = main - after.main || sub - after.sub;
+    return this.#query.newestFirst ? distance < 0 : distance > 0;
+  }
+}
+
+/** True if `change` overwrote or deleted `last`, its predecessor in key and revision order. */
+function replaces(change: HistoryVersion, last: HistoryVersion | undefined): boolean {
+  if (last?.key !== change.key || last.version === 0) return false;
+  return change.version === 0 || change.version === last.version + 1;
+}
+
+function putsOf(changes: readonly FoundChange[]): HistoryVersion[] {
+  const puts: HistoryVersion[] = [];
+  for (const { version, previous } of changes) {
+    if (version.version > 0) puts.push(version);
+    if (previous !== undefined) puts.push(previous);
+  }
+  return puts;
+}

@@ -1,0 +1,136 @@
+/** Queries the retained history: earlier contents of the store, and who changed them. */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Purge } from "../archive/purges.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
+import { ChangeReader, type ChangesQuery, type KeyChange, type LargeQuerySlots } from "./change-reader.ts";
+import { countHidden, type HiddenCounts } from "./hidden-versions.ts";
+import { type HistorySources, HistoryView } from "./history-view.ts";
+import { type KeyAt, RangeAtReader, type RangeAtQuery } from "./range-at.ts";
+import { checkNextRevision, lastRevisionUpTo } from "./revision-at.ts";
+
+export interface ResultBatch<T> {
+  readonly items: readonly T[];
+  /**
+   * The subranges in which an absent key may have existed. Set in the first batch of a range, which has no
+   * items.
+   */
+  readonly unknown?: readonly KeyInterval[];
+  /** Set in the last batch: whether the limit truncated the result and, for a range, the total key count. */
+  readonly end?: { readonly hasMore: boolean; readonly count: number };
+}
+
+export class HistoryReader {
+  readonly #sources: () => HistorySources;
+  /** Cached between batches, because a new view rereads all segment directories. */
+  #view: HistoryView | undefined = undefined;
+
+  /** Create one per request. The sources change when another member's snapshot replaces the store. */
+  constructor(sources: () => HistorySources) {
+    this.#sources = sources;
+  }
+
+  /** Returns the oldest readable revision and its timestamp (0 if unknown). */
+  oldestRevision(): Promise<TimedRevision> {
+    return this.#read(async (view) => ({
+      revision: view.oldestRevision,
+      timeMs: view.oldestRevision === 0 ? 0 : await view.timeOf(view.oldestRevision),
+    }));
+  }
+
+  /**
+   * Returns the timestamp of a revision, or 0 if unknown. Rejects with the compacted or future-revision
+   * error.
+   */
+  timeOf(revision: number): Promise<number> {
+    return this.#read((view) => {
+      view.checkReadable(revision);
+      return view.timeOf(revision);
+    });
+  }
+
+  /**
+   * Returns the newest revision at or before `timeMs`. Rejects with the compacted error if it is outside the
+   * retained history, and with FailedPrecondition if the timestamps are ambiguous.
+   */
+  revisionAt(timeMs: number): Promise<TimedRevision> {
+    return this.#read(async (view) => {
+      const nowMs = this.#sources().clock.wallMs();
+      const found = await lastRevisionUpTo(view, timeMs, nowMs);
+      if (found === undefined) throw EtcdError.from(EtcdErrors.compacted);
+      await checkNextRevision(view, found, { timeMs, nowMs });
+      return found;
+    });
+  }
+
+  /** Like `revisionAt`, but falls back to the newest revision known to be at or before `timeMs`, or 0. */
+  lastKnownAt(timeMs: number): Promise<number> {
+    return this.#read(async (view) => {
+      const found = await lastRevisionUpTo(view, timeMs, this.#sources().clock.wallMs());
+      return found?.revision ?? view.revisionMeta.lastKnownAt(timeMs);
+    });
+  }
+
+  /** `check` is called before each batch and may throw. */
+  async *changes(
+    query: ChangesQuery,
+    check: () => void,
+    large: LargeQuerySlots,
+  ): AsyncGenerator<ResultBatch<KeyChange>> {
+    const changes = new ChangeReader(query, large);
+    try {
+      for (;;) {
+        check();
+        const items = await this.#read((view) => changes.next(view));
+        if (items.length === 0) break;
+        yield { items };
+      }
+    } finally {
+      changes.close();
+    }
+    yield { items: [], end: { hasMore: changes.hasMore, count: 0 } };
+  }
+
+  /** Yields a range in batches, like `changes`. Rejects with the compacted or future-revision error. */
+  async *rangeAt(query: RangeAtQuery, check: () => void): AsyncGenerator<ResultBatch<KeyAt>> {
+    const range = new RangeAtReader(query);
+    yield { items: [], unknown: await this.#read((view) => range.begin(view)) };
+    let found = 0;
+    while (!range.isDone) {
+      check();
+      const items = await this.#read((view) => range.next(view));
+      found += items.length;
+      if (items.length > 0) yield { items };
+    }
+    const { count } = range;
+    yield { items: [], end: { hasMore: !query.countOnly && count > found, count } };
+  }
+
+  /** Counts the purged versions that are still in the store. */
+  countHidden(purge: Purge, earlier: readonly Purge[]): Promise<HiddenCounts> {
+    return this.#read((view) => countHidden(view, purge, earlier));
+  }
+
+  /** Discards unreadable segments and retries without them. */
+  async #read<T>(work: (view: HistoryView) => Promise<T>): Promise<T> {
+    for (;;) {
+      const { archive } = this.#sources();
+      try {
+        return await archive.read(() => work(this.#current()));
+      } catch (error) {
+        const unreadable = this.#view?.readers.findLast((reader) => reader.isUnreadable);
+        if (unreadable === undefined) throw error;
+        await archive.discardThrough(unreadable.segment, error);
+        this.#view = undefined;
+      }
+    }
+  }
+
+  #current(): HistoryView {
+    const sources = this.#sources();
+    const { archive, store } = sources;
+    const isValid = this.#view?.version === archive.version && this.#view.state === store.state;
+    if (!isValid) this.#view = new HistoryView(sources);
+    return this.#view!;
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * A point-in-time view of all known versions, both in the store's index and in the archive. It is valid only
+ * while the archive's read lock is held.
+ */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Clock } from "../../env/env.ts";
+import { copyBytes } from "../../lib/bytes.ts";
+import type { StoreState } from "../../mvcc/store-state.ts";
+import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Archive } from "../archive/archive.ts";
+import { intersection, union } from "../archive/key-ranges.ts";
+import type { Versions } from "../archive/merge-versions.ts";
+import type { HistoryVersion } from "../archive/history-version.ts";
+import type { Purge } from "../archive/purges.ts";
+import type { KeyInterval, SegmentReader } from "../archive/segment-reader.ts";
+import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
+import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
+import { hidesValueAt } from "./hidden-versions.ts";
+import { liveVersions } from "./live-versions.ts";
+
+export interface HistorySources {
+  readonly store: { readonly state: StoreState };
+  readonly revisionMeta: RevisionMetaStore;
+  readonly archive: Archive;
+  readonly clock: Clock;
+  readonly foreground: Foreground;
+}
+
+export class HistoryView {
+  readonly state: StoreState;
+  readonly revisionMeta: RevisionMetaStore;
+  readonly slicer: TimeSlicer;
+  /** The oldest revision that can be read. */
+  readonly oldestRevision: number;
+  /** The archive version at which the view was created. */
+  readonly version: number;
+  readonly readers: readonly SegmentReader[];
+  readonly compactedTo: number;
+  /** The purges that hide versions in the store. They have already been applied to the segments. */
+  readonly purges: readonly Purge[];
+  readonly purgeCount: number;
+
+  constructor({ store, revisionMeta, archive, clock, foreground }: HistorySources) {
+    this.state = store.state;
+    this.revisionMeta = revisionMeta;
+    this.slicer = new TimeSlicer(clock, foreground);
+    this.oldestRevision = archive.oldestRevision;
+    this.compactedTo = archive.compactedTo;
+    this.version = archive.version;
+    this.readers = archive.readers();
+    this.purges = archive.purges;
+    this.purgeCount = archive.purgeCount;
+  }
+
+  /** Throws the compacted or future-revision error. */
+  checkReadable(revision: number): void {
+    if (revision < this.oldestRevision) throw EtcdError.from(EtcdErrors.compacted);
+    if (revision > this.state.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
+  }
+
+  /**
+   * Returns one source for the store and one for each segment with versions overwritten or deleted after
+   * `from`. Each yields its versions up to `to`, ordered by key and revision. A corrupt record reads as a
+   * tombstone, which masks older versions.
+   */
+  sources(keys: KeyInterval, from: number, to: number): Versions[] {
+    const upTo = Math.min(to, this.state.currentRevision);
+    return [
+      liveVersions(this, keys, upTo),
+      ...this.#readersAbove(from).map((reader) => reader.versions(keys, upTo)),
+    ];
+  }
+
+  /** Returns the subranges in which a key may have had a value at `revision` that is missing from the sources. */
+  async unknownAt(keys: KeyInterval, revision: number): Promise<KeyInterval[]> {
+    const unknown: KeyInterval[] = [];
+    for (const reader of this.#readersAbove(revision)) {
+      for (const gap of await reader.gaps()) {
+        const part = gap.from <= revision && revision < gap.to && intersection(gap, keys);
+        if (part) unknown.push(part);
+      }
+    }
+    for (const purge of this.purges) {
+      const part = revision < purge.revision && intersection(purge, keys);
+      const when = { revision, purgedAt: purge.revision };
+      if (part && (await hidesValueAt(this, part, when))) unknown.push(part);
+    }
+    return union(unknown);
+  }
+
+  #readersAbove(revision: number): SegmentReader[] {
+    return this.readers.filter(({ segment }) => segment.revision > revision);
+  }
+
+  /** Reads the encoded `mvccpb.KeyValue` of each version. Throws `CorruptRecordError`. */
+  async records(versions: readonly HistoryVersion[]): Promise<Map<HistoryVersion, Uint8Array>> {
+    const records = new Map<HistoryVersion, Uint8Array>();
+    const live = versions.filter(({ segment }) => segment === undefined);
+    const found = await this.state.readRecords(
+      live.map(({ main }) => main),
+      live.map(({ sub }) => sub),
+    );
+    for (const [at, version] of live.entries()) {
+      const record = found[at];
+      if (record === undefined) throw this.state.corruptRecords.report(version);
+      records.set(version, copyBytes(record));
+    }
+    // Read in offset order, because adjacent records share a block.
+    const archived = versions.filter(({ segment }) => segment !== undefined);
+    for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
+      records.set(version, await version.segment!.record(version));
+      await this.slicer.pause();
+    }
+    return records;
+  }
+
+  /** Returns the timestamp of a revision, or 0 if it is unknown. */
+  async timeOf(revision: number): Promise<number> {
+    const known = this.revisionMeta.find(revision);
+    if (known !== undefined) return known.timeMs;
+    const containsRevision = ({ segment }: SegmentReader): boolean =>
+      segment.previous <= revision && revision <= segment.revision;
+    return (await this.readers.find(containsRevision)?.revisionMeta(revision))?.timeMs ?? 0;
+  }
+
+  async metaOf({ main, segment }: HistoryVersion): Promise<RevisionMeta | undefined> {
+    return segment === undefined ? this.revisionMeta.find(main) : segment.revisionMeta(main);
+  }
+}

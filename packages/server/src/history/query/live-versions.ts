@@ -1,0 +1,62 @@
+import type { KeyIndex } from "../../mvcc/index/key-index.ts";
+import type { StoreState } from "../../mvcc/store-state.ts";
+import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import { intersection } from "../archive/key-ranges.ts";
+import type { Versions } from "../archive/merge-versions.ts";
+import type { HistoryVersion } from "../archive/history-version.ts";
+import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+
+const SLICE_KEYS = 512;
+
+/** The store as seen by history readers. */
+export interface LiveSource {
+  readonly state: StoreState;
+  readonly purges: readonly Purge[];
+  readonly slicer: TimeSlicer;
+}
+
+/**
+ * Returns the revision that overwrote or deleted a version: its own for a tombstone, Infinity for the current
+ * value.
+ */
+export function endRevisionOf(keyIndex: KeyIndex, position: number): number {
+  const main = keyIndex.mainAt(position);
+  if (keyIndex.versionAt(position) === 0) return main;
+  return position + 1 < keyIndex.length ? keyIndex.mainAt(position + 1) : Infinity;
+}
+
+/**
+ * Yields the uncompacted, unpurged versions up to `revision`, ordered by key and revision. A purge hides a
+ * key's oldest versions, so an older version can never be mistaken for a hidden one.
+ */
+export async function* liveVersions(
+  { state, purges, slicer }: LiveSource,
+  keys: KeyInterval,
+  revision: number,
+): Versions {
+  const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
+  let next: string | undefined = keys.start;
+  while (next !== undefined) {
+    const found: HistoryVersion[] = [];
+    next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
+      const keyPurges = purgesForKey(overlapping, key);
+      const last = keyIndex.positionAt(revision);
+      for (let position = 0; position <= last; position++) {
+        if (keyPurges.length > 0 && findPurge(keyPurges, endRevisionOf(keyIndex, position))) continue;
+        found.push({
+          key,
+          main: keyIndex.mainAt(position),
+          sub: keyIndex.subAt(position),
+          version: keyIndex.versionAt(position),
+          created: keyIndex.createdAt(position),
+          recordStart: 0,
+          recordBytes: 0,
+          segment: undefined,
+        });
+      }
+    });
+    if (found.length > 0) yield found;
+    await slicer.pause();
+  }
+}

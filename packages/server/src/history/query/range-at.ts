@@ -1,0 +1,127 @@
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { contains, singleKey } from "../archive/key-ranges.ts";
+import { mergeVersions } from "../archive/merge-versions.ts";
+import type { HistoryVersion } from "../archive/history-version.ts";
+import type { KeyInterval } from "../archive/segment-reader.ts";
+import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
+import { BatchSizer } from "./batch-sizer.ts";
+import type { HistoryView } from "./history-view.ts";
+
+/** Maximum number of keys counted per batch. */
+const COUNT_BATCH_KEYS = 20_000;
+
+export interface RangeAtQuery {
+  readonly keys: KeyInterval;
+  readonly revision: number;
+  readonly limit: number;
+  readonly countOnly: boolean;
+  readonly withMeta: boolean;
+}
+
+export interface KeyAt {
+  /** The encoded `mvccpb.KeyValue`. */
+  readonly record: Uint8Array;
+  readonly meta: RevisionMeta | undefined;
+}
+
+/** Reads a key range at a historical revision in batches. Writes and compactions may happen between batches. */
+export class RangeAtReader {
+  /** The number of keys seen so far; the total once the read is done. */
+  count = 0;
+  readonly #query: RangeAtQuery;
+  readonly #size = new BatchSizer();
+  #remaining: number;
+  /** The first key of the next batch; undefined when done. */
+  #next: string | undefined;
+  /** The unknown ranges reported to the client, and the purge count at which they were last validated. */
+  #unknown: readonly KeyInterval[] = [];
+  #purgeCount = 0;
+
+  constructor(query: RangeAtQuery) {
+    this.#query = query;
+    this.#remaining = query.countOnly ? 0 : query.limit;
+    this.#next = query.keys.start;
+  }
+
+  get isDone(): boolean {
+    return this.#next === undefined;
+  }
+
+  /** Must be called first. Returns the ranges in which an absent key may have existed. */
+  async begin(view: HistoryView): Promise<readonly KeyInterval[]> {
+    const { keys, revision } = this.#query;
+    view.checkReadable(revision);
+    this.#unknown = await view.unknownAt(keys, revision);
+    this.#purgeCount = view.purgeCount;
+    return this.#unknown;
+  }
+
+  /** Returns the next keys in order. A batch is empty while keys beyond the limit are being counted. */
+  async next(view: HistoryView): Promise<KeyAt[]> {
+    view.checkReadable(this.#query.revision);
+    if (view.purgeCount !== this.#purgeCount) {
+      const rest = { start: this.#next!, end: this.#query.keys.end };
+      for (const keys of await view.unknownAt(rest, this.#query.revision)) this.#checkReported(keys);
+      this.#purgeCount = view.purgeCount;
+    }
+    const isCounting = this.#remaining === 0;
+    const maxKeys = isCounting ? COUNT_BATCH_KEYS : Math.min(this.#remaining, this.#size.versions);
+    const { versions, next } = await this.#find(view, maxKeys);
+    const records = isCounting ? new Map() : await view.records(versions);
+    const found = isCounting ? [] : await this.#toResults(view, versions, records);
+    // Advance only after success, so that a failed batch can be retried.
+    this.count += versions.length;
+    this.#remaining -= found.length;
+    this.#next = next;
+    return found;
+  }
+
+  /** Throws unless `keys` was reported as unknown. The client assumes that any other absent key did not exist. */
+  #checkReported(keys: KeyInterval): void {
+    if (this.#unknown.some((reported) => contains(reported, keys))) return;
+    const text = "history was purged or found to be corrupt during the read; retry the request";
+    throw new EtcdError(GrpcCode.Aborted, text);
+  }
+
+  async #toResults(
+    view: HistoryView,
+    versions: readonly HistoryVersion[],
+    records: ReadonlyMap<HistoryVersion, Uint8Array>,
+  ): Promise<KeyAt[]> {
+    this.#size.adapt(records.values());
+    const found: KeyAt[] = [];
+    for (const version of versions) {
+      const meta = this.#query.withMeta ? await view.metaOf(version) : undefined;
+      found.push({ record: records.get(version)!, meta });
+    }
+    return found;
+  }
+
+  /** Finds the next keys and the key to resume from. */
+  async #find(
+    view: HistoryView,
+    maxKeys: number,
+  ): Promise<{ versions: HistoryVersion[]; next: string | undefined }> {
+    const { keys, revision } = this.#query;
+    const rest = { start: this.#next!, end: keys.end };
+    const found: HistoryVersion[] = [];
+    /** The newest version of the current key seen so far. */
+    let newest: HistoryVersion | undefined;
+    const collect = (version: HistoryVersion): void => {
+      if (version.version > 0) found.push(version);
+      else if (version.segment?.isPlaceholder(version)) this.#checkReported(singleKey(version.key));
+    };
+    for await (const versions of mergeVersions(view.sources(rest, revision, revision))) {
+      for (const version of versions) {
+        if (newest !== undefined && newest.key !== version.key) {
+          collect(newest);
+          if (found.length === maxKeys) return { versions: found, next: version.key };
+        }
+        newest = version;
+      }
+      await view.slicer.pause();
+    }
+    if (newest !== undefined) collect(newest);
+    return { versions: found, next: undefined };
+  }
+}

@@ -1,0 +1,276 @@
+/**
+ * Stores the timestamp and author of each revision. Both come from the Raft log, so all members agree on
+ * them.
+ *
+ * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in
+ * backups. The newest page is also held in memory and rewritten at each checkpoint until it is full.
+ * Revisions created before members recorded timestamps have no metadata.
+ */
+import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import type { Backend } from "../../storage/backend.ts";
+import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
+import {
+  type Author,
+  lastUpTo,
+  type RevisionMeta,
+  RevisionMetaPage,
+  type TimedPage,
+  type TimeSpan,
+} from "./revision-meta-page.ts";
+
+const PREFIX = revisionMetaPrefix;
+/** About 4 KiB. A checkpoint writes half of it on average. */
+const PAGE_REVISIONS = 1500;
+const LOAD_KEYS = 1000;
+/** This many sparsely used pages are tolerated before pruning. */
+const SPARSE_PAGES_MAX = 32;
+/** Number of decoded pages to cache. */
+const CACHED_PAGES = 8;
+
+/**
+ * Timestamps can go backward by this much even with correct clocks: a request is stamped on arrival and may
+ * then wait for a leader until its default timeout.
+ */
+export const REORDERING_MS = 7000;
+/** An earlier timestamp comes from a clock that was reset and would contradict all previous revisions. */
+const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
+const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };
+
+/** A revision and its timestamp. */
+export interface TimedRevision {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+export class RevisionMetaStore {
+  readonly #backend: Backend;
+  /** The first revision of each full page, in order. */
+  #firstRevisions: number[];
+  #open: RevisionMetaPage;
+  /** Timestamp of the newest revision. */
+  #lastMs = 0;
+  #highWaterMs = 0;
+  #isSaved = true;
+  readonly #cache = new Map<number, RevisionMetaPage>();
+  /** Cached time spans of the full pages that lookups by time have read. */
+  readonly #spans = new Map<number, TimeSpan>();
+
+  private constructor(backend: Backend, firstRevisions: number[]) {
+    this.#backend = backend;
+    this.#firstRevisions = firstRevisions;
+    const last = firstRevisions.pop();
+    this.#open = last === undefined ? new RevisionMetaPage() : this.#read(last);
+    if (this.#open.length === 0) return;
+    this.#lastMs = this.#open.timeAt(this.#open.length - 1);
+    this.#highWaterMs = this.#open.highWaterAt(this.#open.length - 1);
+  }
+
+  /** Must be called before anything is written to the backend. */
+  static async load(backend: Backend): Promise<RevisionMetaStore> {
+    const firstRevisions: number[] = [];
+    const range = { gte: PREFIX, lt: prefixEnd(PREFIX), keysOnly: true };
+    const iterator = backend.iterate(buckets.meta, range);
+    try {
+      for (;;) {
+        const entries = await iterator.next(LOAD_KEYS);
+        if (entries.length === 0) return new RevisionMetaStore(backend, firstRevisions);
+        for (const [key] of entries) {
+          if (key.length === PREFIX.length + 8) firstRevisions.push(getUint64(key, PREFIX.length));
+        }
+      }
+    } finally {
+      await iterator.close();
+    }
+  }
+
+  /** Records the metadata of a revision. A timestamp slightly before the previous one is clamped to it. */
+  record(revision: number, timeMs: number, author: Author): void {
+    if (this.#open.length >= PAGE_REVISIONS) this.#sealPage();
+    const isClockStep = this.#lastMs - timeMs > REORDERING_MS && timeMs >= PLAUSIBLE_FROM_MS;
+    this.#lastMs = isClockStep ? timeMs : Math.max(this.#lastMs, timeMs);
+    this.#highWaterMs = Math.max(this.#highWaterMs, timeMs);
+    this.#open.add(revision, this.#lastMs, author, this.#highWaterMs);
+    this.#isSaved = false;
+  }
+
+  /** Records that `revision` was current at `timeMs`, unless it already has metadata. */
+  observe(revision: number, timeMs: number): void {
+    const { length } = this.#open;
+    if (length === 0 || this.#open.mainAt(length - 1) < revision) {
+      this.record(revision, timeMs, OBSERVER);
+    }
+  }
+
+  /** Timestamp of the newest known write. */
+  get lastWriteMs(): number | undefined {
+    const { length } = this.#open;
+    return length === 0 ? undefined : this.#open.metaAt(length - 1)?.timeMs;
+  }
+
+  /** Must be called synchronously when a checkpoint starts. */
+  save(): void {
+    if (!this.#isSaved) this.#write(this.#open);
+    this.#isSaved = true;
+  }
+
+  /** Returns undefined if the revision has no metadata. */
+  find(revision: number): RevisionMeta | undefined {
+    const page = this.#pageOf(revision);
+    const position = page.positionOf(revision);
+    return position >= 0 && page.mainAt(position) === revision
+      ? page.metaAt(position)
+      : undefined;
+  }
+
+  /**
+   * Returns the timestamp high-water mark at the first known revision ≥ `revision`. A slow clock cannot lower
+   * it.
+   */
+  timeFrom(revision: number): number | undefined {
+    const first = Math.max(0, lastUpTo(this.#firstRevisions, revision));
+    for (let pageIndex = first; pageIndex <= this.#firstRevisions.length; pageIndex++) {
+      const page = this.#pageAt(pageIndex);
+      const position = page.positionOf(revision - 1) + 1;
+      if (position < page.length) return page.highWaterAt(position);
+    }
+    return undefined;
+  }
+
+  /** Returns the newest known revision whose high-water mark is ≤ `timeMs`, or 0 if there is none. */
+  lastKnownAt(timeMs: number): number {
+    let low = 0;
+    let high = this.#firstRevisions.length + 1;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const page = this.#pageAt(middle);
+      if (page.length > 0 && page.highWaterAt(0) <= timeMs) low = middle + 1;
+      else high = middle;
+    }
+    const page = this.#pageAt(Math.max(0, low - 1));
+    const position = page.positionAtTime(timeMs);
+    return position < 0 ? 0 : page.mainAt(position);
+  }
+
+  /** Returns all pages, oldest first. The result is valid until the next `prune`. */
+  timedPages(): TimedPage[] {
+    const open = this.#open;
+    const full = this.#firstRevisions.map((first) => ({
+      span: this.#spans.get(first),
+      read: (): RevisionMetaPage => {
+        const page = this.#read(first);
+        this.#spans.set(first, page.span);
+        return page;
+      },
+    }));
+    return [...full, { span: undefined, read: () => open }];
+  }
+
+  /** Yields the pages with revisions up to `revision`, oldest first. The last page may extend beyond it. */
+  *pagesUpTo(revision: number): Generator<RevisionMetaPage> {
+    for (let pageIndex = 0; pageIndex <= this.#firstRevisions.length; pageIndex++) {
+      const page = this.#pageAt(pageIndex);
+      if (page.length > 0 && page.mainAt(0) > revision) return;
+      yield page;
+    }
+  }
+
+  /** True if at least about half of the stored revisions must be unused in a store with `keysTotal` keys. */
+  shouldPrune(keysTotal: number): boolean {
+    return this.#firstRevisions.length > SPARSE_PAGES_MAX + (2 * keysTotal) / PAGE_REVISIONS;
+  }
+
+  /**
+   * Removes revisions below `revision` that are not in the sorted list `live`, and merges the remaining
+   * pages.
+   */
+  async prune(live: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
+    let next = 0;
+    const isLive = (main: number): boolean => {
+      while (live[next]! < main) next++;
+      return live[next] === main;
+    };
+    for (let pageIndex = 0; this.#endOf(pageIndex) <= revision; await pause()) {
+      const page = new RevisionMetaPage();
+      let count = 0;
+      do {
+        copyLive(this.#pageAt(pageIndex + count), page, isLive);
+        count++;
+      } while (page.length < PAGE_REVISIONS / 2 && this.#endOf(pageIndex + count) <= revision);
+      this.#replace(pageIndex, count, page);
+      if (page.length > 0) pageIndex++;
+    }
+  }
+
+  /** Returns the first revision after a full page; Infinity if there is no such page or nothing follows it. */
+  #endOf(pageIndex: number): number {
+    if (pageIndex >= this.#firstRevisions.length) return Infinity;
+    return this.#firstRevisions[pageIndex + 1] ?? (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity);
+  }
+
+  #replace(pageIndex: number, count: number, page: RevisionMetaPage): void {
+    const firstRevisions = page.length > 0 ? [page.mainAt(0)] : [];
+    for (const first of this.#firstRevisions.splice(pageIndex, count, ...firstRevisions)) {
+      this.#backend.delete(buckets.meta, pageKey(first));
+      this.#cache.delete(first);
+      this.#spans.delete(first);
+    }
+    if (page.length > 0) this.#write(page);
+  }
+
+  #sealPage(): void {
+    this.#write(this.#open);
+    this.#firstRevisions.push(this.#open.mainAt(0));
+    this.#open = new RevisionMetaPage();
+  }
+
+  #write(page: RevisionMetaPage): void {
+    this.#backend.put(buckets.meta, pageKey(page.mainAt(0)), page.encode());
+  }
+
+  #pageOf(revision: number): RevisionMetaPage {
+    const isInOpen = this.#open.length > 0 && this.#open.mainAt(0) <= revision;
+    if (isInOpen || this.#firstRevisions.length === 0) return this.#open;
+    return this.#pageAt(Math.max(0, lastUpTo(this.#firstRevisions, revision)));
+  }
+
+  #pageAt(pageIndex: number): RevisionMetaPage {
+    const first = this.#firstRevisions[pageIndex];
+    if (first === undefined) return this.#open;
+    let page = this.#cache.get(first);
+    if (page === undefined) {
+      page = this.#read(first);
+      if (this.#cache.size >= CACHED_PAGES) {
+        for (const oldest of this.#cache.keys()) {
+          this.#cache.delete(oldest);
+          break;
+        }
+      }
+      this.#cache.set(first, page);
+    }
+    return page;
+  }
+
+  /** A corrupt page is treated as empty, so its revisions have no metadata. */
+  #read(first: number): RevisionMetaPage {
+    try {
+      return RevisionMetaPage.decode(this.#backend.get(buckets.meta, pageKey(first)) ?? EMPTY);
+    } catch (error) {
+      if (!(error instanceof CorruptionError)) throw error;
+      return new RevisionMetaPage();
+    }
+  }
+}
+
+function copyLive(from: RevisionMetaPage, to: RevisionMetaPage, isLive: (main: number) => boolean): void {
+  for (let at = 0; at < from.length; at++) {
+    if (isLive(from.mainAt(at))) to.copy(from, at);
+  }
+}
+
+function pageKey(first: number): Uint8Array {
+  const key = Buffer.alloc(PREFIX.length + 8);
+  key.set(PREFIX);
+  putUint64(key, PREFIX.length, first);
+  return key;
+}

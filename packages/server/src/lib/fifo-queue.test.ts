@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { type QueueItem, FifoQueue } from "./fifo-queue.ts";
+
+class Item implements QueueItem {
+  readonly id: number;
+  queueIndex = 0;
+
+  constructor(id: number) {
+    this.id = id;
+  }
+}
+
+const inOrder = (queue: FifoQueue<Item>): number[] => {
+  const ids: number[] = [];
+  queue.forEach(({ id }) => ids.push(id));
+  return ids;
+};
+
+test("a queue behaves like a set as items are added, removed and added again", () => {
+  const step = fc.oneof(
+    { weight: 5, arbitrary: fc.record({ push: fc.nat(60) }) },
+    { weight: 3, arbitrary: fc.record({ leave: fc.nat(60) }) },
+    { weight: 2, arbitrary: fc.record({ shift: fc.integer({ min: 1, max: 40 }) }) },
+  );
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 400, size: "max" }), (steps) => {
+      const items = Array.from({ length: 61 }, (_none, id) => new Item(id));
+      const queue = new FifoQueue<Item>();
+      const model = new Set<number>();
+      for (const taken of steps) {
+        if ("push" in taken) {
+          if (model.has(taken.push)) continue;
+          queue.push(items[taken.push]!);
+          model.add(taken.push);
+        } else if ("leave" in taken) {
+          queue.delete(items[taken.leave]!);
+          model.delete(taken.leave);
+        } else {
+          for (let count = 0; count < taken.shift; count++) {
+            const [first] = model;
+            assert.equal(queue.shift()?.id, first);
+            if (first !== undefined) model.delete(first);
+          }
+        }
+        assert.equal(queue.size, model.size);
+        assert.deepEqual(inOrder(queue), [...model]);
+      }
+    }),
+    { numRuns: 100 },
+  );
+});
+
+test("deleting an item of another queue changes nothing", () => {
+  const [queueA, queueB] = [new FifoQueue<Item>(), new FifoQueue<Item>()];
+  const [first, second] = [new Item(1), new Item(2)];
+  queueA.push(first);
+  queueB.push(second);
+  queueA.delete(second);
+  assert.deepEqual([inOrder(queueA), inOrder(queueB)], [[1], [2]]);
+});
+
+test("visited items may be removed", () => {
+  const queue = new FifoQueue<Item>();
+  for (let id = 0; id < 40; id++) queue.push(new Item(id));
+  const visited: number[] = [];
+  queue.forEach((item) => {
+    visited.push(item.id);
+    queue.delete(item);
+  });
+  assert.equal(visited.length, 40);
+  assert.equal(queue.size, 0);
+});

@@ -1,0 +1,157 @@
+/** How a corrupt record affects a member's log entries, backups and snapshots. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { PutRequest } from "@kvorum/proto";
+import { ANONYMOUS } from "../../auth/caller.ts";
+import { openSnapshotStream } from "../../backup/snapshot-stream.ts";
+import { collect, readImage } from "../../backup/testing/images.ts";
+import { nodeClock } from "../../env/node-env.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { EntrySlice } from "../../lib/entry-slice.ts";
+import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
+import { importEtcdRecord } from "../../mvcc/records/etcd-records.ts";
+import { historyTarget } from "../../mvcc/testing/history-target.ts";
+import { describe, putRequest, TestStore } from "../../mvcc/testing/test-store.ts";
+import { createConfState, type Message } from "../../raft/messages.ts";
+import type { FrozenView } from "../../storage/backend.ts";
+import { encodeRaftRequest } from "../raft-request.ts";
+import { etcdBuckets } from "../snapshots/etcd-buckets.ts";
+import { SnapshotReader } from "../snapshots/snapshot-stream.ts";
+import { SnapshotTransfer, type SnapshotTransferOptions } from "../snapshots/snapshot-transfer.ts";
+import { encodeApplied } from "./applied.ts";
+import { CannotApplyError } from "./cannot-apply-error.ts";
+import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
+
+/** A store with keys a, b and c, in which the latest version of b is corrupt. */
+async function corruptStore(versionsOfB: number): Promise<TestStore> {
+  const t = await TestStore.open();
+  t.put("a", "a1");
+  for (let version = 1; version <= versionsOfB; version++) t.put("b", `b${version}`);
+  t.put("c", "c1");
+  await t.checkpoint();
+  await t.corrupt(2 + versionsOfB);
+  return t;
+}
+
+function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest): unknown[] } {
+  const applied = { index: 7, term: 1, confState: { ...createConfState(), voters } };
+  const responses: unknown[] = [];
+  const state = {
+    applied,
+    auth: { isEnabled: false },
+    alarms: { isRaised: () => false },
+    store: t.store,
+    lessor: { has: () => true },
+    setApplied: (next: typeof applied) => void Object.assign(applied, next),
+  };
+  const proposals = {
+    findByData: () => undefined,
+    findById: () => ({}),
+    settle: (_pending: unknown, response: unknown, error: unknown) => responses.push(error ?? response),
+  };
+  const options = { state, proposals, log: silentLog } as unknown as EntryApplierOptions;
+  const applier = new EntryApplier(options);
+  return {
+    apply(message) {
+      const data = encodeRaftRequest(1n, { kind: "put", message, caller: ANONYMOUS });
+      applier.apply({ index: applied.index + 1, term: 1, type: "EntryNormal", data });
+      return responses;
+    },
+  };
+}
+
+test("an entry that needs a corrupt value stops a member of a larger cluster, and is rejected in a single-member cluster", async () => {
+  const t = await corruptStore(1);
+  const keepsValue = putRequest("b", "", { ignoreValue: true });
+  assert.throws(
+    () => applierOn(t, [1n, 2n, 3n]).apply(keepsValue),
+    (error: Error) => {
+      assert.ok(error instanceof CannotApplyError);
+      assert.match(
+        error.message,
+        /^entry 8 .*this member only: key "b" at revision 3\. Remove the member/,
+      );
+      return true;
+    },
+  );
+  const alone = applierOn(t, [1n]);
+  assert.match(String(alone.apply(keepsValue)[0]), /DamagedRecordError.*key "b"/);
+  assert.equal(t.store.currentRevision, 4);
+  const [, error] = alone.apply(putRequest("b", "b2", { prevKv: true }));
+  assert.match(String(error), /UnansweredError.*made at revision 5/);
+  await t.close();
+});
+
+function frozen(t: TestStore): Promise<FrozenView> {
+  const applied = encodeApplied({ index: 9, term: 1, confState: createConfState() });
+  return t.backend.frozenView(() => applied);
+}
+
+async function imageOf(view: FrozenView, leftOut?: VersionId[]): Promise<Buffer> {
+  const stream = await openSnapshotStream(await etcdBuckets(view, leftOut));
+  const image = await collect(stream.chunks);
+  assert.equal(image.length, stream.totalBytes);
+  return image;
+}
+
+test("a backup that omits a corrupt version does not expose an older one", async () => {
+  for (const isDeletedLater of [false, true]) {
+    const t = await corruptStore(2);
+    if (isDeletedLater) t.delete("b");
+    const view = await frozen(t);
+    await assert.rejects(imageOf(view), { name: "DamagedRecordError" });
+    const leftOut: VersionId[] = [];
+    const image = await imageOf(view, leftOut);
+    await view.close();
+    assert.deepEqual(leftOut, [{ key: "b", main: 4, sub: 0 }]);
+
+    const restored = await TestStore.open();
+    const history = (await readImage(image)).find(([name]) => name === "key")![1];
+    for (const [key, value] of history) {
+      const record = EntrySlice.of(Buffer.from(key, "hex"), Buffer.from(value, "hex"));
+      importEtcdRecord(historyTarget(restored.backend), record);
+    }
+    await restored.checkpoint();
+    await restored.killAndRestart();
+    assert.deepEqual(describe(restored.range("a", "z").kvs), ["a=a1@2,2,1", "c=c1@5,5,1"]);
+    assert.deepEqual(describe(restored.range("b", "", { revision: 3 }).kvs), ["b=b1@3,3,1"]);
+    restored.put("b", "b3");
+    assert.equal(restored.range("b").kvs[0]?.version, 1);
+    await restored.close();
+    await t.close();
+  }
+});
+
+test("a corrupt member delegates snapshots to another member, or logs the omitted records if there is none", async () => {
+  const t = await corruptStore(1);
+  const warnings: string[] = [];
+  const sent: string[] = [];
+  const transferOf = (hasOthers: boolean): SnapshotTransfer => {
+    return new SnapshotTransfer({
+      state: { freeze: () => frozen(t), store: t.store },
+      transport: {
+        async sendSnapshot(_message: Message, chunks: AsyncIterable<Uint8Array>) {
+          const reader = new SnapshotReader((_bucket, _key, value) => {
+            sent.push(Buffer.from(value).toString("latin1"));
+          });
+          for await (const chunk of chunks) reader.push(Buffer.from(chunk));
+          reader.finish();
+        },
+      },
+      clock: nodeClock,
+      leaveToAnother: () => hasOthers,
+      log: {
+        ...silentLog,
+        warn: (_msg: string, fields: object) => warnings.push(JSON.stringify(fields)),
+      },
+    } as unknown as SnapshotTransferOptions);
+  };
+  const message = { to: 0x2an } as Message;
+  await assert.rejects(transferOf(true).send(message), { name: "DamagedRecordError" });
+  assert.deepEqual([warnings, sent], [[], []]);
+  await transferOf(false).send(message);
+  assert.deepEqual(warnings, ['{"to":"2a","left-out":"key \\"b\\" at revision 3"}']);
+  assert.ok(sent.some((value) => value.includes("c1")));
+  assert.ok(!sent.some((value) => value.includes("b1")));
+  await t.close();
+});

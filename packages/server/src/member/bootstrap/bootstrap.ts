@@ -1,0 +1,306 @@
+/**
+ * Bootstraps a member that has no log: it either creates a new cluster with the configured initial members or
+ * joins a running one. All members compute the same IDs and, in a new cluster, the same initial log entries.
+ */
+import { assert } from "../../lib/assert.ts";
+import type { InitialMember } from "../../lib/initial-cluster.ts";
+import { encodeMemberChange } from "../../membership/member-change.ts";
+import {
+  computeClusterId,
+  computeMemberId,
+  formatId,
+  type Member,
+} from "../../membership/member.ts";
+import { encodeConfChange } from "../../raft/codec.ts";
+import type { Entry, HardState } from "../../raft/messages.ts";
+import { HOW_TO_RESTORE, howToReplace } from "./recovery-hints.ts";
+
+/** A startup failure that needs operator action. The message gives the cause and the remedy. */
+export class StartError extends Error {
+  override readonly name = "StartError";
+}
+
+/** The cluster membership as reported by a peer. */
+export interface RemoteMembership {
+  readonly clusterId: bigint;
+  readonly members: readonly Member[];
+}
+
+/** The initial cluster members, and this member's entry among them. */
+export interface InitialCluster {
+  readonly members: readonly InitialMember[];
+  readonly local: InitialMember;
+}
+
+export interface BootstrapOptions {
+  readonly name: string;
+  readonly advertisePeerURLs: readonly string[];
+  readonly initialCluster: readonly InitialMember[];
+  readonly initialClusterState: "new" | "existing";
+  readonly initialClusterToken: string;
+  /** The ID that the cluster assigned to this member. If undefined, the peer URLs identify the member. */
+  readonly memberId?: bigint | undefined;
+  /** Used in messages, and checked for an unfinished restore. */
+  readonly dataDirectory?: string;
+  /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
+  readonly discover?: (() => Promise<InitialCluster>) | undefined;
+  /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
+  readonly resolveUrl?: ((url: string) => Promise<string>) | undefined;
+  /** Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. */
+  readonly fetchMembership: (
+    peerURL: string,
+    timeoutMs: number,
+  ) => Promise<RemoteMembership | undefined>;
+}
+
+/** The IDs, initial log entries and peers that a member starts with. */
+export interface BootstrapState {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** Committed membership entries of a new cluster; empty when joining. */
+  readonly entries: readonly Entry[];
+  readonly hardState: HardState;
+  /** Peers to connect to before they appear in the log. */
+  readonly remotes: readonly Member[];
+}
+
+export const PROBE_TIMEOUT_MS = 1_000;
+const JOIN_TIMEOUT_MS = 10_000;
+export const BOOTSTRAP_TERM = 1;
+
+/**
+ * Writes nothing to disk. Rejects with StartError. `hasLog` means that the member has a log, possibly empty,
+ * so it has not lost data even if its peers already know it.
+ */
+export async function bootstrap(options: BootstrapOptions, hasLog = false): Promise<BootstrapState> {
+  const initial = await (options.discover?.() ?? configuredMembers(options));
+  checkNoDuplicateUrls(initial.members);
+  return options.initialClusterState === "new"
+    ? bootstrapNewCluster(options, initial)
+    : joinCluster(options, initial, hasLog);
+}
+
+async function configuredMembers(options: BootstrapOptions): Promise<InitialCluster> {
+  const { advertisePeerURLs, initialCluster: members, name } = options;
+  const local = members.find((member) => member.name === name);
+  if (local === undefined) {
+    throw new StartError(`couldn't find local name "${name}" in the initial cluster configuration`);
+  }
+  const isReachable = await findByUrls([local], advertisePeerURLs, options);
+  if (isReachable === undefined) checkUrlsMatch(local, advertisePeerURLs);
+  return { members, local };
+}
+
+/** Computes the initial state of a new cluster. Every initial member gets the same cluster ID and entries. */
+function newClusterState(initial: InitialCluster, token: string): BootstrapState {
+  const members = initial.members.map(({ name, peerURLs }): Member => {
+    const id = computeMemberId(peerURLs, token);
+    return { id, name, peerURLs, clientURLs: [], isLearner: false };
+  });
+  members.sort((a, b) => (a.id < b.id ? -1 : 1));
+  return {
+    memberId: computeMemberId(initial.local.peerURLs, token),
+    clusterId: computeClusterId(members.map((member) => member.id)),
+    entries: members.map(bootstrapEntry),
+    hardState: { term: BOOTSTRAP_TERM, vote: 0n, commit: members.length },
+    remotes: [],
+  };
+}
+
+function bootstrapEntry(member: Member, position: number): Entry {
+  const context = encodeMemberChange({ requestId: 0n, isPromote: false, member });
+  const change = { type: "ConfChangeAddNode", nodeId: member.id, context, id: 0n } as const;
+  return { term: BOOTSTRAP_TERM, index: position + 1, ...encodeConfChange(change) };
+}
+
+async function bootstrapNewCluster(options: BootstrapOptions, initial: InitialCluster): Promise<BootstrapState> {
+  const state = newClusterState(initial, options.initialClusterToken);
+  const others = initial.members.filter((member) => member !== initial.local);
+  const responses = await Promise.all(
+    others.map((member) => fetchFromAny(options, member.peerURLs, PROBE_TIMEOUT_MS)),
+  );
+  for (const response of responses) {
+    const known = response?.members.find((member) => member.id === state.memberId);
+    if (known !== undefined && hasStarted(known)) {
+      throw new StartError(
+        `member ${formatId(known.id)} has already been bootstrapped${lostDataHint(known, options)}`,
+      );
+    }
+    if (response === undefined) continue;
+    checkNotRestored(state, response);
+    checkNotAddedElsewhere(initial.local, state, response);
+  }
+  return state;
+}
+
+export function hasStarted(member: Member): boolean {
+  return member.clientURLs.length > 0;
+}
+
+/**
+ * Rejects if the peer's cluster was restored, which is the only way the same members get a different cluster
+ * ID.
+ */
+function checkNotRestored({ clusterId, memberId }: BootstrapState, remote: RemoteMembership): void {
+  const hasSameMembers = computeClusterId(remote.members.map(({ id }) => id)) === clusterId;
+  if (!hasSameMembers || remote.clusterId === clusterId) return;
+  throw new StartError(
+    `member ${formatId(memberId)} has no data, but its cluster was restored from a snapshot: ` +
+      `start it with --initial-cluster-state=existing to receive the data, or ${HOW_TO_RESTORE}`,
+  );
+}
+
+/** Refuses to bootstrap a new cluster if a running cluster has added this member and is waiting for it. */
+function checkNotAddedElsewhere(local: InitialMember, state: BootstrapState, remote: RemoteMembership): void {
+  const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, local.peerURLs));
+  if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
+  const running = remote.members.filter(hasStarted).map(({ name }) => name);
+  if (running.length === 0) return;
+  throw new StartError(
+    `member ${formatId(self.id)} was added to a cluster that is already running (${running.join(", ")}): ` +
+      "start it with --initial-cluster-state=existing",
+  );
+}
+
+/**
+ * A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new
+ * member.
+ */
+function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapOptions): string {
+  const location = dataDirectory === "" ? "" : ` (${dataDirectory})`;
+  return (
+    `, and has lost its data: its data directory${location} is empty. If that is the correct directory, ` +
+    howToReplace(member)
+  );
+}
+
+async function joinCluster(
+  options: BootstrapOptions,
+  { members, local }: InitialCluster,
+  hasLog: boolean,
+): Promise<BootstrapState> {
+  const others = members.filter((member) => member !== local);
+  const urls = others.flatMap((member) => member.peerURLs);
+  const remote = await fetchFromAny(options, urls, JOIN_TIMEOUT_MS);
+  if (remote === undefined) {
+    throw new StartError(
+      "cannot fetch cluster info from peer urls: " +
+        "could not retrieve cluster information from the given URLs",
+    );
+  }
+  const self = await findLocalMember(options, { members, local }, remote);
+  if (!hasLog && hasStarted(self)) {
+    throw new StartError(
+      `member ${formatId(self.id)} was previously part of the cluster${lostDataHint(self, options)}`,
+    );
+  }
+  return {
+    memberId: self.id,
+    clusterId: remote.clusterId,
+    entries: [],
+    hardState: { term: 0, vote: 0n, commit: 0 },
+    remotes: remote.members.filter((member) => member.id !== self.id),
+  };
+}
+
+/** Finds this member in the remote membership. Rejects with StartError if it is not there. */
+async function findLocalMember(
+  options: BootstrapOptions,
+  { members, local }: InitialCluster,
+  remote: RemoteMembership,
+): Promise<Member> {
+  const { memberId } = options;
+  if (memberId !== undefined) {
+    const known = remote.members.find(({ id }) => id === memberId);
+    if (known !== undefined) return known;
+    throw new StartError(
+      `member ${formatId(memberId)} was removed from the cluster before it ever started: ` +
+        `delete the data directory (${options.dataDirectory}) and join with a new invitation`,
+    );
+  }
+  await checkMembersMatch(members, remote.members, options);
+  const self = await findByUrls(remote.members, local.peerURLs, options);
+  assert(self !== undefined, "local peer URLs passed validation but were not found");
+  return self;
+}
+
+/** Tries each URL in order and returns the first response. */
+async function fetchFromAny(
+  options: BootstrapOptions,
+  urls: readonly string[],
+  timeoutMs: number,
+): Promise<RemoteMembership | undefined> {
+  for (const url of urls) {
+    const response = await options.fetchMembership(url, timeoutMs);
+    if (response !== undefined) return response;
+  }
+  return undefined;
+}
+
+function checkNoDuplicateUrls(initialCluster: readonly InitialMember[]): void {
+  const urls = initialCluster.flatMap((member) => member.peerURLs);
+  if (new Set(urls).size < urls.length) {
+    throw new StartError(`initial cluster ${formatCluster(initialCluster)} has duplicate url`);
+  }
+}
+
+function checkUrlsMatch(local: InitialMember, advertised: readonly string[]): void {
+  for (const url of local.peerURLs) {
+    if (advertised.includes(url)) continue;
+    throw new StartError(
+      `--initial-cluster has ${local.name}=${url} but missing from ` +
+        `--initial-advertise-peer-urls=${advertised.join(",")}`,
+    );
+  }
+  for (const url of advertised) {
+    if (local.peerURLs.includes(url)) continue;
+    throw new StartError(
+      `--initial-advertise-peer-urls has ${url} but missing from ` +
+        `--initial-cluster=${local.peerURLs.map((known) => `${local.name}=${known}`).join(",")}`,
+    );
+  }
+}
+
+async function checkMembersMatch(
+  local: readonly InitialMember[],
+  remote: readonly Member[],
+  options: BootstrapOptions,
+): Promise<void> {
+  const prefix = "error validating peerURLs";
+  if (local.length !== remote.length) {
+    throw new StartError(`${prefix} ${formatCluster(local)}: member count is unequal`);
+  }
+  for (const member of remote) {
+    if ((await findByUrls(local, member.peerURLs, options)) !== undefined) continue;
+    throw new StartError(
+      `${prefix} ${formatCluster(local)}: PeerURLs: no match found for existing member ` +
+        `(${formatId(member.id)}, [${member.peerURLs.join(" ")}])`,
+    );
+  }
+}
+
+/** Finds the member with these URLs, or else with URLs that resolve to the same addresses. */
+async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
+  members: readonly M[],
+  urls: readonly string[],
+  { resolveUrl }: BootstrapOptions,
+): Promise<M | undefined> {
+  const same = members.find((member) => sameUrls(member.peerURLs, urls));
+  if (same !== undefined || resolveUrl === undefined) return same;
+  const resolved = await Promise.all(urls.map(resolveUrl));
+  for (const member of members) {
+    if (sameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
+  }
+  return undefined;
+}
+
+function sameUrls(a: readonly string[], b: readonly string[]): boolean {
+  return [...a].sort().join(",") === [...b].sort().join(",");
+}
+
+function formatCluster(members: readonly InitialMember[]): string {
+  return members
+    .flatMap(({ name, peerURLs }) => peerURLs.map((url) => `${name}=${url}`))
+    .sort()
+    .join(",");
+}

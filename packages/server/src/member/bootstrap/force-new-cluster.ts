@@ -1,0 +1,138 @@
+/**
+ * Turns the surviving member into a single-member cluster with all its data. Used by `--force-new-cluster`
+ * and `kvorumctl cluster rescue` after permanent quorum loss. Entries committed without this member are lost.
+ * Every entry in its log is treated as committed, as if it had been elected, because clients may have seen
+ * them acknowledged. (etcd drops entries that it does not know to be committed.)
+ *
+ * Entries that remove all other members are appended to the log. They use the next term, to distinguish them
+ * from entries that the last leader may have replicated to others at the same indexes. This member then
+ * rejects every former member that it knows of.
+ */
+import type { Env } from "../../env/env.ts";
+import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
+import { formatId, type Member } from "../../membership/member.ts";
+import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
+import type { ConfChange, Entry } from "../../raft/messages.ts";
+import type { Wal } from "../../wal/wal.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { StableLog } from "../log/stable-log.ts";
+import type { Identity } from "../member-options.ts";
+import { type BootstrapOptions, StartError } from "./bootstrap.ts";
+
+const PROBE_TIMEOUT_MS = 1_000;
+
+export interface LoadedLog {
+  readonly wal: Wal;
+  readonly stableLog: StableLog;
+}
+
+export interface SurvivingMember {
+  readonly identity: Identity;
+  readonly state: ReplicatedMembers;
+  readonly log: LoadedLog;
+  readonly env: Pick<Env, "log">;
+}
+
+/** The membership in the store, and the applied position that it reflects. */
+export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
+
+export interface ForcedMember extends SurvivingMember {
+  /** Fetches the cluster membership from a peer URL. */
+  readonly fetchMembership: BootstrapOptions["fetchMembership"];
+}
+
+/**
+ * A no-op if this is already the only member. Rejects with StartError if this member was removed, or if other
+ * members still respond, since they would either continue as the same cluster or stop as removed members.
+ */
+export async function forceNewCluster(member: ForcedMember): Promise<void> {
+  const { identity, state, log } = member;
+  const members = membersAfter(state, log.stableLog);
+  const isMember = members.delete(identity.memberId);
+  if (isMember) await checkOthersAreDown(member, [...members.values()]);
+  await removeOthers(member);
+}
+
+/**
+ * Durably removes all other members from the cluster. Idempotent. Rejects with StartError if this member was
+ * itself removed.
+ */
+export async function removeOthers({ identity, state, log, env }: SurvivingMember): Promise<void> {
+  const { memberId } = identity;
+  const { wal, stableLog } = log;
+  const members = membersAfter(state, stableLog);
+  const local = members.get(memberId);
+  if (local === undefined) {
+    throw new StartError(`member ${formatId(memberId)} was removed from its cluster`);
+  }
+  members.delete(memberId);
+  const changes: ConfChange[] = [...members.values()].map((other) =>
+    changeOf("ConfChangeRemoveNode", other),
+  );
+  if (local.isLearner) changes.unshift(changeOf("ConfChangeAddNode", local));
+  const stored = stableLog.initialState().hardState;
+  const last = stableLog.lastIndex();
+  // The log may already contain the removals, uncommitted for lack of quorum: an operator requested them
+  // after the members were lost, or an earlier start with this flag was interrupted.
+  if (changes.length === 0 && stored.commit === last) return;
+  const term = stored.term + 1;
+  const entries = changes.map(
+    (change, offset): Entry => ({
+      term,
+      index: last + 1 + offset,
+      ...encodeConfChange(change),
+    }),
+  );
+  const hardState = { term, vote: memberId, commit: last + entries.length };
+  await wal.append({ entries, hardState }, { sync: true });
+  stableLog.append(entries);
+  stableLog.setHardState(hardState);
+  if (changes.length === 0) return;
+  env.log.warn("forced a new single-member cluster", {
+    "removed-member-ids": [...members.keys()].map(formatId),
+  });
+}
+
+async function checkOthersAreDown(
+  { identity, fetchMembership }: ForcedMember,
+  others: readonly Member[],
+): Promise<void> {
+  const urls = others.flatMap(({ peerURLs }) => peerURLs);
+  const responses = await Promise.all(
+    urls.map(async (url) => {
+      const response = await fetchMembership(url, PROBE_TIMEOUT_MS);
+      return response?.clusterId === identity.clusterId ? url : undefined;
+    }),
+  );
+  const responding = responses.filter((url) => url !== undefined);
+  if (responding.length === 0) return;
+  throw new StartError(
+    `--force-new-cluster would remove members that are still responding (${responding.join(", ")}): ` +
+      "start without it if the cluster is healthy, or stop them first if it has lost quorum",
+  );
+}
+
+/** Returns the membership after applying the log up to `last`, which defaults to the whole log. */
+export function membersAfter(
+  state: ReplicatedMembers,
+  stableLog: Pick<StableLog, "entries" | "lastIndex">,
+  last: number = stableLog.lastIndex(),
+): Map<bigint, Member> {
+  const members = new Map(state.cluster.members().map((member) => [member.id, member]));
+  const { index } = state.applied;
+  for (const { type, data } of stableLog.entries(index + 1, last + 1, Infinity)) {
+    if (type !== "EntryConfChange") continue;
+    const change = decodeConfChangeV1(data);
+    const { member, isPromote } = decodeMemberChange(change.context);
+    if (change.type === "ConfChangeRemoveNode") members.delete(member.id);
+    else members.set(member.id, isPromote ? { ...member, isLearner: false } : member);
+  }
+  return members;
+}
+
+function changeOf(type: "ConfChangeRemoveNode" | "ConfChangeAddNode", member: Member): ConfChange {
+  const isPromote = type === "ConfChangeAddNode";
+  const subject = isPromote ? { ...member, isLearner: false } : member;
+  const context = encodeMemberChange({ requestId: 0n, isPromote, member: subject });
+  return { type, nodeId: member.id, context, id: 0n };
+}

@@ -1,0 +1,66 @@
+/** Ranks the other members as targets for a leader transfer. */
+import type { Transport } from "../ports.ts";
+import type { FollowerLagTracker } from "./follower-lag-tracker.ts";
+
+export interface Candidate {
+  readonly id: bigint;
+  readonly priority: number;
+  /** The member's match index: the last entry it is known to have synced. */
+  readonly match: number;
+  /** See `FollowerLagTracker`. */
+  readonly rounds: number;
+}
+
+export interface CandidatesOptions {
+  readonly memberId: bigint;
+  readonly voters: () => readonly { readonly id: bigint }[];
+  readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
+  /** Each member's match index on the leader. */
+  readonly matches: () => ReadonlyMap<bigint, number>;
+  readonly lagTracker: Pick<FollowerLagTracker, "roundsOf">;
+}
+
+export class Candidates {
+  readonly #options: CandidatesOptions;
+
+  constructor(options: CandidatesOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the other connected voters, best first. */
+  list(): Candidate[] {
+    const { memberId, voters, transport, matches, lagTracker } = this.#options;
+    const matchIndexes = matches();
+    return voters()
+      .filter(({ id }) => id !== memberId && this.#isConnected(id))
+      .map(({ id }) => ({
+        id,
+        priority: transport.leaderPriority(id),
+        match: matchIndexes.get(id) ?? 0,
+        rounds: lagTracker.roundsOf(id),
+      }))
+      .sort(bySuitability);
+  }
+
+  /** True if this many voters form a quorum. */
+  isQuorum(count: number): boolean {
+    return count * 2 > this.#options.voters().length;
+  }
+
+  /** True if the member is connected and enough voters, including this one, are available to elect it. */
+  canLead(id: bigint): boolean {
+    const { memberId, voters } = this.#options;
+    const available = voters().filter((each) => each.id === memberId || this.#isConnected(each.id));
+    return this.#isConnected(id) && this.isQuorum(available.length);
+  }
+
+  #isConnected(id: bigint): boolean {
+    return this.#options.transport.activeSince(id) !== undefined;
+  }
+}
+
+/** Ranks lagging members last regardless of priority, because transferring to one would stall the cluster. */
+function bySuitability(a: Candidate, b: Candidate): number {
+  const isSteady = ({ rounds }: Candidate): number => Number(rounds > 0);
+  return isSteady(b) - isSteady(a) || b.priority - a.priority || b.match - a.match;
+}

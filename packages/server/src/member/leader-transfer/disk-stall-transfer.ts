@@ -1,0 +1,55 @@
+/**
+ * Transfers leadership away from a leader whose disk has stalled. Such a leader still sends heartbeats, so no
+ * follower starts an election, but it cannot apply entries and so serves neither client requests nor lease
+ * keep-alives.
+ *
+ * The transfer does not depend on the local disk. The transferee and a quorum to elect it must already have
+ * synced the stalled write, which also shows that their disks are faster. If all disks are slow, either no
+ * member qualifies or transfers back off exponentially.
+ */
+import type { Candidates } from "./candidates.ts";
+import type { ExponentialBackoff } from "./exponential-backoff.ts";
+import type { DiskStallDetector } from "./disk-stall-detector.ts";
+
+export interface DiskStallTransferOptions {
+  readonly disk: Pick<DiskStallDetector, "stalledWrite">;
+  readonly candidates: Pick<Candidates, "list" | "isQuorum">;
+  /** The backoff between transfers for different stalls. */
+  readonly backoff: ExponentialBackoff;
+  readonly transferTo: (id: bigint) => void;
+}
+
+export class DiskStallTransfer {
+  readonly #options: DiskStallTransferOptions;
+  /** The stalled write that triggered the transfer, and the transferees attempted for it. */
+  #cause: DiskStallDetector["stalledWrite"];
+  readonly #attempted = new Set<bigint>();
+
+  constructor(options: DiskStallTransferOptions) {
+    this.#options = options;
+  }
+
+  /** Call on every tick while this member is the leader and no transfer is in progress. */
+  tick(nowMs: number): void {
+    const { disk, candidates, transferTo } = this.#options;
+    const { stalledWrite } = disk;
+    if (stalledWrite === undefined) return;
+    const caughtUp = candidates.list().filter(({ match }) => match >= stalledWrite.lastIndex);
+    if (!candidates.isQuorum(caughtUp.length) || !this.#mayTransfer(stalledWrite, nowMs)) return;
+    // Try the next candidate, in case the previous transferee has just failed.
+    const transferee = caughtUp.find(({ id }) => !this.#attempted.has(id));
+    if (transferee === undefined) return;
+    this.#attempted.add(transferee.id);
+    transferTo(transferee.id);
+  }
+
+  #mayTransfer(write: DiskStallDetector["stalledWrite"], nowMs: number): boolean {
+    if (write === this.#cause) return true;
+    const { backoff } = this.#options;
+    if (!backoff.hasElapsed(nowMs)) return false;
+    backoff.start(nowMs);
+    this.#cause = write;
+    this.#attempted.clear();
+    return true;
+  }
+}

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FollowerLagTracker } from "./follower-lag-tracker.ts";
+
+const FAST = 2n;
+const SLOW = 3n;
+const ROUND_TICKS = 10;
+
+test("a member keeps up if it syncs, within a round, the leader's log as of the round's start", () => {
+  let isLeader = true;
+  let lastIndex = 0;
+  const matches = new Map<bigint, number>();
+  const tracker = new FollowerLagTracker({
+    roundTicks: ROUND_TICKS,
+    isLeader: () => isLeader,
+    lastIndex: () => lastIndex,
+    matches: () => matches,
+  });
+  /** One entry is appended per tick. One member syncs it a few ticks later, the other more than a round later. */
+  const advance = (ticks: number): void => {
+    for (let tick = 0; tick < ticks; tick++) {
+      lastIndex += 1;
+      matches.set(FAST, lastIndex - ROUND_TICKS / 2).set(SLOW, lastIndex - 2 * ROUND_TICKS);
+      tracker.tick();
+    }
+  };
+  advance(3 * (ROUND_TICKS + 1));
+  assert.deepEqual([tracker.roundsOf(FAST), tracker.roundsOf(SLOW)], [3, 0]);
+  isLeader = false;
+  advance(1);
+  assert.equal(tracker.roundsOf(FAST), 0, "only a leader knows");
+});

@@ -1,0 +1,144 @@
+/**
+ * Manages leader transfers. A leader transfers leadership when it stops, when its disk stalls, when it cannot
+ * send a snapshot, and when another member has a higher priority. Raft handles elections after a leader
+ * fails.
+ */
+import type { Log } from "../../env/env.ts";
+import { formatId } from "../../membership/member.ts";
+import { NONE } from "../../raft/messages.ts";
+import type { Wal } from "../../wal/wal.ts";
+import type { RaftDriver } from "../log/raft-driver.ts";
+import type { Transport } from "../ports.ts";
+import type { MaintenanceService } from "../services/maintenance-service.ts";
+import { Candidates } from "./candidates.ts";
+import { DiskStallTransfer } from "./disk-stall-transfer.ts";
+import { FollowerLagTracker } from "./follower-lag-tracker.ts";
+import { ExponentialBackoff } from "./exponential-backoff.ts";
+import { DiskStallDetector } from "./disk-stall-detector.ts";
+import { PreferredLeader } from "./preferred-leader.ts";
+
+export interface LeaderTransferOptions {
+  readonly memberId: bigint;
+  readonly voters: () => readonly { readonly id: bigint }[];
+  readonly driver: RaftDriver;
+  readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
+  readonly wal: Pick<Wal, "last" | "inFlight">;
+  readonly maintenance: Pick<MaintenanceService, "transferLeadership">;
+  readonly electionTicks: number;
+  readonly tickMs: number;
+  readonly priority: number;
+  readonly log: Log;
+}
+
+/** The reason for an automatic leader transfer. */
+export type TransferReason = "disk" | "priority";
+
+/** Backoff bounds, in election timeouts. */
+const BACKOFF_INITIAL = 30;
+const BACKOFF_MAX = 3600;
+
+export class LeaderTransfer {
+  /** The number of automatic transfers that this member has initiated, by reason. */
+  readonly counts: Record<TransferReason, number> = { disk: 0, priority: 0 };
+  readonly #options: LeaderTransferOptions;
+  readonly #disk: DiskStallDetector;
+  readonly #lagTracker: FollowerLagTracker;
+  readonly #candidates: Candidates;
+  readonly #stallTransfer: DiskStallTransfer;
+  readonly #preferred: PreferredLeader;
+  #hasDelegatedSnapshots = false;
+
+  constructor(options: LeaderTransferOptions) {
+    this.#options = options;
+    const { memberId, voters, transport, driver, wal, electionTicks, priority } = options;
+    const matches = (): ReadonlyMap<bigint, number> => driver.matches();
+    this.#disk = new DiskStallDetector(wal, electionTicks);
+    this.#lagTracker = new FollowerLagTracker({
+      roundTicks: electionTicks,
+      isLeader: () => driver.isLeader,
+      lastIndex: () => wal.last.index,
+      matches,
+    });
+    const candidates = new Candidates({ memberId, voters, transport, matches, lagTracker: this.#lagTracker });
+    this.#candidates = candidates;
+    this.#stallTransfer = new DiskStallTransfer({
+      disk: this.#disk,
+      candidates,
+      backoff: this.#createBackoff(),
+      transferTo: (id) => this.#startTransfer(id, "disk"),
+    });
+    this.#preferred = new PreferredLeader({
+      priority,
+      candidates,
+      isSendingSnapshot: () => driver.isSendingSnapshot,
+      backoff: this.#createBackoff(),
+      transferTo: (id) => this.#startTransfer(id, "priority"),
+    });
+  }
+
+  /** True while a WAL write has been in flight for longer than an election timeout. */
+  get isDiskStalled(): boolean {
+    return this.#disk.stalledWrite !== undefined;
+  }
+
+  /** Call on every tick. */
+  tick(nowMs: number): void {
+    const { driver } = this.#options;
+    this.#disk.tick();
+    this.#lagTracker.tick();
+    if (!driver.isLeader || driver.basicStatus().leadTransferee !== NONE) return;
+    if (this.isDiskStalled) this.#stallTransfer.tick(nowMs);
+    else this.#preferred.tick(nowMs);
+  }
+
+  /**
+   * If this member is the leader, transfers leadership to another voter, limited to `allowed` if given. Never
+   * rejects.
+   */
+  async transferLeadership(allowed?: readonly bigint[]): Promise<void> {
+    const { maintenance, log } = this.#options;
+    const transferee = this.#pickTransferee(allowed);
+    if (transferee === undefined) return;
+    // Abort the transfer if the transferee also stops, since the whole cluster may be shutting down.
+    const isPossible = (): boolean => this.#candidates.canLead(transferee);
+    await maintenance.transferLeadership(transferee, isPossible).catch((error: unknown) => {
+      log.warn("leadership transfer failed", { error });
+    });
+  }
+
+  /**
+   * Transfers leadership so that another member sends snapshots. Returns false if there is no eligible
+   * transferee. Runs only once, because leadership would cycle forever if the other members were also
+   * corrupt.
+   */
+  delegateSnapshots(): boolean {
+    if (this.#hasDelegatedSnapshots || this.#pickTransferee() === undefined) return false;
+    this.#hasDelegatedSnapshots = true;
+    void this.transferLeadership();
+    return true;
+  }
+
+  /** Returns the best transferee, or undefined if this member is not the leader or no voter is eligible. */
+  #pickTransferee(allowed?: readonly bigint[]): bigint | undefined {
+    if (!this.#options.driver.isLeader) return undefined;
+    const candidates = this.#candidates.list().filter(({ id }) => allowed?.includes(id) !== false);
+    return candidates.find(({ id }) => this.#candidates.canLead(id))?.id;
+  }
+
+  #startTransfer(id: bigint, reason: TransferReason): void {
+    const { driver, log } = this.#options;
+    const to = formatId(id);
+    if (reason === "disk") log.warn("disk stall detected; transferring leadership", { to });
+    else log.info("transferring leadership to a member with a higher priority", { to });
+    this.counts[reason] += 1;
+    driver.run((node) => node.transferLeader(id));
+  }
+
+  #createBackoff(): ExponentialBackoff {
+    const electionTimeoutMs = this.#options.electionTicks * this.#options.tickMs;
+    return new ExponentialBackoff({
+      initialMs: BACKOFF_INITIAL * electionTimeoutMs,
+      maxMs: BACKOFF_MAX * electionTimeoutMs,
+    });
+  }
+}

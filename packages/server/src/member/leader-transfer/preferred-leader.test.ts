@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Candidate } from "./candidates.ts";
+import { ExponentialBackoff } from "./exponential-backoff.ts";
+import { PreferredLeader } from "./preferred-leader.ts";
+
+const STEADY: Candidate = { id: 2n, priority: 5, match: 1, rounds: 10 };
+const BACKOFF_MS = 1_000;
+
+/** Returns the transferees chosen by a leader with priority 4, given these candidates. */
+function transferees(others: readonly Candidate[], isSendingSnapshot = false): bigint[] {
+  const ids: bigint[] = [];
+  const leader = new PreferredLeader({
+    priority: 4,
+    candidates: { list: () => [...others] },
+    isSendingSnapshot: () => isSendingSnapshot,
+    backoff: new ExponentialBackoff({ initialMs: BACKOFF_MS, maxMs: BACKOFF_MS }),
+    transferTo: (id) => ids.push(id),
+  });
+  for (let nowMs = 0; nowMs < BACKOFF_MS; nowMs += 100) leader.tick(nowMs);
+  return ids;
+}
+
+test("leadership moves to a higher-priority member once it has kept up for a while", () => {
+  assert.deepEqual(transferees([STEADY]), [2n], "and is asked once");
+  assert.deepEqual(transferees([{ ...STEADY, priority: 4 }]), []);
+  assert.deepEqual(transferees([{ ...STEADY, rounds: 9 }]), []);
+  assert.deepEqual(
+    transferees([
+      { ...STEADY, rounds: 0 },
+      { ...STEADY, id: 3n },
+    ]),
+    [3n],
+  );
+  assert.deepEqual(transferees([STEADY], true), [], "not while a member gets a snapshot");
+});

@@ -1,0 +1,40 @@
+/**
+ * Transfers leadership to a member with a higher `--leader-priority` once that member has kept up for a
+ * while. If it does not remain the leader, further attempts back off exponentially.
+ */
+import type { Candidates } from "./candidates.ts";
+import type { ExponentialBackoff } from "./exponential-backoff.ts";
+
+export interface PreferredLeaderOptions {
+  /** This member's priority. */
+  readonly priority: number;
+  readonly candidates: Pick<Candidates, "list">;
+  /** True while this member is sending a snapshot, which a new leader would have to restart. */
+  readonly isSendingSnapshot: () => boolean;
+  /** The backoff between attempts. */
+  readonly backoff: ExponentialBackoff;
+  readonly transferTo: (id: bigint) => void;
+}
+
+/** For how many election timeouts the transferee must have kept up under this leader. */
+const STEADY_ROUNDS = 10;
+
+export class PreferredLeader {
+  readonly #options: PreferredLeaderOptions;
+
+  constructor(options: PreferredLeaderOptions) {
+    this.#options = options;
+  }
+
+  /** Call on every tick while this member is the leader and no transfer is in progress. */
+  tick(nowMs: number): void {
+    const { priority, candidates, isSendingSnapshot, backoff, transferTo } = this.#options;
+    if (!backoff.hasElapsed(nowMs)) return;
+    const preferred = candidates
+      .list()
+      .find((each) => each.priority > priority && each.rounds >= STEADY_ROUNDS);
+    if (preferred === undefined || isSendingSnapshot()) return;
+    backoff.start(nowMs);
+    transferTo(preferred.id);
+  }
+}

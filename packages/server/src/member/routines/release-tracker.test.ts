@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ClusterMemberAttrSetRequest } from "@kvorum/proto";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { Reply } from "../../lib/reply.ts";
+import { KVORUM_VERSION } from "../../lib/version.ts";
+import type { Member } from "../../membership/member.ts";
+import { ReleaseTracker, type ReleaseTrackerOptions } from "./release-tracker.ts";
+
+function memberOf(id: bigint, clientURLs: string[], release?: string): Member {
+  const fields = { id, name: `m${id}`, peerURLs: [], clientURLs, isLearner: false };
+  return release === undefined ? fields : { ...fields, release };
+}
+
+/** The releases as seen by member 1. `reported` holds the releases that connected peers report. */
+function releasesOf(
+  members: readonly Member[],
+  reported: ReadonlyMap<bigint, string>,
+  reply: () => Reply<undefined> = () => new Reply(),
+) {
+  const published: ClusterMemberAttrSetRequest[] = [];
+  const releases = new ReleaseTracker({
+    memberId: 1n,
+    state: { cluster: { members: () => members } } as unknown as ReleaseTrackerOptions["state"],
+    transport: { release: (id) => reported.get(id) },
+    proposals: {
+      submit: (_kind, message) => {
+        published.push(message as ClusterMemberAttrSetRequest);
+        return reply();
+      },
+    },
+    hasLeader: () => true,
+    log: silentLog,
+  });
+  return { releases, published };
+}
+
+test("a member that is down has its published release, or the first release by default", () => {
+  const members = [
+    memberOf(1n, ["http://m1"]),
+    memberOf(2n, ["http://m2"], KVORUM_VERSION),
+    memberOf(3n, ["http://m3"]),
+    memberOf(4n, ["http://m4"], KVORUM_VERSION),
+    memberOf(5n, []),
+  ];
+  const { releases } = releasesOf(members, new Map([[4n, "0.1.7"]]));
+  assert.deepEqual(
+    releases.list().map(({ name, release, isConnected }) => [name, release, isConnected]),
+    [
+      ["m2", KVORUM_VERSION, false],
+      ["m3", "0.1.0", false],
+      ["m4", "0.1.7", true],
+    ],
+  );
+  assert.equal(releases.lowest, "0.1.0");
+});
+
+test("a peer's reported release is published if it differs from the log, one proposal at a time", () => {
+  const members = [
+    memberOf(1n, ["http://m1"]),
+    memberOf(2n, ["http://m2"], KVORUM_VERSION),
+    memberOf(3n, ["http://m3"]),
+    memberOf(4n, ["http://m4"]),
+    memberOf(5n, []),
+  ];
+  const reported = [2n, 3n, 5n].map((id) => [id, KVORUM_VERSION] as const);
+  const { releases, published } = releasesOf(members, new Map([...reported, [4n, "0.1.0"]]));
+  releases.tick(0);
+  releases.tick(1);
+  assert.deepEqual(published, [
+    { memberID: 3n, memberAttributes: undefined, release: KVORUM_VERSION },
+  ]);
+});
+
+test("a failed publication is retried after one second", async () => {
+  const members = [memberOf(1n, ["http://m1"]), memberOf(2n, ["http://m2"])];
+  const reported = new Map([[2n, KVORUM_VERSION]]);
+  const reject = () => Reply.rejected<undefined>(new Error("too many requests"));
+  const { releases, published } = releasesOf(members, reported, reject);
+  const counts: number[] = [];
+  for (const nowMs of [0, 100, 999, 1000]) {
+    releases.tick(nowMs);
+    await new Promise((resolve) => setImmediate(resolve));
+    counts.push(published.length);
+  }
+  assert.deepEqual(counts, [1, 1, 1, 2]);
+});

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { LowDiskMonitor, type LowDiskMonitorOptions } from "./low-disk-monitor.ts";
+
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+type Other = boolean | "gone" | "old";
+
+/** Member 1 of a cluster, low on disk space. The others respond as given; "gone" means disconnected. */
+async function runCheck(...others: readonly Other[]) {
+  return runCheckAs(1n, others);
+}
+
+async function runCheckAs(memberId: bigint, others: readonly Other[]) {
+  const transferees: bigint[] = [];
+  const space = { totalBytes: 100, freeBytes: 1 };
+  const diskSpace = { isShort: true, isFull: false, space, measure: async () => undefined };
+  const voters = [1n, ...others.map((_, at) => BigInt(at + 2))].map((id) => ({ id }));
+  const response = (id: bigint) => others[Number(id) - 2];
+  const hasRoom = async (id: bigint): Promise<boolean> => {
+    if (response(id) === "old") throw new Error("404");
+    return response(id) === true;
+  };
+  const disk = new LowDiskMonitor({
+    memberId,
+    rooms: [diskSpace as unknown as DiskSpaceMonitor],
+    state: { cluster: { voters: () => voters } },
+    transport: {
+      activeSince: (id: bigint) => (response(id) === "gone" ? undefined : 0),
+      peer: (id: bigint) => ({ hasRoom: () => hasRoom(id) }),
+    },
+    handOver: async (ids: readonly bigint[]) => void transferees.push(...ids),
+    log: silentLog,
+  } as unknown as LowDiskMonitorOptions);
+  disk.tick(1000);
+  for (let count = 0; count < 5; count++) await nextIteration();
+  return { disk, room: diskSpace, heirs: transferees };
+}
+
+test("a sole member needs the alarm until space is freed", async () => {
+  const { disk, room: diskSpace, heirs: transferees } = await runCheck();
+  assert.deepEqual([disk.isLow, disk.needsAlarm, transferees], [true, true, []]);
+  diskSpace.isShort = false;
+  disk.tick(2000);
+  await nextIteration();
+  assert.deepEqual([disk.isLow, disk.needsAlarm], [false, false]);
+});
+
+test("a member that is not needed for quorum transfers leadership and raises no alarm", async () => {
+  for (const others of [
+    [true, true],
+    [true, "old"],
+    [true, true, true, false],
+  ] as const) {
+    const { disk, heirs: transferees } = await runCheck(...others);
+    assert.equal(disk.needsAlarm, false);
+    assert.equal(transferees.length, others.filter((one) => one !== false).length);
+  }
+});
+
+test("a learner never needs the alarm", async () => {
+  const { disk } = await runCheckAs(9n, ["gone", "gone"]);
+  assert.deepEqual([disk.isLow, disk.needsAlarm], [true, false]);
+});
+
+test("the alarm is needed if no quorum has free space", async () => {
+  for (const others of [
+    [true, false],
+    [true, "gone"],
+    [false, false],
+  ] as const) {
+    const { disk, heirs: transferees } = await runCheck(...others);
+    assert.equal(disk.needsAlarm, true);
+    assert.deepEqual(transferees, others[0] ? [2n] : []);
+  }
+});

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { nodeClock } from "../../env/node-env.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { TestStore } from "../../mvcc/testing/test-store.ts";
+import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
+import { buckets } from "../../storage/buckets.ts";
+import { classicLevelOpener } from "../../storage/level/classic-level.ts";
+import { guardOf } from "../testing/guarded-store.ts";
+import { SpaceReclaimer } from "./space-reclaimer.ts";
+
+const MB = 1e6;
+
+/** A LevelDB store with 8 MB of cold data, then 2 MB overwritten ten times, and then compacted. */
+async function churned(t: TestContext, valueBytes: number): Promise<TestStore> {
+  const directory = await mkdtemp(join(tmpdir(), "kvorum-reclaim-"));
+  const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
+  const store = await TestStore.open({ openEngine: () => open(directory) });
+  t.after(() => store.close().then(() => rm(directory, { recursive: true })));
+  for (let round = 0; round < 15; round++) {
+    for (let at = 0; at < (2 * MB) / valueBytes; at++) {
+      store.put(`${Math.min(round, 4)}/${at}`, "x".repeat(valueBytes));
+    }
+    await store.checkpoint();
+  }
+  const compacted = store.store.compact(store.store.currentRevision);
+  while (store.store.compactionsQueued > 0) {
+    await store.checkpoint().then(() => yieldToEventLoop(nodeClock));
+  }
+  await compacted;
+  await store.checkpoint();
+  return store;
+}
+
+async function reclaimerOf(store: TestStore, log = silentLog) {
+  const { guard, state } = await guardOf(store, 32 * MB);
+  const disk = { isLow: false, isFull: false, needsAlarm: false };
+  const maintenance = {
+    isBackingUp: false,
+    isDefragmenting: false,
+    abortBackups: () => void (maintenance.isBackingUp = false),
+    reopenStore: () => store.backend.reopen(),
+  };
+  const reclaimer = new SpaceReclaimer({
+    state,
+    space: guard,
+    disk,
+    maintenance,
+    log,
+  });
+  const tick = (nowMs: number): Promise<void> => {
+    reclaimer.tick(nowMs);
+    return guard.measure();
+  };
+  return { guard, tick, disk, maintenance };
+}
+
+for (const valueBytes of [1_000, 500_000]) {
+  test(`garbage of ${valueBytes}-byte values is found after a crash, and reclaimed without rewriting cold data`, async (t) => {
+    const store = await churned(t, valueBytes);
+    await store.killAndRestart();
+    const defragment = t.mock.method(store.backend, "defragment");
+    const { guard, tick } = await reclaimerOf(store);
+    assert.ok(
+      guard.sizeInUseBytes > 10 * MB && guard.sizeInUseBytes < 11 * MB,
+      `${guard.sizeInUseBytes}`,
+    );
+    assert.ok(guard.sizeBytes > 25 * MB);
+    while (guard.sizeBytes > 14 * MB) await tick(Infinity);
+    const spans = defragment.mock.calls.map(({ arguments: [span] }) => span!);
+    assert.ok(spans.every(({ bucket, gte }) => bucket !== buckets.keyValue || gte !== undefined));
+    assert.equal(store.range("0", "9").kvs.length, (10 * MB) / valueBytes);
+  });
+}
+
+test("a backup is aborted only when the garbage that it pins fills the disk", async (t) => {
+  const { tick, disk, maintenance } = await reclaimerOf(await churned(t, 500_000));
+  maintenance.isBackingUp = true;
+  await tick(0);
+  assert.equal(maintenance.isBackingUp, true);
+  disk.isLow = true;
+  await tick(0);
+  assert.equal(maintenance.isBackingUp, false);
+});
+
+test("a failed pass is logged, and retried after a backoff", async (t) => {
+  const store = await churned(t, 500_000);
+  const warn = t.mock.fn();
+  t.mock.method(store.backend, "flush", () => Promise.reject(new Error("fault")));
+  const { tick } = await reclaimerOf(store, { ...silentLog, warn });
+  const nowMs = nodeClock.monotonicMs();
+  for (const laterMs of [0, 100, 200]) await tick(nowMs + laterMs);
+  assert.equal(warn.mock.callCount(), 1);
+  await tick(Infinity);
+  assert.equal(warn.mock.callCount(), 2);
+});

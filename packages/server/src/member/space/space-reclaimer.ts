@@ -1,0 +1,160 @@
+/**
+ * Returns the space of compacted revisions to the file system. The engine does not do this by itself: it
+ * compacts levels by size, so the small tombstones for old revisions never reach the large values they
+ * delete.
+ */
+import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Log } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
+import type { LiveExtent } from "../../mvcc/compaction/live-extents.ts";
+import type { Backend, BucketSpan } from "../../storage/backend.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { MaintenanceService } from "../services/maintenance-service.ts";
+import { ExponentialBackoff } from "../leader-transfer/exponential-backoff.ts";
+import type { LiveScan } from "./live-size.ts";
+import type { LowDiskMonitor } from "./low-disk-monitor.ts";
+import type { SpaceGuard } from "./space-guard.ts";
+
+export interface SpaceReclaimerOptions {
+  readonly state: Pick<StateMachine, "alarms" | "backend" | "clock" | "store">;
+  readonly space: Pick<SpaceGuard, "live" | "quotaBytes" | "sizeBytes" | "sizeInUseBytes">;
+  readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "needsAlarm">;
+  readonly maintenance: Pick<
+    MaintenanceService,
+    "abortBackups" | "isBackingUp" | "isDefragmenting" | "reopenStore"
+  >;
+  readonly log: Log;
+}
+
+const MIB = 1024 * 1024;
+/**
+ * Garbage is tolerated up to this fraction of the live data, because reclaiming it rewrites the live data
+ * around it.
+ */
+const TOLERATED_FRACTION = 1 / 4;
+/** A small store tolerates one engine write buffer of garbage, or this fraction of a small quota. */
+const TOLERATED_BYTES_MIN = 16 * MIB;
+const TOLERATED_QUOTA_FRACTION = 1 / 8;
+/** An extent is rewritten if it has this much garbage per live byte, which bounds the write amplification. */
+const EXTENT_GARBAGE_RATIO = 1 / 6;
+/** The engine's range size estimates are accurate only to a few blocks. */
+const EXTENT_GARBAGE_BYTES_MIN = 64 * 1024;
+/** The engine's per-entry overhead, which a rewrite cannot remove. */
+const ENTRY_OVERHEAD_BYTES = 32;
+/** One step rewrites about this much live data. */
+const STEP_LIVE_BYTES = 32 * MIB;
+
+export class SpaceReclaimer {
+  readonly #options: SpaceReclaimerOptions;
+  #isRunning = false;
+  #garbageBeforeBackup = 0;
+  /** The store's removed-revision count at the last pass. */
+  #reclaimedTotal = -1;
+  /** Garbage can survive a pass, for example while a snapshot transfer pins it. */
+  #retry = createBackoff();
+  readonly #reopenRetry = createBackoff();
+
+  constructor(options: SpaceReclaimerOptions) {
+    this.#options = options;
+  }
+
+  /** Call periodically. */
+  tick(nowMs: number): void {
+    const { disk, maintenance, space, state } = this.#options;
+    const { scan } = space.live;
+    // A running backup pins all deleted data, so a pass would free nothing.
+    if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
+    this.#garbageBeforeBackup = this.#garbageBytes;
+    if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
+    if (scan.removedTotal !== this.#reclaimedTotal) this.#retry = createBackoff();
+    this.#reclaimedTotal = scan.removedTotal;
+    if (state.backend.needsReopen && !disk.isLow && this.#reopenRetry.hasElapsed(nowMs)) {
+      void this.#run(
+        () => maintenance.reopenStore(),
+        this.#reopenRetry,
+        "failed to rotate the manifest of the store",
+      );
+    } else if (this.#garbageBytes > this.#toleratedBytes && this.#retry.hasElapsed(nowMs)) {
+      void this.#run(() => this.#reclaim(scan), this.#retry, "failed to free space");
+    }
+  }
+
+  #limitPinnedGarbage(): void {
+    const { disk, log, maintenance, space } = this.#options;
+    const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
+    const allowance = disk.isFull || disk.needsAlarm ? 0 : space.sizeInUseBytes;
+    if (!disk.isLow || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
+    log.warn("aborting a slow backup, because the garbage it pins is filling the disk", {
+      "pinned-bytes": pinnedBytes,
+    });
+    maintenance.abortBackups(EtcdError.from(EtcdErrors.noSpace));
+  }
+
+  get #garbageBytes(): number {
+    const { space } = this.#options;
+    return space.sizeBytes - space.sizeInUseBytes;
+  }
+
+  get #toleratedBytes(): number {
+    const { disk, space, state } = this.#options;
+    if (disk.isLow || state.alarms.isRaised(AlarmType.NOSPACE)) return EXTENT_GARBAGE_BYTES_MIN;
+    const floor = Math.min(
+      TOLERATED_BYTES_MIN,
+      space.quotaBytes * TOLERATED_QUOTA_FRACTION || Infinity,
+    );
+    return Math.max(floor, space.sizeInUseBytes * TOLERATED_FRACTION);
+  }
+
+  async #run(work: () => Promise<void>, retry: ExponentialBackoff, failure: string): Promise<void> {
+    const { log, state } = this.#options;
+    const { backend } = state;
+    this.#isRunning = true;
+    try {
+      await work();
+    } catch (error) {
+      if (this.#isLive(backend)) log.warn(failure, { error });
+    }
+    retry.start(state.clock.monotonicMs());
+    this.#isRunning = false;
+  }
+
+  #isLive(backend: Backend): boolean {
+    const { state } = this.#options;
+    return backend === state.backend && !state.store.isClosed;
+  }
+
+  async #reclaim({ backend, extents }: LiveScan): Promise<void> {
+    const { maintenance, space, state } = this.#options;
+    await backend.flush();
+    let stepMs = 0;
+    for (const step of await planSteps(backend, extents)) {
+      // Idle half the time to leave disk bandwidth for the WAL, unless writes outpace reclamation.
+      if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
+      if (!this.#isLive(backend) || maintenance.isBackingUp) return;
+      const startMs = state.clock.monotonicMs();
+      await backend.defragment(step);
+      stepMs = state.clock.monotonicMs() - startMs;
+    }
+  }
+}
+
+function createBackoff(): ExponentialBackoff {
+  return new ExponentialBackoff({ initialMs: 2_000, maxMs: 60_000 });
+}
+
+/** Returns the extents worth rewriting. Adjacent ones are merged, because each step has a fixed cost. */
+async function planSteps(backend: Backend, extents: readonly LiveExtent[]): Promise<BucketSpan[]> {
+  const steps: (BucketSpan & { lt: BucketSpan["lt"]; liveBytes: number })[] = [];
+  for (const { entries, liveBytes, ...span } of extents) {
+    const garbage = (await backend.spanBytes(span)) - liveBytes - entries * ENTRY_OVERHEAD_BYTES;
+    if (garbage < Math.max(EXTENT_GARBAGE_BYTES_MIN, liveBytes * EXTENT_GARBAGE_RATIO)) continue;
+    const last = steps.at(-1);
+    if (last?.bucket === span.bucket && last.lt === span.gte && last.liveBytes < STEP_LIVE_BYTES) {
+      last.lt = span.lt;
+      last.liveBytes += liveBytes;
+    } else {
+      steps.push({ ...span, lt: span.lt, liveBytes });
+    }
+  }
+  return steps;
+}

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { InvitationChange, PurgeRequest, PutRequest, SettingsChangeRequest } from "@kvorum/proto";
+import { ANONYMOUS as caller } from "../auth/caller.ts";
+import { FIRST_VERSION } from "../lib/version.ts";
+import { buckets } from "../storage/buckets.ts";
+import type { NewRequestKind } from "./supported-since.ts";
+import type { RaftRequest } from "./raft-request.ts";
+import { Replica } from "./testing/replica.ts";
+
+const key = Buffer.from("a");
+const put: RaftRequest = { kind: "put", message: PutRequest.create({ key }), caller };
+const added: Record<NewRequestKind, RaftRequest> = {
+  historyPurge: { kind: "historyPurge", message: PurgeRequest.create({ key }), caller },
+  invitation: { kind: "invitation", message: InvitationChange.create(), caller },
+  settingsChange: { kind: "settingsChange", message: SettingsChangeRequest.create(), caller },
+};
+
+const setting: RaftRequest = {
+  kind: "settingsChange",
+  message: SettingsChangeRequest.create({ set: [{ flag: "max-txn-ops", value: "200" }] }),
+  caller,
+};
+
+for (const request of Object.values(added)) {
+  test(`a ${request.kind} entry in the log permanently raises the minimum release`, async () => {
+    const replica = await Replica.open({ wallMs: () => 1 });
+    await replica.catchUp([put]);
+    assert.equal(replica.state.cluster.neededRelease, FIRST_VERSION);
+    await replica.catchUp([put, request, put]);
+    assert.equal(replica.state.cluster.neededRelease, "0.2.0");
+    await replica.restart();
+    assert.equal(replica.state.cluster.neededRelease, "0.2.0");
+    await replica.close();
+  });
+}
+
+test("settings or invitations written by an earlier build raise the minimum release", async () => {
+  for (const request of [added.invitation, setting]) {
+    const replica = await Replica.open({ wallMs: () => 1 });
+    await replica.catchUp([request]);
+    replica.state.backend.delete(buckets.meta, Buffer.from("neededRelease"));
+    await replica.restart();
+    assert.equal(replica.state.cluster.neededRelease, "0.2.0");
+    await replica.close();
+  }
+});

@@ -1,0 +1,70 @@
+/** History queries against a replica, with results formatted as text. */
+import { KeyValue } from "@kvorum/proto";
+import { type ChangesQuery, LargeQuerySlots } from "../../history/query/change-reader.ts";
+import type { KeyInterval } from "../../history/archive/segment-reader.ts";
+import { bytesToKey } from "../../lib/bytes.ts";
+import type { Replica } from "./replica.ts";
+
+const EVERYTHING = { start: "", end: undefined };
+
+/** `key=value@version`. */
+export function textOf(record: Uint8Array | undefined): string | undefined {
+  if (record === undefined) return undefined;
+  const { key, value, version } = KeyValue.decode(record);
+  return `${bytesToKey(key)}=${bytesToKey(value)}@${version}`;
+}
+
+export interface StateAt {
+  readonly found: readonly string[];
+  readonly count: number;
+  readonly hasMore: boolean;
+}
+
+/** Returns all keys as of a revision. */
+export async function stateAt(
+  replica: Replica,
+  revision: number,
+  limit = Infinity,
+): Promise<StateAt> {
+  const query = { keys: EVERYTHING, revision, limit, countOnly: false, withMeta: false };
+  const found: string[] = [];
+  let ended = { count: -1, hasMore: false };
+  for await (const { items, end } of replica.history.rangeAt(query, () => undefined)) {
+    found.push(...items.map(({ record }) => textOf(record)!));
+    if (end !== undefined) ended = end;
+  }
+  return { found, ...ended };
+}
+
+/** Returns each change as "revision value previousValue user time". */
+export async function changesOf(
+  replica: Replica,
+  query: Partial<ChangesQuery> = {},
+  large: LargeQuerySlots = new LargeQuerySlots(),
+): Promise<string[]> {
+  const all = { keys: EVERYTHING, from: 0, to: Infinity, newestFirst: false, limit: Infinity };
+  const { revision: reach } = await replica.history.oldestRevision();
+  const rest = { oldestRevision: reach, withPrevious: true, after: undefined };
+  const found: string[] = [];
+  const parts = replica.history.changes({ ...all, ...rest, ...query }, () => undefined, large);
+  for await (const { items } of parts) {
+    for (const { version, record, previous, meta } of items) {
+      const what = textOf(record) ?? version.key;
+      found.push([version.main, what, textOf(previous), meta?.user, meta?.timeMs].join(" "));
+    }
+  }
+  return found;
+}
+
+/** Returns the ranges whose state at a revision is not fully known. */
+export async function unknownAt(
+  replica: Replica,
+  revision: number,
+  keys: KeyInterval = EVERYTHING,
+): Promise<readonly KeyInterval[]> {
+  const query = { keys, revision, limit: Infinity, countOnly: true, withMeta: false };
+  const parts = replica.history.rangeAt(query, () => undefined);
+  const first = await parts.next();
+  await parts.return(undefined);
+  return first.done === true ? [] : first.value.unknown!;
+}

@@ -1,0 +1,187 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { buckets } from "../../storage/buckets.ts";
+import { entryBatches } from "../../storage/entry-batches.ts";
+import { KeyMetaReader } from "../records/key-meta.ts";
+import { revisionMain, revisionSub } from "../revision.ts";
+import { describe, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
+
+interface Stored {
+  /** Number of entries in each page, in order. */
+  readonly pages: number[];
+  /** The `main.sub` revisions of the puts in the pages and of the records. */
+  readonly puts: string[];
+  readonly records: string[];
+}
+
+/** Reads the engine's contents. There must be no pending changes. */
+async function stored({ backend }: TestStore): Promise<Stored> {
+  const found: Stored = { pages: [], puts: [], records: [] };
+  const meta = new KeyMetaReader();
+  for await (const entries of entryBatches(backend.iterate(buckets.keyMeta))) {
+    for (const [key, page] of entries) {
+      let count = 0;
+      meta.open(page);
+      while (meta.next()) {
+        if (count++ === 0) {
+          assert.deepEqual([revisionMain(key), revisionSub(key)], [meta.main, meta.sub]);
+        }
+        if (!meta.isTombstone) found.puts.push(`${meta.main}.${meta.sub}`);
+      }
+      found.pages.push(count);
+    }
+  }
+  for await (const entries of entryBatches(backend.iterate(buckets.keyValue))) {
+    for (const [key] of entries) found.records.push(`${revisionMain(key)}.${revisionSub(key)}`);
+  }
+  return found;
+}
+
+/** Writes `count` revisions of one key, one page per revision. */
+async function writePages(t: TestStore, key: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    t.put(key, `v${i}`);
+    await t.checkpoint();
+  }
+}
+
+test("revisions written between two checkpoints share a page", async () => {
+  const t = await TestStore.open();
+  t.put("a", "1");
+  t.put("b", "1");
+  t.delete("a");
+  await t.checkpoint();
+  assert.deepEqual(await stored(t), { pages: [3], puts: ["2.0", "3.0"], records: ["2.0", "3.0"] });
+  await t.close();
+});
+
+test("a page is limited to a few kilobytes", async () => {
+  const t = await TestStore.open();
+  for (let i = 0; i < 30; i++) t.put(`${i}-${"k".repeat(1000)}`, "v");
+  await t.checkpoint();
+  const { pages } = await stored(t);
+  assert.deepEqual(pages, [8, 8, 8, 6]);
+  await t.restart();
+  assert.equal(t.range("", "\0").count, 30);
+  await t.close();
+});
+
+test("compaction drops entries with their records and merges the remaining pages", async () => {
+  const t = await TestStore.open();
+  await writePages(t, "a", 5);
+  await writePages(t, "b", 5);
+  await t.store.compact(11);
+  await t.checkpoint();
+  assert.deepEqual(await stored(t), {
+    pages: [2],
+    puts: ["6.0", "11.0"],
+    records: ["6.0", "11.0"],
+  });
+  await t.close();
+});
+
+test("compaction does not touch pages or entries above its revision", async () => {
+  const t = await TestStore.open();
+  await writePages(t, "a", 2);
+  t.put("a", "3");
+  t.put("a", "4");
+  await t.checkpoint();
+  await writePages(t, "a", 2);
+  await t.store.compact(4);
+  await t.checkpoint();
+  const { pages, records } = await stored(t);
+  assert.deepEqual(pages, [2, 1, 1]);
+  assert.deepEqual(records, ["4.0", "5.0", "6.0", "7.0"]);
+  await t.close();
+});
+
+test("a page that loses only tombstones is rewritten too", async () => {
+  const t = await TestStore.open();
+  t.put("a", "1");
+  await t.checkpoint();
+  t.delete("a");
+  t.put("b", "1");
+  await t.checkpoint();
+  await t.store.compact(4);
+  await t.checkpoint();
+  assert.deepEqual(await stored(t), { pages: [1], puts: ["4.0"], records: ["4.0"] });
+  await t.close();
+});
+
+test("a compaction that drops almost everything removes only a few thousand records per event-loop iteration", async () => {
+  const clock = alwaysYieldClock();
+  const t = await TestStore.open({ clock });
+  const pending: number[] = [];
+  for (let i = 0; i < 10_000; i++) t.put("key", "v");
+  await t.checkpoint();
+  const compacted = t.store.compact(t.store.currentRevision);
+  let isDone = false;
+  void compacted.then(() => (isDone = true));
+  while (!isDone) {
+    pending.push(t.backend.pendingBytes);
+    await runEventLoop(1);
+  }
+  const growth = pending.map((bytes, at) => bytes - (pending[at - 1] ?? 0));
+  assert.ok(pending.at(-1)! > 10_000 * 17, "all are removed");
+  assert.ok(Math.max(...growth) < 3500 * 100, `${Math.max(...growth)} bytes in one turn`);
+  await t.close();
+});
+
+const stepArb = fc.oneof(
+  {
+    weight: 6,
+    arbitrary: fc.record({ op: fc.constant("put"), key: fc.integer({ max: 5, min: 0 }) }),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.record({ op: fc.constant("delete"), key: fc.integer({ max: 5, min: 0 }) }),
+  },
+  { weight: 2, arbitrary: fc.record({ op: fc.constant("checkpoint"), key: fc.constant(0) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ op: fc.constant("compact"), key: fc.integer({ max: 9, min: 0 }) }),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.record({ op: fc.constant("crash"), key: fc.integer({ max: 40, min: 0 }) }),
+  },
+);
+
+/** Lets background work run for `count` event-loop iterations. */
+async function runEventLoop(count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
+}
+
+test("pages, records and index stay consistent when crashes interrupt compactions", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(stepArb, { maxLength: 60 }), async (steps) => {
+      const t = await TestStore.open({ clock: alwaysYieldClock() });
+      for (const { op, key } of steps) {
+        if (op === "put") t.put(`k${key}`, "v".repeat(key));
+        else if (op === "delete") t.delete(`k${key}`);
+        else if (op === "checkpoint") await t.checkpoint();
+        else if (op === "compact") {
+          const revision = t.store.currentRevision - key;
+          if (revision > t.store.compactRevision && revision > 0) void t.store.compact(revision);
+        } else {
+          await runEventLoop(key);
+          await t.restart();
+        }
+      }
+      // Create something to compact; that compaction waits for those in progress.
+      t.put("last", "v");
+      const before = describe(t.range("", "\0").kvs);
+      await t.store.compact(t.store.currentRevision);
+      await t.checkpoint();
+      const { puts, records } = await stored(t);
+      assert.deepEqual(puts, records);
+      assert.equal(records.length, before.length);
+      await t.restart();
+      assert.deepEqual(describe(t.range("", "\0").kvs), before);
+      assert.deepEqual(t.errors, []);
+      await t.close();
+    }),
+    { numRuns: 50 },
+  );
+});

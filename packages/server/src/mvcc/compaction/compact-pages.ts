@@ -1,0 +1,179 @@
+/**
+ * The phase of a compaction that frees disk space. It scans the key-meta pages up to the compacted revision,
+ * drops each entry that is missing from the index together with its record, and merges small pages.
+ *
+ *     pages    [2 3 4] [5 6] [7 8 9]          index holds 3, 8, 9, compacted to 8
+ *     after    [3         8 9]                stored under the key of revision 3
+ *
+ * Pages that are merged are replaced synchronously, and therefore in the same checkpoint. Apart from
+ * `repair-pages.ts`, no other code modifies existing pages; writes only append new ones.
+ */
+import { sleep } from "../../env/sleep.ts";
+import type { FrozenView } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
+import type { CompactionContext } from "./compaction.ts";
+import { KeyMetaReader } from "../records/key-meta.ts";
+import { encodeRevision } from "../revision.ts";
+import type { StoreState } from "../store-state.ts";
+import { TimeSlicer } from "../time-slicer.ts";
+
+const READ_PAGES = 16;
+/** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
+const PAGE_BYTES_MAX = 8 * 1024;
+/** Records removed per synchronous step, about a millisecond of work. The last page may exceed it. */
+const DROPPED_MAX = 512;
+/**
+ * Removal waits for a checkpoint while the backend has more pending bytes than this. That is about 50,000
+ * adjacent records, or 1,000 scattered ones, because each of those causes its whole block to be rewritten.
+ */
+const PENDING_BYTES_MAX = 4 * 1024 * 1024;
+const PENDING_RETRY_MS = 10;
+
+/** The caller must have compacted the index to `revision`. */
+export async function compactPages(
+  state: StoreState,
+  revision: number,
+  ctx: CompactionContext,
+): Promise<void> {
+  const view = await ctx.freeze();
+  try {
+    await walk(state, { view, revision }, ctx);
+  } finally {
+    await view.close();
+  }
+}
+
+async function walk(
+  state: StoreState,
+  { view, revision }: { readonly view: FrozenView; readonly revision: number },
+  ctx: CompactionContext,
+): Promise<void> {
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const merger = new PageMerger(state, revision);
+  const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
+  try {
+    for (
+      let pages = await iterator.next(READ_PAGES);
+      pages.length > 0 && !ctx.isCanceled();
+      pages = await iterator.next(READ_PAGES)
+    ) {
+      for (const [key, page] of pages) {
+        await waitForCheckpoint(state, ctx);
+        merger.add(key, page);
+        await slicer.pause();
+      }
+    }
+  } finally {
+    await iterator.close();
+  }
+  if (!ctx.isCanceled()) merger.finish();
+}
+
+/** Applies backpressure while the backend has too many pending bytes. */
+async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
+  while (backend.pendingBytes > PENDING_BYTES_MAX && !ctx.isCanceled()) {
+    await sleep(ctx.clock, PENDING_RETRY_MS);
+  }
+}
+
+/** The result of compacting one page. */
+interface FilteredPage {
+  /** The surviving entries. Adjacent entries share a chunk. */
+  readonly chunks: readonly Uint8Array[];
+  readonly bytes: number;
+  /** Revision key of the first surviving entry, if any. */
+  readonly firstKey: Uint8Array | undefined;
+  readonly isChanged: boolean;
+  /** Revision keys of the records to delete. */
+  readonly dropped: readonly Uint8Array[];
+}
+
+/** Collects the entries of adjacent pages and writes them as one page. */
+class PageMerger {
+  readonly #state: StoreState;
+  readonly #revision: number;
+  readonly #meta = new KeyMetaReader();
+  /** Keys of the pages being replaced. */
+  #replaced: Uint8Array[] = [];
+  #pages: FilteredPage[] = [];
+  #bytes = 0;
+  /** Number of records to delete along with those pages. */
+  #dropped = 0;
+
+  constructor(state: StoreState, revision: number) {
+    this.#state = state;
+    this.#revision = revision;
+  }
+
+  add(key: Uint8Array, page: Uint8Array): void {
+    const filtered = this.#filter(page);
+    const isLeftAsIs = !filtered.isChanged && filtered.bytes > PAGE_BYTES_MAX / 2;
+    const isFull = this.#bytes + filtered.bytes > PAGE_BYTES_MAX || this.#dropped > DROPPED_MAX;
+    if (isLeftAsIs || isFull) this.finish();
+    if (!isLeftAsIs) {
+      this.#replaced.push(key);
+      this.#pages.push(filtered);
+      this.#bytes += filtered.bytes;
+      this.#dropped += filtered.dropped.length;
+    }
+  }
+
+  /** Writes the collected entries. */
+  finish(): void {
+    const pages = this.#pages;
+    if (pages.length > 1 || pages.some(({ isChanged }) => isChanged)) this.#write(pages);
+    this.#replaced = [];
+    this.#pages = [];
+    this.#bytes = 0;
+    this.#dropped = 0;
+  }
+
+  #write(pages: readonly FilteredPage[]): void {
+    const { backend } = this.#state;
+    for (const key of this.#replaced) {
+      backend.delete(buckets.keyMeta, key);
+    }
+    for (const key of pages.flatMap(({ dropped }) => dropped)) {
+      backend.delete(buckets.keyValue, key);
+    }
+    const firstKey = pages.find((filtered) => filtered.firstKey !== undefined)?.firstKey;
+    if (firstKey !== undefined) {
+      const page = Buffer.concat(pages.flatMap(({ chunks }) => chunks));
+      backend.put(buckets.keyMeta, firstKey, page);
+    }
+  }
+
+  #filter(page: Uint8Array): FilteredPage {
+    const meta = this.#meta;
+    const chunks: Uint8Array[] = [];
+    const dropped: Uint8Array[] = [];
+    let firstKey: Uint8Array | undefined;
+    let chunkStart = 0;
+    let isChanged = false;
+    const endChunk = (end: number): void => {
+      if (end > chunkStart) chunks.push(page.subarray(chunkStart, end));
+    };
+    meta.open(page);
+    while (meta.next()) {
+      if (this.#isKept()) {
+        firstKey ??= encodeRevision(meta.main, meta.sub);
+        continue;
+      }
+      endChunk(meta.start);
+      chunkStart = meta.end;
+      isChanged = true;
+      if (!meta.isTombstone) {
+        this.#state.corruptRecords.remove(meta.main, meta.sub);
+        dropped.push(encodeRevision(meta.main, meta.sub));
+      }
+    }
+    endChunk(page.length);
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    return { chunks, bytes, firstKey, isChanged, dropped };
+  }
+
+  #isKept(): boolean {
+    const { main, sub, key } = this.#meta;
+    return main > this.#revision || this.#state.index.hasRevision(key, main, sub);
+  }
+}

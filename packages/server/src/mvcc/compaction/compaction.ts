@@ -1,0 +1,194 @@
+/**
+ * Compacts the store to revision N. Reads below N are rejected as soon as the compaction is applied. The
+ * versions that only such reads need are removed later, in time slices, one compaction at a time:
+ *
+ * 1. Wait until no running read is pinned below N.
+ * 2. Hash the versions up to N. Members compare these hashes.
+ * 3. Scan the index and archive the revisions that are invisible to readers at ≥ N (`VersionArchive`).
+ * 4. Scan the index again and drop them.
+ * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
+ * 6. Mark N as finished.
+ *
+ * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
+ * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
+ */
+import type { Clock } from "../../env/env.ts";
+import type { FrozenView } from "../../storage/backend.ts";
+import { compactPages } from "./compact-pages.ts";
+import { finishedCompactKey, writeCompactRevision } from "./compact-marks.ts";
+import { CorruptRecordError } from "../records/corrupt-records.ts";
+import { type CompactionHash, hashForCompaction } from "../hash.ts";
+import { withPageRepair } from "../records/repair-pages.ts";
+import type { DropRevision, KeyIndex } from "../index/key-index.ts";
+import type { StoreState } from "../store-state.ts";
+import { type Foreground, TimeSlicer } from "../time-slicer.ts";
+
+const SLICE_KEYS = 256;
+
+export interface CompactionJob {
+  readonly revision: number;
+  readonly previousRevision: number;
+  /** True if the hash covers everything since the last compaction, so that members can compare it. */
+  readonly isHashed: boolean;
+  /** True if resumed after a restart. The disk may then hold revisions that are missing from the index. */
+  readonly isResumed?: boolean;
+}
+
+/** Archives the versions that compactions drop. */
+export interface VersionArchive {
+  /** Must be called before a compaction modifies the index. */
+  begin(state: StoreState, job: CompactionJob, ctx: CompactionContext): Promise<DroppedRevisionSink>;
+}
+
+/** Receives the revisions that one compaction will drop from the index, ordered by key and revision. */
+export interface DroppedRevisionSink {
+  /** False if the sink does not need any revisions. */
+  readonly needsRevisions: boolean;
+  readonly add: DropRevision;
+  /** Finishes a key. `nextMain` is its oldest surviving revision, if any. */
+  endKey(key: string, nextMain: number | undefined): void;
+  /** Call after all revisions have been added. Resolves when the index may drop them. Never rejects. */
+  persist(): Promise<void>;
+  /** Call after the index has dropped them. Resolves when their records may be deleted. Never rejects. */
+  commit(): Promise<void>;
+  /** Must always be called, even after an error. */
+  close(): Promise<void>;
+}
+
+export interface CompactionContext {
+  readonly clock: Clock;
+  /** The foreground requests that a compaction yields to. */
+  readonly foreground?: Foreground | undefined;
+  readonly freeze: () => Promise<FrozenView>;
+  readonly archive?: VersionArchive | undefined;
+  /** True once the store is closed or its state is replaced. The job then exits early. */
+  readonly isCanceled: () => boolean;
+  /**
+   * Called before the first stored version is removed. `maxRemovedKeyRevision` is the highest revision of any
+   * key that was removed entirely, or 0 if there is none.
+   */
+  readonly beforeRemoval?: (revision: number, maxRemovedKeyRevision: number) => Promise<void>;
+}
+
+export interface CompactionResult {
+  readonly hash: CompactionHash | undefined;
+  /** Number of removed revisions. */
+  readonly removed: number;
+}
+
+/** Resolves when all removals are in the backend; its next checkpoint makes them durable. */
+export async function runCompaction(
+  state: StoreState,
+  job: CompactionJob,
+  ctx: CompactionContext,
+): Promise<CompactionResult> {
+  await state.pins.waitForUnpinnedBelow(job.revision);
+  const hash =
+    job.isHashed && !ctx.isCanceled()
+      ? await withPageRepair(state, ctx, () => hashBefore(state, job, ctx))
+      : undefined;
+  const { removed, maxRemovedKeyRevision } = await archiveAndCompactIndex(state, job, ctx);
+  if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
+  if ((removed > 0 || job.isResumed === true) && !ctx.isCanceled()) {
+    await withPageRepair(state, ctx, () => compactPages(state, job.revision, ctx));
+  }
+  if (!ctx.isCanceled()) writeCompactRevision(state.backend, finishedCompactKey, job.revision);
+  return { hash, removed };
+}
+
+async function hashBefore(
+  state: StoreState,
+  job: CompactionJob,
+  ctx: CompactionContext,
+): Promise<CompactionHash | undefined> {
+  const view = await ctx.freeze();
+  try {
+    const scope = {
+      revision: job.revision,
+      compactRevision: job.previousRevision,
+      tombstonesAt: job.revision,
+    };
+    return await hashForCompaction(state, view, scope, ctx);
+  } catch (error) {
+    // This compaction produces no hash for members to compare. The corruption has already been logged.
+    if (error instanceof CorruptRecordError) return undefined;
+    throw error;
+  } finally {
+    await view.close();
+  }
+}
+
+interface IndexCompaction {
+  /** Number of removed revisions. */
+  readonly removed: number;
+  /** The highest revision of any key that was removed entirely. */
+  readonly maxRemovedKeyRevision: number;
+}
+
+async function archiveAndCompactIndex(
+  state: StoreState,
+  job: CompactionJob,
+  ctx: CompactionContext,
+): Promise<IndexCompaction> {
+  const sink = await ctx.archive?.begin(state, job, ctx);
+  try {
+    if (sink?.needsRevisions === true) await reportDropped(state, job.revision, ctx, sink);
+    if (!ctx.isCanceled()) await sink?.persist();
+    const compaction = await compactIndex(state, job.revision, ctx);
+    if (!ctx.isCanceled()) await sink?.commit();
+    return compaction;
+  } finally {
+    await sink?.close();
+  }
+}
+
+/**
+ * Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the
+ * result.
+ */
+async function reportDropped(
+  state: StoreState,
+  revision: number,
+  { clock, foreground, isCanceled }: CompactionContext,
+  sink: DroppedRevisionSink,
+): Promise<void> {
+  const slicer = new TimeSlicer(clock, foreground);
+  let next: string | undefined = "";
+  while (next !== undefined && !isCanceled()) {
+    next = state.index.visitSlice(next, undefined, SLICE_KEYS, (key, keyIndex) => {
+      if (!keyIndex.isCompactedBy(revision)) return;
+      sink.endKey(key, keyIndex.previewCompaction(revision, sink.add));
+    });
+    await slicer.pause();
+  }
+}
+
+/** Removes the revisions that are invisible to readers at `revision` or above from the index. */
+export async function compactIndex(
+  state: StoreState,
+  revision: number,
+  ctx: Pick<CompactionContext, "clock" | "foreground" | "isCanceled">,
+): Promise<IndexCompaction> {
+  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  let removed = 0;
+  let maxRemovedKeyRevision = 0;
+  const onDrop = (): void => void removed++;
+  let next: string | undefined = "";
+  while (next !== undefined && !ctx.isCanceled()) {
+    const changed: string[] = [];
+    const start: string = next;
+    next = state.index.visitSlice(start, undefined, SLICE_KEYS, (key, keyIndex) => {
+      if (keyIndex.isCompactedBy(revision)) changed.push(key);
+    });
+    const removedKeys: string[] = [];
+    const compact = (key: string, keyIndex: KeyIndex): void => {
+      if (keyIndex.compact(revision, onDrop)) return;
+      maxRemovedKeyRevision = Math.max(maxRemovedKeyRevision, keyIndex.main);
+      removedKeys.push(key);
+    };
+    for (const key of changed) state.index.update(key, compact);
+    for (const key of removedKeys) state.index.delete(key);
+    await slicer.pause();
+  }
+  return { removed, maxRemovedKeyRevision };
+}

@@ -1,0 +1,168 @@
+/**
+ * Loads the index from its image and replays later changes, or rebuilds it from the key-meta bucket. The
+ * result equals the index before the restart, including two edge cases. A key whose only entry is a tombstone
+ * stays in the index, because a watch from that revision needs it. And the current revision is never below a
+ * scheduled compaction, even if all records up to it have been removed.
+ */
+import type { Clock, Log } from "../../env/env.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import type { Pause } from "../../lib/key-order.ts";
+import type { Backend, BucketRange } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
+import type { EngineEntry } from "../../storage/engine.ts";
+import { finishedCompactKey, readCompactRevision, scheduledCompactKey } from "../compaction/compact-marks.ts";
+import { findImage, type IndexImageOptions } from "./image-policy.ts";
+import type { LoadedImage } from "./index-image.ts";
+import { IndexLoader } from "./index-loader.ts";
+import { mayHaveLeases, visitLeases } from "./leaf-writer.ts";
+import { repairPagesFromRecords } from "../records/repair-pages.ts";
+import { encodeRevision } from "../revision.ts";
+import { type CacheLimits, StoreState } from "../store-state.ts";
+import { TimeSlicer } from "../time-slicer.ts";
+import type { LeaseHooks } from "../txn/write-txn.ts";
+
+const LOAD_PAGES = 16;
+
+export interface RestoredState {
+  readonly state: StoreState;
+  /** The revision of a compaction that was scheduled but did not finish. */
+  readonly unfinishedCompaction: number | undefined;
+  readonly image: LoadedImage | undefined;
+  /** True if the image predates the last compaction, so the index has revisions that the store has removed. */
+  readonly isImageUncompacted: boolean;
+}
+
+export interface RestoreOptions {
+  /** Must have no pending changes. */
+  readonly backend: Backend;
+  readonly cacheLimits: CacheLimits;
+  /** The lessor must have loaded its leases already. */
+  readonly leases: LeaseHooks;
+  readonly clock: Clock;
+  readonly log: Log | undefined;
+  /** The location of the index image, if any. */
+  readonly images: IndexImageOptions | undefined;
+}
+
+export async function restoreState(options: RestoreOptions): Promise<RestoredState> {
+  const { backend, leases, images } = options;
+  const slicer = new TimeSlicer(options.clock);
+  const pause: Pause = () => slicer.pause();
+  const create = (): StoreState => new StoreState(backend, options.cacheLimits, options.log);
+  const found = images && (await findImage(backend, images, pause));
+  const loaded = found && (await tryImage(create(), found, options, pause));
+  const state = loaded ?? create();
+  if (loaded === undefined) await loadIndexWithRepair(state, leases, pause);
+  const finished = readCompactRevision(backend, finishedCompactKey) ?? -1;
+  const scheduled = readCompactRevision(backend, scheduledCompactKey) ?? -1;
+  state.compactRevision = finished;
+  state.currentRevision = Math.max(state.currentRevision, finished, scheduled);
+  const image = loaded && found;
+  return {
+    state,
+    unfinishedCompaction: scheduled > finished ? scheduled : undefined,
+    image,
+    isImageUncompacted: image !== undefined && image.header.compactRevision < finished,
+  };
+}
+
+/** Resolves to undefined if the later changes are corrupt. A full rebuild tolerates more corruption. */
+async function tryImage(
+  state: StoreState,
+  { header, blocks }: LoadedImage,
+  { images, leases }: RestoreOptions,
+  pause: Pause,
+): Promise<StoreState | undefined> {
+  const { currentRevision: revision, newest = revision } = header;
+  const loader = new IndexLoader({ leaves: blocks, size: header.size, revision });
+  try {
+    await readPages(loader, await pagesFrom(state.backend, revision), state.backend, pause);
+  } catch (error) {
+    if (!(error instanceof CorruptionError)) throw error;
+    images?.env.log.warn(
+      "failed to replay changes onto the index image; reading all keys instead",
+      { error },
+    );
+    return undefined;
+  }
+  await installIndex(state, loader, newest, leases, pause);
+  images?.env.log.info("loaded the index from its image", { keys: state.index.size });
+  return state;
+}
+
+/** Returns the range starting at the page that holds the next revision. That page may also hold earlier ones. */
+async function pagesFrom(backend: Backend, revision: number): Promise<BucketRange> {
+  const lt = encodeRevision(revision + 1, 0);
+  const iterator = backend.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true });
+  try {
+    const [last] = await iterator.next(1);
+    return last === undefined ? {} : { gte: last[0] };
+  } finally {
+    await iterator.close();
+  }
+}
+
+async function loadIndexWithRepair(state: StoreState, leases: LeaseHooks, pause: Pause): Promise<void> {
+  const { backend } = state;
+  let loader = new IndexLoader();
+  try {
+    await readPages(loader, {}, backend, pause);
+  } catch (error) {
+    const isRepaired = error instanceof CorruptionError && (await repairPagesFromRecords(backend));
+    if (!isRepaired) throw error;
+    loader = new IndexLoader();
+    await readPages(loader, {}, backend, pause);
+  }
+  await installIndex(state, loader, 0, leases, pause);
+}
+
+/** Prefetches the next pages while the loader processes the current ones. */
+async function readPages(
+  loader: IndexLoader,
+  range: BucketRange,
+  backend: Backend,
+  pause: Pause,
+): Promise<void> {
+  const iterator = backend.iterate(buckets.keyMeta, range);
+  try {
+    let pages = await iterator.next(LOAD_PAGES);
+    while (pages.length > 0) {
+      const [next] = await Promise.all([iterator.next(LOAD_PAGES), addPages(loader, pages, pause)]);
+      pages = next;
+      if (loader.isFull) await loader.mergePending(pause);
+    }
+  } finally {
+    await iterator.close();
+  }
+}
+
+async function addPages(
+  loader: IndexLoader,
+  pages: readonly EngineEntry[],
+  pause: Pause,
+): Promise<void> {
+  for (const [, page] of pages) await loader.add(page, pause);
+}
+
+/**
+ * Installs the loader's index in the state. The current revision is the maximum of `newest` and the loader's
+ * last.
+ */
+async function installIndex(
+  state: StoreState,
+  loader: IndexLoader,
+  newest: number,
+  leases: LeaseHooks,
+  pause: Pause,
+): Promise<void> {
+  const { leaves, live } = await loader.mergePending(pause);
+  state.currentRevision = Math.max(state.currentRevision, newest, loader.lastMain);
+  state.keysTotal = live;
+  await state.index.load(leaves, state.currentRevision, pause);
+  for (const leaf of leaves) {
+    if (mayHaveLeases(leaf)) {
+      visitLeases(leaf, (lease, key) => leases.attach(lease, key));
+      await pause();
+    }
+  }
+}

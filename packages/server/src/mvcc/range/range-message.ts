@@ -1,0 +1,100 @@
+/**
+ * Streams an encoded range response: the fields before `kvs`, one field per record, then the remaining
+ * fields. Protobuf allows fields in any order.
+ */
+import type { BorrowedMemory, LongMessage } from "../../lib/long-message.ts";
+import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
+import type { RecordBuffer } from "../records/record-buffer.ts";
+
+const KVS_TAG = 0x12;
+const FIELD_HEAD_BYTES_MAX = 1 + VARINT_BYTES_MAX;
+
+export class RangeMessage implements LongMessage {
+  readonly length: number;
+  readonly retainedBytes: number;
+  readonly #records: RecordBuffer;
+  readonly #tail: Uint8Array;
+  /** Bytes to emit before the next record byte: either non-`kvs` fields or a tag and length. */
+  #prefix: Uint8Array;
+  /** Index of the next record. */
+  #next = 0;
+  /** Bytes of the current record that have not been emitted yet. */
+  #recordRemaining = 0;
+  #remaining: number;
+
+  /** Takes ownership of the records and releases them after the last byte, unless some have been borrowed. */
+  constructor(head: Uint8Array, records: RecordBuffer, tail: Uint8Array) {
+    this.length = head.length + records.fieldBytes + tail.length;
+    this.retainedBytes = records.retainedBytes;
+    this.#remaining = this.length;
+    this.#prefix = head;
+    this.#records = records;
+    this.#tail = tail;
+  }
+
+  get borrowedMemory(): BorrowedMemory | undefined {
+    return this.#remaining === 0 && this.#records.isBorrowed ? this.#records : undefined;
+  }
+
+  take(target: Buffer, start: number, end: number): void {
+    for (let at = start; at < end; ) {
+      if (this.#prefix.length > 0) {
+        at = this.#copyPrefix(target, at, end);
+      } else if (this.#recordRemaining > 0) {
+        at = this.#copyRecord(target, at, end);
+      } else {
+        at = this.#startRecord(target, at, end);
+      }
+    }
+    this.#advance(end - start);
+  }
+
+  borrow(count: number): Buffer | undefined {
+    if (this.#prefix.length > 0 || this.#recordRemaining === 0) return undefined;
+    const last = this.#next - 1;
+    const offset = this.#records.lengthAt(last) - this.#recordRemaining;
+    const bytes = this.#records.borrow(last, offset, Math.min(count, this.#recordRemaining));
+    if (bytes === undefined) return undefined;
+    this.#recordRemaining -= bytes.length;
+    this.#advance(bytes.length);
+    return bytes;
+  }
+
+  #advance(count: number): void {
+    this.#remaining -= count;
+    if (this.#remaining === 0 && !this.#records.isBorrowed) this.#records.release();
+  }
+
+  #copyPrefix(target: Buffer, start: number, end: number): number {
+    const bytes = this.#prefix.subarray(0, end - start);
+    target.set(bytes, start);
+    this.#prefix = this.#prefix.subarray(bytes.length);
+    return start + bytes.length;
+  }
+
+  #copyRecord(target: Buffer, start: number, end: number): number {
+    const count = Math.min(this.#recordRemaining, end - start);
+    const last = this.#next - 1;
+    this.#records.copy(last, this.#records.lengthAt(last) - this.#recordRemaining, count, target, start);
+    this.#recordRemaining -= count;
+    return start + count;
+  }
+
+  /** Writes the tag and length of the next record, or moves on to the trailing fields after the last record. */
+  #startRecord(target: Buffer, start: number, end: number): number {
+    if (this.#next === this.#records.size) {
+      this.#prefix = this.#tail;
+      return start;
+    }
+    this.#recordRemaining = this.#records.lengthAt(this.#next++);
+    if (end - start >= FIELD_HEAD_BYTES_MAX) return writeFieldHead(target, start, this.#recordRemaining);
+    const head = Buffer.allocUnsafe(FIELD_HEAD_BYTES_MAX);
+    this.#prefix = head.subarray(0, writeFieldHead(head, 0, this.#recordRemaining));
+    return start;
+  }
+}
+
+function writeFieldHead(bytes: Uint8Array, start: number, length: number): number {
+  bytes[start] = KVS_TAG;
+  return writeVarint(bytes, start + 1, length);
+}

@@ -1,0 +1,86 @@
+import { type RangeRequest, RangeResponse, ResponseHeader } from "@kvorum/proto";
+import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
+import { type ReadMemory, whenAdmitted } from "../../lib/read-memory.ts";
+import { LargeRangeResponse } from "./large-range.ts";
+import type { Store } from "../store.ts";
+
+const INITIAL_CHUNK_KEYS = 10;
+
+/**
+ * Yields a range in chunks, all at one revision. The first chunk has ten keys, and the count then doubles or
+ * halves to approach `chunkBytes`. Only the last chunk has header, more and count. The request must have
+ * passed `checkRangeStreamRequest`. A compaction between chunks fails the stream with the compacted error.
+ */
+export async function* rangeStream(
+  store: Store,
+  request: RangeRequest,
+  chunkBytes: number,
+  memory?: ReadMemory,
+): AsyncGenerator<RangeResponse> {
+  if (request.countOnly) {
+    const { header, count } = await store.range(request);
+    yield RangeResponse.create({ ...(header === undefined ? {} : { header }), count });
+    return;
+  }
+  const keysMax = request.limit > 0 ? request.limit : Number.MAX_SAFE_INTEGER;
+  const revision = request.revision > 0 ? request.revision : store.currentRevision;
+  const headerRevision = store.currentRevision;
+  let next: RangeRequest = {
+    ...request,
+    revision,
+    limit: Math.min(INITIAL_CHUNK_KEYS, keysMax),
+  };
+  const readNext = () => store.range(next, { withTotal: false, memory });
+  let sent = 0;
+  for (;;) {
+    const chunk: RangeResponse = await whenAdmitted(readNext);
+    sent += chunk instanceof LargeRangeResponse ? chunk.size : chunk.kvs.length;
+    const rest: RangeRequest | undefined = chunk.more ? remainderOf(next, chunk) : undefined;
+    if (rest === undefined || sent === keysMax) {
+      yield await lastChunk(store, chunk, rest, { headerRevision, sent });
+      return;
+    }
+    const limit = nextLimit(next.limit, bytesOf(chunk), chunkBytes);
+    next = { ...rest, limit: Math.min(limit, keysMax - sent) };
+    yield withFields(chunk, {});
+  }
+}
+
+async function lastChunk(
+  store: Store,
+  chunk: RangeResponse,
+  rest: RangeRequest | undefined,
+  { headerRevision, sent }: { readonly headerRevision: number; readonly sent: number },
+): Promise<RangeResponse> {
+  let count = sent;
+  if (rest !== undefined) {
+    count += (await store.range({ ...rest, limit: 0, countOnly: true })).count;
+  }
+  const header = ResponseHeader.create({ revision: headerRevision });
+  return withFields(chunk, { header, more: chunk.more, count });
+}
+
+/** Returns a response with the chunk's `kvs` and only the given other fields. */
+function withFields(
+  chunk: RangeResponse,
+  fields: Partial<Pick<RangeResponse, "header" | "more" | "count">>,
+): RangeResponse {
+  if (chunk instanceof LargeRangeResponse) return chunk.with(fields);
+  return RangeResponse.create({ ...fields, kvs: chunk.kvs });
+}
+
+function bytesOf(chunk: RangeResponse): number {
+  if (chunk instanceof LargeRangeResponse) return chunk.bytes;
+  return RangeResponse.encode(chunk).length;
+}
+
+/** Returns the request for the remainder of the range after `chunk`. */
+function remainderOf(request: RangeRequest, chunk: RangeResponse): RangeRequest {
+  const last = chunk instanceof LargeRangeResponse ? chunk.lastKey : chunk.kvs.at(-1)!.key;
+  return { ...request, key: keyToBytes(`${bytesToKey(last)}\0`) };
+}
+
+function nextLimit(limit: number, bytes: number, chunkBytes: number): number {
+  if (bytes < chunkBytes / 2) return limit * 2;
+  return bytes > chunkBytes * 2 ? Math.max(1, Math.floor(limit / 2)) : limit;
+}

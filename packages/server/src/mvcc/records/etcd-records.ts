@@ -1,0 +1,228 @@
+/**
+ * Converts the store's history to and from etcd's `key` bucket: revision key → `mvccpb.KeyValue`, in revision
+ * order. Kvorum stores metadata and records separately so that startup reads no values. This module joins
+ * them for hashes and snapshot files, and splits the records of a restored snapshot.
+ */
+import { KeyValue } from "@kvorum/proto";
+import { keyToBytes } from "../../lib/bytes.ts";
+import { EntrySlice } from "../../lib/entry-slice.ts";
+import type { BucketIterator, FrozenView } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
+import type { EngineEntry } from "../../storage/engine.ts";
+import { lengthDelimitedBytes, writeLengthDelimited } from "../change.ts";
+import { readCompactRevision, skippedToKey } from "../compaction/compact-marks.ts";
+import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
+import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
+import { OrderedRecords } from "./ordered-records.ts";
+import { RecordHead } from "./record-head.ts";
+import {
+  encodeRevision,
+  encodeTombstone,
+  REVISION_BYTES,
+  revisionMain,
+  revisionSub,
+  TOMBSTONE_KEY_BYTES,
+} from "../revision.ts";
+
+const BATCH = 500;
+const KEY_TAG = 0x0a;
+
+/** Yields the key and value lengths of all records in order, as flat pairs. Reads no values. */
+export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<number[]> {
+  const meta = new KeyMetaReader();
+  let skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
+  for await (const pages of batches(view.iterate(buckets.keyMeta))) {
+    const lengths: number[] = [];
+    for (const [, page] of pages) {
+      meta.open(page);
+      while (meta.next()) {
+        if (meta.main > skippedTo) {
+          lengths.push(REVISION_BYTES, 0);
+          skippedTo = Infinity;
+        }
+        if (meta.isTombstone) {
+          lengths.push(TOMBSTONE_KEY_BYTES, lengthDelimitedBytes(meta.keyLength));
+        } else {
+          lengths.push(REVISION_BYTES, meta.recordBytes);
+        }
+      }
+    }
+    yield lengths;
+  }
+  if (skippedTo < Infinity) yield [REVISION_BYTES, 0];
+}
+
+/** A record and its metadata from the key-meta bucket. */
+export interface KeyedRecord extends VersionId {
+  /** Undefined if the record is corrupt. */
+  readonly entry: EntrySlice | undefined;
+  readonly isTombstone: boolean;
+  /**
+   * The user key. Empty above `keysThrough` unless the record is corrupt, and empty for the synthetic record
+   * at a bumped revision.
+   */
+  readonly key: string;
+}
+
+/**
+ * Yields all records in order, in batches. Exiting the loop early closes the view's iterators. After the
+ * first corrupt record it stops yielding, scans for further corruption, and throws a `CorruptRecordError`
+ * that lists all corrupt records.
+ */
+export async function* etcdRecords(view: FrozenView): AsyncGenerator<EntrySlice[]> {
+  const corrupt: VersionId[] = [];
+  const addCorrupt = (meta: RecordMeta): undefined => {
+    corrupt.push(versionOf(meta));
+  };
+  const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) =>
+    meta.isTombstone ? tombstoneEntry(meta) : (record ?? addCorrupt(meta));
+  for await (const records of walkRecords(view, Infinity, mapRecord)) {
+    if (corrupt.length === 0) yield records as EntrySlice[];
+  }
+  if (corrupt.length > 0) throw new CorruptRecordError(corrupt);
+}
+
+/**
+ * Like `etcdRecords`, but replaces each corrupt record with a tombstone and reports it to `onCorrupt`.
+ * Without the tombstone, an older version would appear to be current.
+ */
+export function salvagedRecords(
+  view: FrozenView,
+  onCorrupt: (version: VersionId) => void,
+): AsyncGenerator<EntrySlice[]> {
+  return walkRecords(view, Infinity, (record, meta) => {
+    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
+    return record ?? tombstoneEntry(meta);
+  });
+}
+
+/**
+ * Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to
+ * `onCorrupt`.
+ */
+export async function* storedRecords(
+  view: FrozenView,
+  onCorrupt: (version: VersionId) => void,
+): AsyncGenerator<EntrySlice[]> {
+  const mapRecord: RecordMapper<EntrySlice | undefined> = (record, meta) => {
+    if (record === undefined && !meta.isTombstone) onCorrupt(versionOf(meta));
+    // The record at a bumped revision exists only in etcd's format.
+    return meta.keyLength === 0 ? undefined : record;
+  };
+  for await (const records of walkRecords(view, Infinity, mapRecord)) {
+    yield records.filter((record) => record !== undefined);
+  }
+}
+
+/** Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. */
+export function keyedRecords(
+  view: FrozenView,
+  { belowMain, keysThrough }: { readonly belowMain: number; readonly keysThrough: number },
+): AsyncGenerator<KeyedRecord[]> {
+  return walkRecords(view, belowMain, (record, meta) => {
+    const { main, sub, isTombstone } = meta;
+    const entry = isTombstone ? tombstoneEntry(meta) : record;
+    const key = main <= keysThrough || entry === undefined ? meta.key : "";
+    return { entry, main, sub, isTombstone, key };
+  });
+}
+
+type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLength" | "key">;
+/** `record` is undefined for a tombstone, which has no record, and for a corrupt record. */
+type RecordMapper<R> = (record: EntrySlice | undefined, meta: RecordMeta) => R;
+
+function versionOf({ key, main, sub }: RecordMeta): VersionId {
+  return { key, main, sub };
+}
+
+/** Synthesizes the record that etcd stores at a bumped revision. */
+function skippedRecord<R>(main: number, mapRecord: RecordMapper<R>): R {
+  const entry = EntrySlice.of(encodeRevision(main, 0), new Uint8Array(0));
+  return mapRecord(entry, { main, sub: 0, isTombstone: false, keyLength: 0, key: "" });
+}
+
+async function* walkRecords<R>(
+  view: FrozenView,
+  belowMain: number,
+  mapRecord: RecordMapper<R>,
+): AsyncGenerator<R[]> {
+  const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
+  const records = new OrderedRecords(view.records(below));
+  const meta = new KeyMetaReader();
+  const range = below === undefined ? {} : { lt: below };
+  let skippedTo = readCompactRevision(view, skippedToKey) ?? Infinity;
+  try {
+    for await (const pages of batches(view.iterate(buckets.keyMeta, range))) {
+      for (const [, page] of pages) {
+        meta.open(page);
+        const mapped: R[] = [];
+        while (meta.next() && meta.main < belowMain) {
+          if (meta.main > skippedTo) {
+            mapped.push(skippedRecord(skippedTo, mapRecord));
+            skippedTo = Infinity;
+          }
+          const found = meta.isTombstone ? undefined : records.find(meta.main, meta.sub);
+          mapped.push(mapRecord(found instanceof Promise ? await found : found, meta));
+        }
+        yield mapped;
+      }
+    }
+    if (skippedTo < belowMain) yield [skippedRecord(skippedTo, mapRecord)];
+  } finally {
+    await records.close();
+  }
+}
+
+/** A store being bulk-loaded. Entries for the key-value and key-meta buckets arrive in order. */
+export interface HistoryTarget {
+  append(record: EntrySlice): void;
+  /** Appends an entry to the last page. Returns false if there is no page or it is full. */
+  tryExtendMeta(entry: Uint8Array): boolean;
+  /** Appends an entry, starting a new page if necessary. */
+  packMeta(key: Uint8Array, entry: Uint8Array): void;
+}
+
+const head = new RecordHead();
+
+/** Imports one record of an etcd snapshot. Records must arrive in revision order. */
+export function importEtcdRecord(store: HistoryTarget, record: EntrySlice): void {
+  const { bytes, start, valueStart, end } = record;
+  const main = revisionMain(bytes, start);
+  const sub = revisionSub(bytes, start);
+  const isTombstone = record.keyLength === TOMBSTONE_KEY_BYTES;
+  let meta: Uint8Array;
+  if (isTombstone) {
+    meta = encodeTombstoneMeta(main, sub, KeyValue.decode(record.value).key);
+  } else if (head.read(bytes, valueStart, end)) {
+    const { keyStart, keyEnd } = head;
+    meta = encodePutMeta({ main, sub }, head, end - valueStart, bytes, keyStart, keyEnd);
+  } else {
+    const version = KeyValue.decode(record.value);
+    meta = encodePutMeta({ main, sub }, version, end - valueStart, version.key);
+  }
+  if (!store.tryExtendMeta(meta)) store.packMeta(encodeRevision(main, sub), meta);
+  if (!isTombstone) store.append(record);
+}
+
+function tombstoneRecord(key: string): Uint8Array {
+  const userKey = keyToBytes(key);
+  const record = Buffer.allocUnsafe(lengthDelimitedBytes(userKey.length));
+  writeLengthDelimited(record, 0, KEY_TAG, userKey);
+  return record;
+}
+
+function tombstoneEntry({ main, sub, key }: RecordMeta): EntrySlice {
+  return EntrySlice.of(encodeTombstone(main, sub), tombstoneRecord(key));
+}
+
+async function* batches(iterator: BucketIterator): AsyncGenerator<readonly EngineEntry[]> {
+  try {
+    for (;;) {
+      const entries = await iterator.next(BATCH);
+      if (entries.length === 0) return;
+      yield entries;
+    }
+  } finally {
+    await iterator.close();
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * The key-meta bucket holds the metadata of every revision that startup needs, without the values. It
+ * consists of pages of entries in revision order. Each page is stored under the revision key of its first
+ * entry.
+ *
+ *     page:       entry …
+ *     entry:      varint main · varint sub << 1 | isTombstone · [put] · varint key bytes · key
+ *     put:        varint created · varint version · varint record bytes << 1 | hasLease · [8 bytes lease]
+ *
+ * The record is the version's protobuf-encoded `mvccpb.KeyValue`, as stored in the key-value bucket. Varints
+ * are unsigned LEB128. Only a compaction modifies an intact page, by dropping entries and merging it with its
+ * neighbors.
+ */
+import { assert } from "../../lib/assert.ts";
+import { asBuffer, getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
+
+const LEASE_BYTES = 8;
+/** Six varints and a lease. */
+const HEAD_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
+
+/** Iterates over the entries of a page. It is mutable so that one instance can be reused for a whole load. */
+export class KeyMetaReader {
+  main = 0;
+  sub = 0;
+  isTombstone = false;
+  /** The put fields below are 0 for a tombstone. */
+  created = 0;
+  version = 0;
+  recordBytes = 0;
+  lease = 0n;
+  keyLength = 0;
+  #page: Buffer = Buffer.alloc(0);
+  #start = 0;
+  #numbers = new VarintReader(this.#page);
+
+  /** Positions the reader before the first entry of `page`. */
+  open(page: Uint8Array): void {
+    this.#page = asBuffer(page);
+    this.#start = 0;
+    this.#numbers = new VarintReader(this.#page);
+  }
+
+  /** Positions the reader before the entry at offset `start`. */
+  seek(start: number): void {
+    this.#numbers.at = start;
+  }
+
+  /** Reads the next entry into the fields. Returns false at the end of the page. Throws `CorruptionError`. */
+  next(): boolean {
+    if (this.#numbers.at === this.#page.length) return false;
+    this.#start = this.#numbers.at;
+    this.main = this.#varint();
+    const subAndFlag = this.#varint();
+    this.sub = Math.floor(subAndFlag / 2);
+    this.isTombstone = subAndFlag % 2 === 1;
+    if (this.isTombstone) {
+      this.#clearPutFields();
+    } else {
+      this.#readPut();
+    }
+    this.#readKey();
+    return true;
+  }
+
+  /** Decoded on demand, because many scans need only a few of the keys. */
+  get key(): string {
+    return this.#page.toString("latin1", this.#numbers.at - this.keyLength, this.#numbers.at);
+  }
+
+  /** Start offset of the entry in the page. */
+  get start(): number {
+    return this.#start;
+  }
+
+  /** End offset of the entry in the page. */
+  get end(): number {
+    return this.#numbers.at;
+  }
+
+  #clearPutFields(): void {
+    this.created = 0;
+    this.version = 0;
+    this.recordBytes = 0;
+    this.lease = 0n;
+  }
+
+  #readPut(): void {
+    this.created = this.#varint();
+    this.version = this.#varint();
+    const recordAndFlag = this.#varint();
+    this.recordBytes = Math.floor(recordAndFlag / 2);
+    this.lease = 0n;
+    if (this.created === 0 || this.version === 0) this.#fail("zero field");
+    if (recordAndFlag % 2 === 1) {
+      if (this.#numbers.at + LEASE_BYTES > this.#page.length) this.#fail("truncated entry");
+      this.lease = BigInt.asIntN(64, getBigUint64(this.#page, this.#numbers.at));
+      this.#numbers.at += LEASE_BYTES;
+    }
+  }
+
+  #readKey(): void {
+    this.keyLength = this.#varint();
+    this.#numbers.at += this.keyLength;
+    if (this.keyLength === 0 || this.#numbers.at > this.#page.length) {
+      this.#fail("invalid key length");
+    }
+  }
+
+  #varint(): number {
+    const value = this.#numbers.next();
+    return value < 0 ? this.#fail("bad varint") : value;
+  }
+
+  #fail(reason: string): never {
+    throw new CorruptionError("key-meta", this.#page.toString("hex", this.#start), reason);
+  }
+}
+
+/** The fields of a put entry other than revision and key. */
+export interface PutMeta {
+  readonly createRevision: number;
+  readonly version: number;
+  readonly lease: bigint;
+}
+
+let scratch: Buffer = Buffer.allocUnsafe(4096);
+/** A view of the last entry. The next entry usually has the same length and reuses the view. */
+let encoded: Buffer = scratch;
+
+/** Encodes a put entry for the key `key[keyStart, keyEnd)`. The result is valid until the next encode call. */
+export function encodePutMeta(
+  { main, sub }: { readonly main: number; readonly sub: number },
+  { createRevision, version, lease }: PutMeta,
+  recordBytes: number,
+  key: Uint8Array,
+  keyStart: number = 0,
+  keyEnd: number = key.length,
+): Uint8Array {
+  reserve(keyEnd - keyStart);
+  let at = writeVarint(scratch, 0, main);
+  at = writeVarint(scratch, at, sub * 2);
+  at = writeVarint(scratch, at, createRevision);
+  at = writeVarint(scratch, at, version);
+  at = writeVarint(scratch, at, recordBytes * 2 + (lease === 0n ? 0 : 1));
+  if (lease !== 0n) {
+    putBigUint64(scratch, at, BigInt.asUintN(64, lease));
+    at += LEASE_BYTES;
+  }
+  return withKey(at, key, keyStart, keyEnd);
+}
+
+/** Encodes a tombstone entry. The result is valid until the next encode call. */
+export function encodeTombstoneMeta(main: number, sub: number, key: Uint8Array): Uint8Array {
+  reserve(key.length);
+  const at = writeVarint(scratch, writeVarint(scratch, 0, main), sub * 2 + 1);
+  return withKey(at, key, 0, key.length);
+}
+
+function withKey(start: number, key: Uint8Array, keyStart: number, keyEnd: number): Uint8Array {
+  assert(keyEnd > keyStart, "a key is empty");
+  let at = writeVarint(scratch, start, keyEnd - keyStart);
+  // Keys are short, so this loop is cheaper than a native call.
+  for (let from = keyStart; from < keyEnd; from++) {
+    scratch[at++] = key[from]!;
+  }
+  if (encoded.length !== at) encoded = scratch.subarray(0, at);
+  return encoded;
+}
+
+function reserve(keyBytes: number): void {
+  if (scratch.length < HEAD_BYTES_MAX + keyBytes) {
+    scratch = Buffer.allocUnsafe(HEAD_BYTES_MAX + keyBytes);
+    encoded = scratch;
+  }
+}

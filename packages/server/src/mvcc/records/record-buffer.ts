@@ -1,0 +1,208 @@
+/**
+ * Holds the records of a large result, by index, in a few large pooled buffers. With one buffer per record,
+ * 100,000 small buffers would stay alive until the response is complete, and every garbage collection would
+ * copy them and block the event loop for milliseconds. Small records are copied into the slabs. Large ones
+ * are sent from the memory that they were read into or already occupy.
+ */
+import { assert } from "../../lib/assert.ts";
+import { asBuffer } from "../../lib/bytes.ts";
+import type { SlabArena } from "../../lib/slab-arena.ts";
+import { SlabPool } from "../../lib/slab-pool.ts";
+import { lengthDelimitedBytes } from "../change.ts";
+
+/** A larger record gets its own slab. */
+const SLAB_BYTES = 256 * 1024;
+/** Up to 32 MiB is pooled for later results. */
+const POOLED_SLABS_MAX = 128;
+
+/** Creates a slab pool. The default size suits a pool shared by all large results of a store. */
+export function recordSlabs(slabsMax: number = POOLED_SLABS_MAX): SlabPool {
+  return new SlabPool(SLAB_BYTES, slabsMax);
+}
+
+/** Smaller in-memory records are copied rather than referenced. */
+const REFERENCE_BYTES_MIN = 8 * 1024;
+/** Smaller ranges of bytes are copied when sent. */
+const BORROW_BYTES_MIN = 4 * 1024;
+/** Records that fill less than this fraction of their arena are copied, so that the arena can be released. */
+const FILL_RATIO_MIN = 0.5;
+
+const INITIAL_CAPACITY = 64;
+const GROWTH = 4;
+const MISSING = -1;
+
+export class RecordBuffer {
+  readonly #pool: SlabPool;
+  /** Slabs and externally owned records. */
+  readonly #slabs: Buffer[] = [];
+  /** Indexes of the externally owned entries in `#slabs`. */
+  readonly #external = new Set<number>();
+  /** Index of the slab that receives the next record; −1 if there is none. */
+  #open = -1;
+  /** Per record: slab index × SLAB_BYTES + offset in the slab, or `MISSING`. */
+  #starts = new Float64Array(INITIAL_CAPACITY);
+  #lengths = new Uint32Array(INITIAL_CAPACITY);
+  #size = 0;
+  /** Total size of the records encoded as protobuf fields. */
+  fieldBytes = 0;
+  /** Used bytes of the open slab. */
+  #used = 0;
+  /** True once a view of a slab has been borrowed. The slabs must then be retained until the view is sent. */
+  isBorrowed = false;
+
+  constructor(pool: SlabPool) {
+    this.#pool = pool;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Memory used by the slabs and offset tables. */
+  get retainedBytes(): number {
+    const tableBytes = this.#starts.byteLength + this.#lengths.byteLength;
+    return this.#slabs.reduce((bytes, slab) => bytes + slab.length, tableBytes);
+  }
+
+  /** Appends a record, which must be immutable. Pass undefined to provide it later with `set`. */
+  push(record: Uint8Array | undefined): void {
+    if (this.#size === this.#starts.length) this.#grow();
+    const at = this.#size++;
+    this.#starts[at] = MISSING;
+    if (record === undefined) return;
+    if (canReference(record)) {
+      this.#starts[at] = this.#slabs.length * SLAB_BYTES;
+      this.#setLength(at, record.length);
+      this.#external.add(this.#slabs.length);
+      this.#slabs.push(asBuffer(record));
+    } else {
+      this.set(at, record);
+    }
+  }
+
+  /** Returns the indexes that have no record yet. */
+  missing(): number[] {
+    const indexes: number[] = [];
+    for (let at = 0; at < this.#size; at++) {
+      if (this.#starts[at] === MISSING) indexes.push(at);
+    }
+    return indexes;
+  }
+
+  /** Copies the record to index `at`. */
+  set(at: number, record: Uint8Array): void {
+    const slab = this.#slabs[this.#open];
+    // Not even an empty record may start at the end of a slab, because `at` would look for it in the next
+    // slab.
+    const hasSpace = this.#used < SLAB_BYTES;
+    const fits = slab !== undefined && hasSpace && this.#used + record.length <= slab.length;
+    const target = fits ? slab : this.#addSlab(record.length);
+    target.set(record, this.#used);
+    this.#starts[at] = this.#open * SLAB_BYTES + this.#used;
+    this.#setLength(at, record.length);
+    this.#used += record.length;
+  }
+
+  /**
+   * Sets the records at `indexes`. If they fill at least half of `memory`, this object takes ownership of its
+   * slabs instead of copying. Otherwise the caller can release `memory`.
+   */
+  setAll(indexes: readonly number[], records: readonly Uint8Array[], memory: SlabArena): void {
+    const bytes = records.reduce((sum, { length }) => sum + length, 0);
+    const slabs = bytes < memory.slabBytes * FILL_RATIO_MIN ? [] : memory.detachSlabs();
+    const numbers = new Map(slabs.map((slab, at) => [slab.buffer, this.#slabs.length + at]));
+    this.#slabs.push(...slabs);
+    for (const [at, position] of indexes.entries()) {
+      const record = records[at]!;
+      const number = numbers.get(record.buffer as ArrayBuffer);
+      if (number === undefined || record.byteOffset >= SLAB_BYTES) {
+        this.set(position, record);
+      } else {
+        this.#starts[position] = number * SLAB_BYTES + record.byteOffset;
+        this.#setLength(position, record.length);
+      }
+    }
+  }
+
+  #setLength(at: number, length: number): void {
+    this.#lengths[at] = length;
+    this.fieldBytes += lengthDelimitedBytes(length);
+  }
+
+  lengthAt(at: number): number {
+    return this.#lengths[at]!;
+  }
+
+  /** Returns a view of the record, valid until `release`. */
+  at(at: number): Uint8Array {
+    const start = this.#starts[at]!;
+    const slab = this.#slabs[Math.floor(start / SLAB_BYTES)];
+    assert(slab !== undefined, "the record is missing");
+    const offset = start % SLAB_BYTES;
+    return slab.subarray(offset, offset + this.#lengths[at]!);
+  }
+
+  /** Copies `count` bytes of a record, starting at `offset`, into `target` at `start`. */
+  copy(at: number, offset: number, count: number, target: Uint8Array, start: number): void {
+    const position = this.#starts[at]!;
+    const slab = this.#slabs[Math.floor(position / SLAB_BYTES)]!;
+    const from = (position % SLAB_BYTES) + offset;
+    target.set(slab.subarray(from, from + count), start);
+  }
+
+  /**
+   * Returns a view of `count` bytes of a record starting at `offset`, or undefined if copying is cheaper. The
+   * view is valid until `release` if `isBorrowed` is true afterward, and indefinitely otherwise.
+   */
+  borrow(at: number, offset: number, count: number): Buffer | undefined {
+    if (count < BORROW_BYTES_MIN) return undefined;
+    const position = this.#starts[at]!;
+    const number = Math.floor(position / SLAB_BYTES);
+    if (!this.#external.has(number)) this.isBorrowed = true;
+    const start = (position % SLAB_BYTES) + offset;
+    return this.#slabs[number]!.subarray(start, start + count);
+  }
+
+  /** Call after the last record. Replaces a mostly empty open slab with a smaller copy. */
+  trim(): void {
+    const slab = this.#slabs[this.#open];
+    if (slab !== undefined && this.#used < slab.length / 2) {
+      const used = Buffer.allocUnsafe(this.#used);
+      slab.copy(used, 0, 0, this.#used);
+      this.#slabs[this.#open] = used;
+      this.#pool.release(slab);
+    }
+  }
+
+  /** Returns the memory to the pool. No view returned by `at` may still be in use. */
+  release(): void {
+    for (const [number, slab] of this.#slabs.entries()) {
+      if (!this.#external.has(number)) this.#pool.release(slab);
+    }
+    this.#slabs.length = 0;
+    this.#open = -1;
+  }
+
+  #addSlab(bytes: number): Buffer {
+    const slab = this.#pool.acquire(bytes);
+    this.#open = this.#slabs.length;
+    this.#slabs.push(slab);
+    this.#used = 0;
+    return slab;
+  }
+
+  #grow(): void {
+    const indexes = this.#size * GROWTH;
+    const starts = new Float64Array(indexes);
+    starts.set(this.#starts);
+    this.#starts = starts;
+    const lengths = new Uint32Array(indexes);
+    lengths.set(this.#lengths);
+    this.#lengths = lengths;
+  }
+}
+
+/** True if the record is large and referencing it retains little additional memory. */
+function canReference({ length, buffer }: Uint8Array): boolean {
+  return length >= REFERENCE_BYTES_MIN && buffer.byteLength <= 2 * length;
+}

@@ -1,0 +1,106 @@
+/**
+ * A size-limited FIFO cache of the newest record of each key. The limit grows for repeated range reads.
+ *
+ * Records are copied into pages, and a `KeyIndex` refers to its record by a numeric handle, because one
+ * object per record would dominate garbage collection. Pages are evicted whole, so handles can become stale.
+ * Each record is stored with its revision, and a lookup that finds a different revision or nothing is a miss.
+ *
+ * A page whose records are all obsolete releases its memory immediately, so a few frequently overwritten keys
+ * use little memory.
+ */
+import { RingBuffer } from "../../lib/ring-buffer.ts";
+import type { KeyIndex } from "../index/key-index.ts";
+import { SLOTS_PER_PAGE, RecordPage } from "./record-page.ts";
+
+const PAGE_BYTES = 16 * 1024;
+/** A small cache uses smaller pages, so that evicting one does not empty it. */
+const PAGES_MIN = 8;
+/** Page numbers wrap around here, so that the page number and slot together fit in 31 bits. */
+const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
+
+export class RecordCache {
+  #bytesMax: number;
+  readonly #grownBytesMax: number;
+  /** Extra capacity available for repeated range reads, in bytes. */
+  readonly growthBytesMax: number;
+  readonly #pageBytes: number;
+  readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
+  /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
+  #first = 1;
+  #last: RecordPage | undefined = undefined;
+  /** Nominal size of all pages, including released ones, so that releasing memory does not delay eviction. */
+  #bytes = 0;
+  #allocatedBytes = 0;
+
+  /** The cache may grow to `grownBytesMax`. */
+  constructor(bytesMax: number, grownBytesMax: number = bytesMax) {
+    this.#bytesMax = bytesMax;
+    this.#grownBytesMax = grownBytesMax;
+    this.growthBytesMax = grownBytesMax - bytesMax;
+    this.#pageBytes = Math.min(PAGE_BYTES, Math.floor(bytesMax / PAGES_MIN));
+  }
+
+  get bytes(): number {
+    return this.#allocatedBytes;
+  }
+
+  /** Returns the newest version's record if it is cached. The bytes are immutable, so callers may retain them. */
+  get({ cacheHandle, main, sub }: KeyIndex): Uint8Array | undefined {
+    return this.#pageOf(cacheHandle)?.get(cacheHandle % SLOTS_PER_PAGE, main, sub);
+  }
+
+  /**
+   * Caches the record of the key's newest version. Returns an immutable copy, even if the record is too large
+   * to cache.
+   */
+  put(keyIndex: KeyIndex, record: Uint8Array): Uint8Array {
+    const bytes = RecordPage.bytesFor(record);
+    this.#invalidate(keyIndex.cacheHandle);
+    if (bytes > this.#bytesMax / 2) return Buffer.from(record);
+    if (this.#last === undefined || bytes > this.#last.freeBytes) {
+      const needsOwnPage = bytes * 2 > this.#pageBytes;
+      this.#last = this.#addPage(needsOwnPage ? bytes : this.#pageBytes);
+    }
+    const slot = this.#last.add(keyIndex.main, keyIndex.sub, record);
+    const number = (this.#first + this.#pages.size - 1) % PAGE_NUMBERS;
+    keyIndex.cacheHandle = number * SLOTS_PER_PAGE + slot;
+    return this.#last.recordAt(slot);
+  }
+
+  /**
+   * Like `put`, for a record that large reads request repeatedly. Grows the cache, if allowed, instead of
+   * evicting.
+   */
+  putRepeated(keyIndex: KeyIndex, record: Uint8Array): void {
+    const bytes = this.#bytes + Math.max(this.#pageBytes, RecordPage.bytesFor(record));
+    this.#bytesMax = Math.max(this.#bytesMax, Math.min(this.#grownBytesMax, bytes));
+    this.put(keyIndex, record);
+  }
+
+  #pageOf(recordPlace: number): RecordPage | undefined {
+    const number = Math.floor(recordPlace / SLOTS_PER_PAGE);
+    return this.#pages.at((number - this.#first + PAGE_NUMBERS) % PAGE_NUMBERS);
+  }
+
+  #invalidate(recordPlace: number): void {
+    const page = this.#pageOf(recordPlace);
+    if (page === undefined || !page.invalidate(recordPlace % SLOTS_PER_PAGE)) return;
+    if (page === this.#last) return;
+    this.#allocatedBytes -= page.allocatedBytes;
+    page.clear();
+  }
+
+  #addPage(bytes: number): RecordPage {
+    while (this.#pages.size > 0 && this.#bytes + bytes > this.#bytesMax) {
+      const oldest = this.#pages.shift()!;
+      this.#bytes -= oldest.bytes;
+      this.#allocatedBytes -= oldest.allocatedBytes;
+      this.#first = (this.#first + 1) % PAGE_NUMBERS;
+    }
+    const page = new RecordPage(bytes);
+    this.#pages.push(page);
+    this.#bytes += bytes;
+    this.#allocatedBytes += bytes;
+    return page;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Applies Put and DeleteRange. Everything that can fail is checked before the first write, using only
+ * replicated state, so that all members reach the same result.
+ */
+import {
+  type DeleteRangeRequest,
+  DeleteRangeResponse,
+  EtcdError,
+  EtcdErrors,
+  type PutRequest,
+  PutResponse,
+  RangeRequest,
+  ResponseHeader,
+} from "@kvorum/proto";
+import { bytesToKey } from "../../lib/bytes.ts";
+import { toKeyRange } from "../key-range.ts";
+import type { Store } from "../store.ts";
+import type { WriteTxn } from "./write-txn.ts";
+
+/** Reports whether a lease exists. */
+export interface LeaseTable {
+  has(id: bigint): boolean;
+}
+
+/** Throws "lease not found" or "key not found" without modifying the store. */
+export function applyPut(store: Store, request: PutRequest, leases: LeaseTable): PutResponse {
+  checkPut(store, request, leases);
+  const txn = store.beginWrite();
+  const response = putInTxn(txn, request);
+  txn.end();
+  return txn.checkResponse(response);
+}
+
+export function applyDeleteRange(store: Store, request: DeleteRangeRequest): DeleteRangeResponse {
+  const txn = store.beginWrite();
+  const response = deleteRangeInTxn(txn, request);
+  txn.end();
+  return txn.checkResponse(response);
+}
+
+/**
+ * Runs the checks that depend on the store's state. Throws "lease not found" or "key not found", or
+ * `CorruptRecordError` if the put keeps an unreadable value.
+ */
+export function checkPut(store: Store, request: PutRequest, leases: LeaseTable): void {
+  if (request.lease !== 0n && !leases.has(request.lease)) {
+    throw EtcdError.from(EtcdErrors.leaseNotFound);
+  }
+  if ((request.ignoreValue || request.ignoreLease) && !store.hasKey(request.key)) {
+    throw EtcdError.from(EtcdErrors.keyNotFound);
+  }
+  if (request.ignoreValue) store.newestRecord(bytesToKey(request.key));
+}
+
+/** The caller must have run `checkPut`. */
+export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
+  const { ignoreValue, ignoreLease, prevKv } = request;
+  const previous = prevKv ? txn.previous(request.key) : undefined;
+  // As in etcd, a transaction may delete all keys from \0 and then put one of them, leaving no value to keep.
+  const value = ignoreValue ? (txn.get(request.key)?.value ?? request.value) : request.value;
+  const lease = ignoreLease ? txn.leaseOf(request.key) : request.lease;
+  txn.put(request.key, value, lease);
+  return PutResponse.create({
+    header: ResponseHeader.create({ revision: txn.revision }),
+    ...(previous !== undefined ? { prevKv: previous } : {}),
+  });
+}
+
+export function deleteRangeInTxn(txn: WriteTxn, request: DeleteRangeRequest): DeleteRangeResponse {
+  const { key, rangeEnd } = request;
+  const prevKvs = request.prevKv ? txn.range(RangeRequest.create({ key, rangeEnd })).kvs : [];
+  const deleted = txn.deleteRange(toKeyRange(key, rangeEnd));
+  return DeleteRangeResponse.create({
+    header: ResponseHeader.create({ revision: txn.revision }),
+    deleted,
+    prevKvs,
+  });
+}

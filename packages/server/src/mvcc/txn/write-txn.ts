@@ -1,0 +1,245 @@
+/**
+ * A write transaction. All its changes share the next main revision and are numbered by sub revision. They
+ * update the index immediately, but only the transaction sees them, because no other code runs before `end`.
+ * A transaction that changes nothing does not advance the revision.
+ *
+ * An incremental transaction spans many event-loop iterations. Other code reads at the current revision,
+ * which is below the transaction's, and so does not see its changes. Its entries are buffered and reach the
+ * backend at `end`.
+ */
+import { KeyValue, type RangeRequest, RangeResponse } from "@kvorum/proto";
+import { assert } from "../../lib/assert.ts";
+import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
+import { createDeferred, type Deferred } from "../../lib/deferred.ts";
+import { buckets } from "../../storage/buckets.ts";
+import { Change } from "../change.ts";
+import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
+import type { KeyMetaBuffer } from "./key-meta-buffer.ts";
+import type { KeyIndex } from "../index/key-index.ts";
+import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
+import type { KeyInterval } from "../key-range.ts";
+import { planRange } from "../range/range.ts";
+import { readRangeSync, recordAt } from "../range/range-reader.ts";
+import { encodeRevision } from "../revision.ts";
+import type { StoreCounts } from "../store-counts.ts";
+import type { StoreState } from "../store-state.ts";
+
+/** Notifies the lessor when keys are attached to or detached from a lease. */
+export interface LeaseHooks {
+  attach(leaseId: bigint, key: string): void;
+  detach(leaseId: bigint, key: string): void;
+}
+
+/** The part of the store that transactions use. */
+export interface TxnOwner {
+  readonly leases: LeaseHooks;
+  readonly counts: StoreCounts;
+  /** True if changes carry the record that they replace, provided that it is cached. */
+  capturesPrevious: boolean;
+  readonly onEnd: (txn: WriteTxn) => void;
+}
+
+const NO_CHANGES: readonly Change[] = [];
+
+export class WriteTxn {
+  /** The revision before the transaction. */
+  readonly beginRevision: number;
+  /**
+   * Allocated with the first change, because most transactions make only one and a growing array
+   * over-allocates.
+   */
+  #changes: Change[] | undefined = undefined;
+  readonly #state: StoreState;
+  readonly #owner: TxnOwner;
+  readonly #buffer: KeyMetaBuffer | undefined;
+  /**
+   * Set if a record needed for the response is corrupt. The write is still applied, because other members
+   * apply it.
+   */
+  #corruption: CorruptRecordError | undefined = undefined;
+
+  /** With `buffer`, the transaction buffers its entries and may only delete. */
+  constructor(state: StoreState, owner: TxnOwner, buffer?: KeyMetaBuffer) {
+    this.beginRevision = state.currentRevision;
+    this.#state = state;
+    this.#owner = owner;
+    this.#buffer = buffer;
+  }
+
+  /** The changes made so far, ordered by sub revision. */
+  get changes(): readonly Change[] {
+    return this.#changes ?? NO_CHANGES;
+  }
+
+  /** The store's revision after this transaction. The transaction's own ranges treat it as current. */
+  get revision(): number {
+    return this.changes.length > 0 ? this.beginRevision + 1 : this.beginRevision;
+  }
+
+  /** Does not retain `key` or `value`. The lease must exist (0n for none). */
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
+    const { counts } = this.#owner;
+    counts.puts += 1;
+    counts.putBytes += key.length + value.length;
+    const state = this.#state;
+    const main = this.beginRevision + 1;
+    const sub = this.changes.length;
+    const keyText = bytesToKey(key);
+    const keyIndex = state.index.getOrCreate(keyText);
+    const isCreate = keyIndex.isDeleted;
+    const replaced = this.#replacedRecord(keyIndex);
+    keyIndex.put(main, sub);
+    const version = {
+      key,
+      createRevision: keyIndex.created,
+      modRevision: main,
+      version: keyIndex.version,
+      value,
+      lease,
+    };
+    const record = state.cache.put(keyIndex, state.encodeRecord(version));
+    const revisionKey = encodeRevision(main, sub);
+    const meta = encodePutMeta({ main, sub }, version, record.length, key);
+    state.backend.pack(buckets.keyMeta, revisionKey, meta);
+    state.backend.append(revisionKey, record);
+    state.keysTotal += isCreate ? 1 : 0;
+    const change = new Change(keyText, main, sub, record, isCreate);
+    if (replaced !== undefined) change.setPrevious(replaced);
+    this.#add(change);
+    this.#moveLease(keyIndex, keyText, lease);
+  }
+
+  /** Returns the number of keys deleted. */
+  deleteRange(range: KeyInterval): number {
+    this.#owner.counts.deletes += 1;
+    const before = this.changes.length;
+    if (range.isPoint) {
+      const keyIndex = this.#state.index.get(range.start);
+      if (keyIndex?.isDeleted === false) this.#delete(range.start, keyIndex);
+    } else {
+      this.deleteSlice(range.start, range.end, Infinity);
+    }
+    return this.changes.length - before;
+  }
+
+  /** Deletes up to `limit` keys from [start, end). Returns the key to resume from, or undefined when done. */
+  deleteSlice(start: string, end: string | undefined, limit: number): string | undefined {
+    return this.#state.index.updateSlice(start, end, limit, (key, keyIndex) => {
+      this.#delete(key, keyIndex);
+    });
+  }
+
+  /**
+   * Reads a range for the response, including the transaction's writes. Throws the compacted or
+   * future-revision error.
+   */
+  range(request: RangeRequest): RangeResponse {
+    this.#owner.counts.ranges += 1;
+    const plan = planRange(this.#state, request, this.revision, true);
+    return this.#readForResponse(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
+  }
+
+  /** Returns the newest version of a key, if any, for the response. */
+  previous(key: Uint8Array): KeyValue | undefined {
+    return this.#readForResponse(() => this.get(key));
+  }
+
+  /** Returns the newest version of a key, if any. Throws `CorruptRecordError`. */
+  get(key: Uint8Array): KeyValue | undefined {
+    const record = recordAt(this.#state, bytesToKey(key), this.revision);
+    return record === undefined ? undefined : KeyValue.decode(record);
+  }
+
+  /** Returns the key's lease, or 0n if it has none or does not exist. */
+  leaseOf(key: Uint8Array): bigint {
+    return this.#state.index.get(bytesToKey(key))?.lease ?? 0n;
+  }
+
+  /** Returns `response`, or throws if a record that it needs was corrupt. Call this after `end`. */
+  checkResponse<T>(response: T): T {
+    if (this.#corruption === undefined) return response;
+    throw this.changes.length === 0
+      ? this.#corruption
+      : new ResponseUnavailableError(this.revision, this.#corruption);
+  }
+
+  /** Commits the changes. Must be called exactly once. */
+  end(): void {
+    this.#buffer?.moveTo(this.#state.backend);
+    this.#owner.onEnd(this);
+  }
+
+  #readForResponse<T>(read: () => T): T | undefined {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      this.#corruption ??= error;
+      return undefined;
+    }
+  }
+
+  /** The key must exist. */
+  #delete(key: string, keyIndex: KeyIndex): void {
+    const state = this.#state;
+    const main = this.beginRevision + 1;
+    const sub = this.changes.length;
+    const replaced = this.#replacedRecord(keyIndex);
+    keyIndex.tombstone(main, sub);
+    const meta = encodeTombstoneMeta(main, sub, keyToBytes(key));
+    if (this.#buffer === undefined) {
+      state.backend.pack(buckets.keyMeta, encodeRevision(main, sub), meta);
+    } else {
+      this.#buffer.add(() => encodeRevision(main, sub), meta);
+    }
+    state.keysTotal--;
+    const change = new Change(key, main, sub, undefined, false);
+    if (replaced !== undefined) change.setPrevious(replaced);
+    this.#add(change);
+    this.#moveLease(keyIndex, key, 0n);
+  }
+
+  #add(change: Change): void {
+    if (this.#changes === undefined) this.#changes = [change];
+    else this.#changes.push(change);
+  }
+
+  /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */
+  #replacedRecord(keyIndex: KeyIndex): Uint8Array | undefined {
+    const isOlder = keyIndex.main <= this.beginRevision;
+    return this.#owner.capturesPrevious && isOlder ? this.#state.cache.get(keyIndex) : undefined;
+  }
+
+  #moveLease(keyIndex: KeyIndex, key: string, lease: bigint): void {
+    if (keyIndex.lease === lease) return;
+    const { leases } = this.#owner;
+    if (keyIndex.lease !== 0n) leases.detach(keyIndex.lease, key);
+    if (lease !== 0n) leases.attach(lease, key);
+    keyIndex.lease = lease;
+  }
+}
+
+/** Asserts that transactions do not overlap. */
+export class TxnGuard {
+  #open: WriteTxn | undefined = undefined;
+  #ended: Deferred<void> | undefined = undefined;
+
+  /** Resolves when the open transaction ends; undefined if there is none. */
+  get ended(): Promise<void> | undefined {
+    if (this.#open === undefined) return undefined;
+    this.#ended ??= createDeferred<void>();
+    return this.#ended.promise;
+  }
+
+  begin(txn: WriteTxn): void {
+    assert(this.#open === undefined, "a write transaction is already open");
+    this.#open = txn;
+  }
+
+  end(txn: WriteTxn): void {
+    assert(this.#open === txn, "the write transaction has already ended");
+    this.#open = undefined;
+    this.#ended?.resolve();
+    this.#ended = undefined;
+  }
+}

@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startPeer } from "../../peer/testing/peer-fixture.ts";
+import { TestCa } from "../../tls/testing/test-ca.ts";
+import { createPeerProbe } from "./peer-probe.ts";
+
+test("a member that requires a certificate is detected, and reports its cluster id to a client that has one", async () => {
+  const ca = new TestCa();
+  const { cert, key } = ca.issue();
+  const peer = await startPeer({ id: 2n, tls: { cert, key, ca: ca.cert } });
+  assert.equal(await createPeerProbe(() => ({}))(peer.url), "unknown");
+  const result = await createPeerProbe(() => ({ cert, key }))(peer.url);
+  assert.equal(typeof result === "object" && typeof result.clusterId, "bigint");
+});
+
+test("a closed port or a plaintext server at a TLS URL is not a member", async () => {
+  const peer = await startPeer({ id: 2n });
+  const ask = createPeerProbe(() => ({}));
+  assert.equal(await ask("https://127.0.0.1:1"), undefined);
+  assert.equal(await ask(peer.url.replace("http:", "https:")), undefined);
+  assert.notEqual(await ask(peer.url), undefined);
+});

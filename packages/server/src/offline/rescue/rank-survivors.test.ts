@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Member } from "../../membership/member.ts";
+import { rankSurvivors } from "./rank-survivors.ts";
+import type { Survivor } from "./survivor.ts";
+
+function memberOf(id: number): Member {
+  return { id: BigInt(id), name: `m${id}`, peerURLs: [], clientURLs: [], isLearner: false };
+}
+
+/** Returns member `id` of a cluster of `size`, with the given last entry. */
+function survivor(id: number, size: number, [term, index]: [number, number]): Survivor {
+  return {
+    dataDir: `/m${id}`,
+    walDir: `/m${id}/member/wal`,
+    own: memberOf(id),
+    clusterId: 7n,
+    originId: 1n,
+    members: Array.from({ length: size }, (_, i) => memberOf(i + 1)),
+    hasRemoved: () => false,
+    last: { term, index },
+    appliedIndex: index,
+    revision: index,
+    writtenMs: undefined,
+    leftBehind: undefined,
+  };
+}
+
+test("survivors are ranked by last term, then by log length", () => {
+  const found = [
+    survivor(1, 5, [3, 90]),
+    survivor(2, 5, [4, 10]),
+    survivor(3, 5, [4, 11]),
+  ] as const;
+  const { survivors } = rankSurvivors(found);
+  assert.deepEqual(
+    survivors.map(({ own }) => own.name),
+    ["m3", "m2", "m1"],
+  );
+});
+
+test("a member that removed another one ranks higher, regardless of the other's last term", () => {
+  const left = survivor(2, 3, [7, 60]);
+  const rescued = { ...survivor(1, 1, [5, 900]), hasRemoved: (id: bigint) => id === 2n };
+  const { survivors, lost } = rankSurvivors([left, rescued]);
+  assert.deepEqual([survivors[0].own.name, lost], ["m1", []]);
+});
+
+test("writes may be missing if the lost members form a quorum", () => {
+  const cases: [size: number, left: number[], mayLackWrites: boolean, isQuorum: boolean][] = [
+    [1, [1], false, true],
+    [2, [1], false, false],
+    [3, [2], true, false],
+    [3, [1, 2], false, true],
+    [4, [1, 2], false, false],
+    [5, [1, 2], true, false],
+    [5, [1, 2, 3], false, true],
+  ];
+  for (const [size, left, ...expected] of cases) {
+    const [first, ...others] = left.map((id) => survivor(id, size, [1, 5]));
+    const { lost, mayLackWrites, isQuorum } = rankSurvivors([first!, ...others]);
+    assert.equal(lost.length, size - left.length);
+    assert.deepEqual([mayLackWrites, isQuorum], expected, `${left.length} of ${size} are left`);
+  }
+});
+
+test("a learner has no vote, so losing it does not affect the result", () => {
+  const one = survivor(1, 2, [1, 5]);
+  const members = [memberOf(1), { ...memberOf(2), isLearner: true }];
+  assert.deepEqual(rankSurvivors([{ ...one, members }]).lost, []);
+});
+
+test("directories of different clusters, or two of the same member, are rejected", () => {
+  const [one, two] = [survivor(1, 3, [1, 5]), survivor(2, 3, [1, 5])];
+  const otherCluster = { message: "/m1 and /m2 are of different clusters: name those of one cluster" };
+  assert.throws(() => rankSurvivors([one, { ...two, clusterId: 8n }]), otherCluster);
+  assert.throws(() => rankSurvivors([one, { ...two, originId: 2n }]), otherCluster);
+  assert.equal(rankSurvivors([one, { ...two, originId: undefined }]).survivors.length, 2);
+  assert.throws(() => rankSurvivors([one, { ...one, dataDir: "/copy" }]), {
+    message: "/m1 and /copy are of the same member: name the one that it used last",
+  });
+});

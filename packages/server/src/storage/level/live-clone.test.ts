@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { nodeClock } from "../../env/node-env.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { ListBatch } from "../engine.ts";
+import { ENOSPC_MARKER } from "./check.ts";
+import { classicLevels } from "./clone.ts";
+
+test("a live clone accounts for a write that failed with ENOSPC, even if the marker could not be written then", async (t) => {
+  const root = await mkdtemp(join(tmpdir(), "kvorum-successor-"));
+  t.after(() => rm(root, { recursive: true }));
+  const [from, into] = [join(root, "from"), join(root, "into")];
+  const { open, openLiveClone } = classicLevels({ clock: nodeClock, fs: new NodeFileSystem() });
+  const old = await open(from);
+  const batch = new ListBatch();
+  batch.put(Buffer.from("a"), Buffer.from("1"));
+  await old.write(batch);
+  await mkdir(into);
+  const replacement = await openLiveClone(from, into);
+  assert.ok((await readdir(from)).includes(ENOSPC_MARKER));
+  assert.equal(Buffer.from(replacement!.get(Buffer.from("a"))!).toString(), "1");
+  await replacement!.close();
+  await old.close();
+});

@@ -1,0 +1,240 @@
+/**
+ * The format of LevelDB's log and manifest: records split into fragments so that none crosses a 32 KiB
+ * boundary.
+ *
+ *     fragment  u32 checksum of kind and payload · u16 payload length · u8 kind · payload
+ */
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import { maskedCrc32c } from "./block-builder.ts";
+import { repairBitFlip, type Patch } from "./repair.ts";
+
+export const PAGE_BYTES: number = 32 * 1024;
+export const HEADER_BYTES = 7;
+export const KIND = { whole: 1, first: 2, middle: 3, last: 4 } as const;
+/** After a crash, each sector has either its old or its new contents. */
+const SECTOR_BYTES = 512;
+
+export function encodeRecords(records: readonly Buffer[]): Buffer {
+  const parts: Buffer[] = [];
+  let remaining = PAGE_BYTES;
+  for (const record of records) {
+    let at = 0;
+    for (let isFirst = true; isFirst || at < record.length; isFirst = false) {
+      if (remaining < HEADER_BYTES) {
+        parts.push(Buffer.alloc(remaining));
+        remaining = PAGE_BYTES;
+      }
+      const end = Math.min(record.length, at + remaining - HEADER_BYTES);
+      const isLast = end === record.length;
+      const kind = isFirst ? (isLast ? "whole" : "first") : isLast ? "last" : "middle";
+      parts.push(encodeFragment(KIND[kind], record.subarray(at, end)));
+      remaining -= HEADER_BYTES + end - at;
+      at = end;
+    }
+  }
+  return Buffer.concat(parts);
+}
+
+function encodeFragment(kind: number, content: Buffer): Buffer {
+  const fragment = Buffer.concat([Buffer.alloc(HEADER_BYTES), content]);
+  fragment[6] = kind;
+  fragment.writeUInt32LE(maskedCrc32c(fragment, 6, fragment.length), 0);
+  fragment.writeUInt16LE(content.length, 4);
+  return fragment;
+}
+
+export interface RecordFile {
+  readonly path: string;
+  readonly bytes: Buffer;
+  /** True if a later record in the file could start with these bytes. Avoids computing checksums. */
+  readonly mayFollow: (start: Buffer) => boolean;
+  /** True if a record may be used despite a checksum mismatch. */
+  readonly isHarmless?: (record: Buffer) => boolean;
+  /**
+   * True if an unreadable last record, passed with the rest of the file, was fully written and must not be
+   * dropped.
+   */
+  readonly isComplete?: (tail: Buffer) => boolean;
+}
+
+/** A record, or as much of it as exists. */
+interface FoundRecord {
+  readonly content: Buffer;
+  /** The offsets of its fragments. */
+  readonly offsets: readonly number[];
+  readonly end: number;
+  /** Offset of the first missing or corrupt fragment. */
+  readonly brokenAt: number | undefined;
+}
+
+/**
+ * Passes each record to `visit` in order and returns the end offset of the last one. Any later bytes belong
+ * to a torn write. Repairs corruption in `bytes` where the correct bytes are certain, and adds the repairs to
+ * `patches`. Throws `CorruptionError` for other corruption that a crash cannot explain.
+ */
+export function readRecords(
+  file: RecordFile,
+  patches: Patch[],
+  visit: (record: Buffer, offset: number) => void,
+): number {
+  const { bytes } = file;
+  let end = 0;
+  for (;;) {
+    const start = skipPadding(end);
+    if (start >= bytes.length) return end;
+    let record = recordAt(bytes, start, fragmentAt);
+    while (record.brokenAt !== undefined) {
+      const repairs = repair(file, start, record.brokenAt);
+      if (repairs.length === 0) {
+        throwUnlessTorn(file, start, record.brokenAt);
+        return end;
+      }
+      patches.push(...repairs);
+      record = recordAt(bytes, start, fragmentAt);
+    }
+    visit(record.content, start);
+    end = record.end;
+  }
+}
+
+/** Skips the end of a page if it is too short for a fragment header. */
+function skipPadding(at: number): number {
+  const remaining = PAGE_BYTES - (at % PAGE_BYTES);
+  return remaining < HEADER_BYTES ? at + remaining : at;
+}
+
+function recordAt(bytes: Buffer, start: number, read: typeof fragmentAt): FoundRecord {
+  const parts: Buffer[] = [];
+  const offsets: number[] = [];
+  let end = start;
+  for (;;) {
+    const at = skipPadding(end);
+    const part = read(bytes, at);
+    const kind = bytes[at + 6];
+    const begins = kind === KIND.whole || kind === KIND.first;
+    const isBroken = part === undefined || begins !== (parts.length === 0);
+    if (!isBroken) {
+      parts.push(part);
+      offsets.push(at);
+      end = at + HEADER_BYTES + part.length;
+    }
+    if (isBroken || kind === KIND.whole || kind === KIND.last) {
+      const content = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
+      return { content, offsets, end, brokenAt: isBroken ? at : undefined };
+    }
+  }
+}
+
+/** Returns a fragment's payload without verifying its checksum. */
+function anyFragmentAt(bytes: Buffer, at: number): Buffer | undefined {
+  const start = at + HEADER_BYTES;
+  const kind = bytes[at + 6];
+  if (start > bytes.length || kind === undefined || kind < KIND.whole || kind > KIND.last) {
+    return undefined;
+  }
+  const end = start + bytes.readUInt16LE(at + 4);
+  const pageEnd = at - (at % PAGE_BYTES) + PAGE_BYTES;
+  return end > Math.min(bytes.length, pageEnd) ? undefined : bytes.subarray(start, end);
+}
+
+/** Returns a fragment's payload if the fragment exists and its checksum matches. */
+function fragmentAt(bytes: Buffer, at: number): Buffer | undefined {
+  const content = anyFragmentAt(bytes, at);
+  if (content === undefined) return undefined;
+  const end = at + HEADER_BYTES + content.length;
+  return maskedCrc32c(bytes, at + 6, end) === bytes.readUInt32LE(at) ? content : undefined;
+}
+
+/**
+ * Repairs the record whose fragment at `at` is corrupt. Returns patches for its headers or for that fragment,
+ * or none if it cannot be repaired.
+ */
+function repair(file: RecordFile, start: number, at: number): Patch[] {
+  const { bytes } = file;
+  if (fragmentAt(bytes, at) !== undefined) return [];
+  const patch = (offset: number, length: number): Patch => ({
+    offset,
+    bytes: Buffer.from(bytes.subarray(offset, offset + length)),
+    reason: "a record does not match its checksum",
+  });
+  if (repairLength(bytes, at)) return [patch(at, HEADER_BYTES)];
+  if (isTorn(file, start, at)) return [];
+  const record = recordAt(bytes, start, anyFragmentAt);
+  if (record.brokenAt === undefined && file.isHarmless?.(record.content) === true) {
+    return record.offsets.map((offset) => {
+      const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + 4);
+      bytes.writeUInt32LE(maskedCrc32c(bytes, offset + 6, end), offset);
+      return patch(offset, HEADER_BYTES);
+    });
+  }
+  const end =
+    at + HEADER_BYTES + (at + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt16LE(at + 4));
+  const isRepaired = end <= bytes.length && repairBitFlip(bytes, at + 6, end, at);
+  return isRepaired && fragmentAt(bytes, at) !== undefined ? [patch(at, end - at)] : [];
+}
+
+/** Tries to repair a bit flip in the length, which the checksum does not cover. */
+function repairLength(bytes: Buffer, at: number): boolean {
+  if (at + HEADER_BYTES > bytes.length) return false;
+  const stored = bytes.readUInt16LE(at + 4);
+  for (let bit = 1; bit <= 0x8000; bit *= 2) {
+    bytes.writeUInt16LE(stored ^ bit, at + 4);
+    if (fragmentAt(bytes, at) !== undefined) return true;
+  }
+  bytes.writeUInt16LE(stored, at + 4);
+  return false;
+}
+
+/**
+ * Throws unless this is a torn tail. A file can grow before its data is on disk, so the tail may hold any
+ * bytes.
+ */
+function throwUnlessTorn(file: RecordFile, start: number, at: number): void {
+  if (isTorn(file, start, at)) return;
+  const isComplete = file.isComplete?.(file.bytes.subarray(start + HEADER_BYTES)) === true;
+  if (!isComplete && !hasRecordAfter(file, at)) return;
+  throw new CorruptionError(file.path, at, "a record does not match its checksum");
+}
+
+/**
+ * True if a crash explains why the record that starts at `start` is corrupt at `at`. It must be the last
+ * record, and part of it must never have reached the disk, leaving the file truncated or zero-filled there.
+ */
+function isTorn(file: RecordFile, start: number, at: number): boolean {
+  const { bytes } = file;
+  const isUnwritten = isTruncated(bytes, at) || hasUnwrittenSector(bytes, start);
+  return isUnwritten && !hasRecordAfter(file, at);
+}
+
+function isTruncated(bytes: Buffer, at: number): boolean {
+  const start = at + HEADER_BYTES;
+  return start > bytes.length || start + bytes.readUInt16LE(at + 4) > bytes.length;
+}
+
+function hasUnwrittenSector(bytes: Buffer, start: number): boolean {
+  for (let at = start; at < bytes.length; ) {
+    const end = Math.min(bytes.length, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
+    if (isZero(bytes, at, end)) return true;
+    at = end;
+  }
+  return false;
+}
+
+function isZero(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) {
+    if (bytes[at] !== 0) return false;
+  }
+  return true;
+}
+
+/** True if another record follows. LevelDB writes a record only after the previous one is on disk. */
+function hasRecordAfter({ bytes, mayFollow }: RecordFile, from: number): boolean {
+  for (let at = from; at + HEADER_BYTES < bytes.length; at++) {
+    const kind = bytes[at + 6];
+    if (kind !== KIND.whole && kind !== KIND.first) continue;
+    if (mayFollow(bytes.subarray(at + HEADER_BYTES)) && fragmentAt(bytes, at) !== undefined) {
+      return true;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,123 @@
+/**
+ * Repairs corruption in LevelDB's own structures where the correct bytes are certain. LevelDB does not verify
+ * table checksums, and a corrupt key or length can crash the process. This module writes no files; the
+ * repaired bytes go to the database's clone.
+ */
+import { findFlippedBit } from "../../lib/flipped-bit.ts";
+import { maskedCrc32c, unmaskedCrc32c } from "./block-builder.ts";
+import {
+  entriesOfBlock,
+  corruptBuckets,
+  hasOnlyCorruptRecords,
+  type LevelEntry,
+} from "./entries.ts";
+
+/** Bytes that replace corrupt ones. */
+export interface Patch {
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+  readonly reason: string;
+}
+
+const CHECKSUM_BYTES = 4;
+const TRAILER_BYTES = 1 + CHECKSUM_BYTES;
+
+/**
+ * Repairs `bytes[start, end)`, which do not match the checksum at `checksumAt`, by flipping the single bit
+ * that explains the mismatch. Returns false without changing anything if there is no such bit.
+ */
+export function repairBitFlip(bytes: Buffer, start: number, end: number, checksumAt: number): boolean {
+  const actual = maskedCrc32c(bytes, start, end);
+  const stored = bytes.readUInt32LE(checksumAt);
+  const inChecksum = (actual ^ stored) >>> 0;
+  if ((inChecksum & (inChecksum - 1)) === 0) {
+    bytes.writeUInt32LE(actual, checksumAt);
+    return true;
+  }
+  const difference = (unmaskedCrc32c(actual) ^ unmaskedCrc32c(stored)) >>> 0;
+  const bit = findFlippedBit(difference, end - start);
+  if (bit === undefined) return false;
+  bytes[end - bit.distance]! ^= bit.mask;
+  return true;
+}
+
+/** Like `repairBitFlip`, for a table block including its trailer. */
+export function repairBlockBitFlip(block: Buffer): boolean {
+  const checksumAt = block.length - CHECKSUM_BYTES;
+  return repairBitFlip(block, 0, checksumAt, checksumAt);
+}
+
+/** Recomputes the block's checksum from its current contents. */
+function sealBlock(block: Buffer): true {
+  const checksumAt = block.length - CHECKSUM_BYTES;
+  block.writeUInt32LE(maskedCrc32c(block, 0, checksumAt), checksumAt);
+  return true;
+}
+
+/**
+ * Size of a stored offset. A filter block has one before its last byte, pointing to its array of filter
+ * offsets.
+ */
+const OFFSET_BYTES = 4;
+/** The last byte of a filter block as LevelDB writes it (base lg): each filter covers 2 KiB. */
+const FILTER_BASE_LG = 11;
+
+/** Rewrites a filter block to match every key, so that LevelDB always reads the table. */
+export function disableFilters(block: Buffer): boolean {
+  const baseLgAt = block.length - TRAILER_BYTES - 1;
+  if (baseLgAt < OFFSET_BYTES) return false;
+  block.writeUInt32LE(0xffff_ffff, baseLgAt - OFFSET_BYTES);
+  block[baseLgAt] = FILTER_BASE_LG;
+  block[baseLgAt + 1] = 0;
+  return sealBlock(block);
+}
+
+/** Accepts a block in which only key-value records are corrupt, because their readers detect that. */
+export function acceptCorruptRecords(block: Buffer): boolean {
+  return hasOnlyCorruptRecords(entriesIn(block)) && sealBlock(block);
+}
+
+/** Like `acceptCorruptRecords`, but also accepts corrupt pages, because their owners rebuild them. */
+export function acceptCorruptPages(block: Buffer): boolean {
+  return corruptBuckets(entriesIn(block)) !== undefined && sealBlock(block);
+}
+
+function entriesIn(block: Buffer): LevelEntry[] | undefined {
+  const content = block.subarray(0, -TRAILER_BYTES);
+  const isUncompressed = block[content.length] === 0;
+  return isUncompressed ? entriesOfBlock(content) : undefined;
+}
+
+/** The padded varint length used in a cleared block. LevelDB decodes it like a minimal varint. */
+const PADDED_VARINT_BYTES = 5;
+/** An internal key trailer for a deletion with sequence number 1. */
+const DELETION_TRAILER = Buffer.from([0, 1, 0, 0, 0, 0, 0, 0]);
+
+/**
+ * Replaces an unparsable block of records with a block that holds a single deletion of `key`. The key index
+ * lists all records, so reads of the lost ones fail. `key` is undefined if the block holds other entries, in
+ * which case this returns false.
+ */
+export function clearBlock(block: Buffer, key: Uint8Array | undefined): boolean {
+  if (key === undefined) return false;
+  const end = block.length - TRAILER_BYTES - 2 * OFFSET_BYTES;
+  const keyBytes = key.length + DELETION_TRAILER.length;
+  const valueBytes = end - 1 - 2 * PADDED_VARINT_BYTES - keyBytes;
+  if (valueBytes < 0) return false;
+  block.fill(0);
+  let at = writePaddedVarint(block, 1, keyBytes);
+  at = writePaddedVarint(block, at, valueBytes);
+  block.set(key, at);
+  block.set(DELETION_TRAILER, at + key.length);
+  // There is one restart point, at offset 0.
+  block.writeUInt32LE(1, end + OFFSET_BYTES);
+  return sealBlock(block);
+}
+
+function writePaddedVarint(bytes: Buffer, start: number, value: number): number {
+  for (let at = 0; at < PADDED_VARINT_BYTES; at++) {
+    const isLast = at === PADDED_VARINT_BYTES - 1;
+    bytes[start + at] = (Math.floor(value / 128 ** at) % 128) | (isLast ? 0 : 128);
+  }
+  return start + PADDED_VARINT_BYTES;
+}

@@ -1,0 +1,105 @@
+/**
+ * Builds a LevelDB table in memory: data blocks in key order, an empty metaindex block (no filters), and the
+ * index.
+ *
+ *     index    the last key of each block → its handle
+ *     footer   metaindex handle · index handle · zero padding to 40 bytes · magic
+ *     handle   varint offset · varint size without the trailer
+ */
+import { assert } from "../../lib/assert.ts";
+import { compareBytes, copyBytes } from "../../lib/bytes.ts";
+import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
+import { BlockBuilder } from "./block-builder.ts";
+
+/** A block is finished once it reaches this size. */
+const BLOCK_BYTES = 2048;
+export const FOOTER_BYTES = 48;
+const HANDLE_BYTES_MAX = 2 * VARINT_BYTES_MAX;
+export const MAGIC: Buffer = Buffer.from("57fb808b247547db", "hex");
+
+interface BlockHandle {
+  readonly lastKey: Uint8Array;
+  readonly handle: Uint8Array;
+}
+
+export class TableBuilder {
+  readonly #content: Buffer;
+  readonly #blocks: BlockHandle[] = [];
+  #block: BlockBuilder;
+  #firstKey: Uint8Array | undefined = undefined;
+  #lastKey: Uint8Array = new Uint8Array(0);
+
+  /** Builds the table in `content`, which must not be reused until the table has been written. */
+  constructor(content: Buffer) {
+    this.#content = content;
+    this.#block = new BlockBuilder(content, 0);
+  }
+
+  /** Returns the buffer size needed for a table with one entry. */
+  static bytesFor(key: Uint8Array, value: Uint8Array): number {
+    return BlockBuilder.bytesFor(1, key.length + value.length);
+  }
+
+  get firstKey(): Uint8Array {
+    assert(this.#firstKey !== undefined, "a table is empty");
+    return this.#firstKey;
+  }
+
+  get lastKey(): Uint8Array {
+    return this.#lastKey;
+  }
+
+  /** Copies an entry into the table. Returns false if it does not fit. */
+  tryAdd(key: Uint8Array, value: Uint8Array): boolean {
+    if (this.#block.endWith(key, value) > this.#content.length) return false;
+    assert(compareBytes(this.#lastKey, key) < 0, "the keys of a table must increase");
+    this.#block.add(key, value);
+    this.#lastKey = copyBytes(key);
+    this.#firstKey ??= this.#lastKey;
+    if (this.#block.bytes >= BLOCK_BYTES) {
+      this.#block = new BlockBuilder(this.#content, this.#endBlock());
+    }
+    return true;
+  }
+
+  /** Returns the file contents in two parts. No entries may be added afterward. */
+  finish(): readonly [Buffer, Buffer] {
+    const end = this.#block.bytes > 0 ? this.#endBlock() : this.#block.start;
+    return [this.#content.subarray(0, end), this.#tail(end)];
+  }
+
+  /** Finishes the block and returns the offset of the next one. */
+  #endBlock(): number {
+    const { start } = this.#block;
+    const trailer = this.#block.finish();
+    this.#blocks.push({ lastKey: this.#lastKey, handle: encodeHandle(start, trailer - start) });
+    return BlockBuilder.endOf(trailer);
+  }
+
+  /** Builds the part of the file that follows the data blocks and starts at `offset`. */
+  #tail(offset: number): Buffer {
+    const blocks = this.#blocks;
+    const indexed = blocks.reduce((sum, { lastKey }) => sum + lastKey.length + HANDLE_BYTES_MAX, 0);
+    const bytes = BlockBuilder.bytesFor(0, 0) + BlockBuilder.bytesFor(blocks.length, indexed);
+    const tail = Buffer.alloc(bytes + FOOTER_BYTES);
+    const filtersTrailer = new BlockBuilder(tail, 0).finish();
+    const index = new BlockBuilder(tail, BlockBuilder.endOf(filtersTrailer));
+    for (const { lastKey, handle } of blocks) {
+      index.add(lastKey, handle);
+    }
+    const indexTrailer = index.finish();
+    const footer = BlockBuilder.endOf(indexTrailer);
+    const handles = [
+      encodeHandle(offset, filtersTrailer),
+      encodeHandle(offset + index.start, indexTrailer - index.start),
+    ];
+    tail.set(Buffer.concat(handles), footer);
+    tail.set(MAGIC, footer + FOOTER_BYTES - MAGIC.length);
+    return tail.subarray(0, footer + FOOTER_BYTES);
+  }
+}
+
+function encodeHandle(offset: number, bytes: number): Uint8Array {
+  const handle = Buffer.allocUnsafe(HANDLE_BYTES_MAX);
+  return handle.subarray(0, writeVarint(handle, writeVarint(handle, 0, offset), bytes));
+}

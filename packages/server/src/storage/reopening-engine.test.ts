@@ -1,0 +1,146 @@
+/** Tests a store on a disk that is temporarily full. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
+import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { nodeClock, nodeRandom } from "../env/node-env.ts";
+import { LimitedSpaceFileSystem } from "../env/testing/limited-space-file-system.ts";
+import { immediateClock } from "../env/testing/immediate-clock.ts";
+import { silentLog } from "../env/testing/silent-log.ts";
+import { createDeferred } from "../lib/deferred.ts";
+import { buckets } from "./buckets.ts";
+import { type Engine, ListBatch } from "./engine.ts";
+import { ReopeningEngine, type ReopeningEngineOptions } from "./reopening-engine.ts";
+import { MemoryEngines } from "./memory.ts";
+import { openStoreDir, type StoreDir } from "./store-dir.ts";
+
+const applied = (index: number) => () => ({ index, term: 1, confState: new Uint8Array(0) });
+const key = (name: string): Uint8Array => Buffer.from(name);
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
+  const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
+  const room = new DiskSpaceMonitor({ env, directory: "/data" });
+  const store = await openStoreDir({ env, dataDir: "/data", engines: new MemoryEngines(fs), diskSpace: room });
+  await store.accept();
+  return store;
+}
+
+function crowded(): LimitedSpaceFileSystem {
+  return new LimitedSpaceFileSystem(new MemoryFileSystem({ clock: nodeClock }));
+}
+
+/** Makes the next write fail in the engine, which then accepts no more writes. */
+async function failWrite(fs: LimitedSpaceFileSystem, store: StoreDir, name: string): Promise<void> {
+  // Writes reach the engine only while there is free space, so make the disk reject this one anyway.
+  fs.rejectsWrites = true;
+  fs.freeMib = 20;
+  store.backend.put(buckets.lease, key(name), key(name));
+  const { rejectedCalls: rejected } = fs;
+  const written = store.backend.checkpoint(applied(2));
+  while (fs.rejectedCalls < rejected + 2) await turn();
+  assert.equal(Buffer.from(store.backend.get(buckets.lease, key("a"))!).toString(), "a");
+  fs.rejectsWrites = false;
+  await written;
+}
+
+test("a store recovers from a full disk and has all data after a restart", async () => {
+  const fs = crowded();
+  const store = await openOn(fs);
+  store.backend.put(buckets.lease, key("a"), key("a"));
+  await store.backend.checkpoint(applied(1));
+  const old = store.directory;
+  const view = await store.backend.frozenView(applied(1));
+  await failWrite(fs, store, "b");
+  assert.notEqual(store.directory, old);
+  assert.equal(view.get(buckets.lease, key("b")), undefined, "the view is of the former engine");
+  await view.close();
+  store.backend.put(buckets.lease, key("c"), key("c"));
+  await store.backend.checkpoint(applied(3));
+  await store.close();
+  assert.equal((await fs.readdir("/data/member")).length, 2, "the former directory is gone");
+
+  const again = await openOn(fs);
+  const found = ["a", "b", "c"].map((name) => again.backend.get(buckets.lease, key(name)));
+  assert.ok(!found.includes(undefined));
+  assert.equal(again.backend.loadApplied()?.index, 3);
+  await again.close();
+});
+
+test("a staged store does not wait for free space, because its removal frees space", async () => {
+  const fs = crowded();
+  const store = await openOn(fs);
+  const staged = await store.stageStore();
+  fs.freeMib = 0;
+  staged.backend.put(buckets.lease, key("large"), key("large"));
+  await assert.rejects(staged.backend.checkpoint(applied(9)), /ENOSPC/);
+  await staged.discard();
+  fs.freeMib = 500;
+  store.backend.put(buckets.lease, key("a"), key("a"));
+  await store.backend.checkpoint(applied(1));
+  await store.close();
+});
+
+test("a store can be replaced while it waits for free space", async () => {
+  const fs = crowded();
+  const store = await openOn(fs);
+  const staged = await store.stageStore();
+  staged.backend.put(buckets.lease, key("new"), key("new"));
+  await staged.backend.checkpoint(applied(9));
+  // Enough for the pointer to the new store, but not for a checkpoint. Removing the old store would free
+  // space.
+  fs.freeMib = 1;
+  store.backend.put(buckets.lease, key("old"), key("old"));
+  const late = assert.rejects(store.backend.checkpoint(applied(2)), /the store was replaced/);
+  await staged.activate();
+  await late;
+  fs.freeMib = 500;
+  await store.close();
+  const again = await openOn(fs);
+  assert.equal(again.backend.loadApplied()?.index, 9);
+  await again.close();
+});
+
+/** Wraps an engine on a disk that has just been full, with the given write behavior. */
+function reopeningEngine(
+  engine: Partial<Engine>,
+  succeed: ReopeningEngineOptions["openReplacement"],
+): ReopeningEngine {
+  const fs = crowded();
+  fs.freeMib = 100;
+  const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
+  const full = Object.assign(new Error("full"), { code: "ENOSPC" });
+  const old = { write: () => Promise.reject(full), close: async () => undefined, ...engine };
+  return new ReopeningEngine({
+    engine: old as unknown as Engine,
+    diskSpace: new DiskSpaceMonitor({ env, directory: "/" }),
+    status: () => "live",
+    openReplacement: succeed,
+  });
+}
+
+test("a replacement is opened only after compactions have stopped changing the files", async () => {
+  const compaction = createDeferred<void>();
+  const steps: string[] = [];
+  const replacement = { write: async () => void steps.push("written") } as unknown as Engine;
+  const engine = reopeningEngine({ compact: () => compaction.promise }, async () => {
+    steps.push("succeeded");
+    return {
+      engine: replacement,
+      commit: async () => undefined,
+      removeOld: async () => undefined,
+    };
+  });
+  const compacted = engine.compact();
+  const written = engine.write(new ListBatch());
+  for (let iterations = 0; iterations < 20; iterations++) await turn();
+  steps.push("compacted");
+  compaction.resolve();
+  await Promise.all([compacted, written]);
+  assert.deepEqual(steps, ["compacted", "succeeded", "written"]);
+});
+
+test("a store that cannot be cloned requires a restart", async () => {
+  const engine = reopeningEngine({}, async () => undefined);
+  await assert.rejects(engine.write(new ListBatch()), /only a start opens the store anew/);
+});

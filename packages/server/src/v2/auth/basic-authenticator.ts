@@ -1,0 +1,125 @@
+/**
+ * HTTP Basic authentication for v2 clients, which send a name and password with every request. The first
+ * request authenticates the user, and later ones reuse its token, because checking a password takes about 100
+ * ms. Passwords are not stored; only their HMAC digests are, under a random secret key.
+ */
+import { createHmac } from "node:crypto";
+import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import type { Random } from "../../env/env.ts";
+import type { ClientConnection, MemberPort } from "../../member/ports.ts";
+import { TreeError } from "../tree-error.ts";
+import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
+
+const SCHEME = /^Basic +([\w+/=-]+) *$/i;
+const DIGEST_KEY_BYTES = 32;
+/** Maximum number of cached tokens. The least recently used one is evicted. */
+const TOKENS_MAX = 1_000;
+
+const BAD_CREDENTIALS: readonly EtcdStatus[] = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
+const STALE_TOKEN: readonly EtcdStatus[] = [EtcdErrors.invalidAuthToken, EtcdErrors.authOldRevision];
+
+interface Account {
+  readonly name: string;
+  readonly password: string;
+}
+
+export class BasicAuthenticator {
+  readonly #key: Uint8Array;
+  /** Tokens by the digest of name and password, in LRU order with the most recent last. */
+  readonly #tokens = new Map<string, Promise<string>>();
+
+  constructor(random: Random) {
+    this.#key = random.bytes(DIGEST_KEY_BYTES);
+  }
+
+  /**
+   * Returns the member with the credentials in the `authorization` header applied. Throws a `TreeError` for a
+   * wrong name or password. Without a header, the client certificate may identify the user.
+   */
+  async memberFor(
+    member: MemberPort,
+    authorization: string | undefined,
+    client: ClientConnection,
+  ): Promise<MemberPort> {
+    if (!member.isAuthEnabled) return member.from(client);
+    if (authorization === undefined) {
+      return withCredentials(member, { certificateName: client.certificateName }, client);
+    }
+    const account = accountOf(authorization);
+    const digest = this.#digestOf(account);
+    const cached = this.#tokens.get(digest);
+    const caller = await this.#withToken(member, digest, account, client);
+    if (cached === undefined || isTokenValid(caller)) return caller;
+    if (this.#tokens.get(digest) === cached) this.#tokens.delete(digest);
+    return this.#withToken(member, digest, account, client);
+  }
+
+  /** Uses the cached token if there is one. Concurrent requests share one authentication. */
+  async #withToken(
+    member: MemberPort,
+    digest: string,
+    account: Account,
+    client: ClientConnection,
+  ): Promise<MemberPort> {
+    const token = this.#tokens.get(digest) ?? fetchToken(member, account);
+    this.#cacheToken(digest, token);
+    try {
+      return await withCredentials(member, { token: await token }, client);
+    } catch (error) {
+      if (this.#tokens.get(digest) === token) this.#tokens.delete(digest);
+      const isBadCredentials = error instanceof EtcdError && BAD_CREDENTIALS.some((status) => error.is(status));
+      throw isBadCredentials ? unauthorized() : error;
+    }
+  }
+
+  #digestOf({ name, password }: Account): string {
+    return createHmac("sha256", this.#key).update(`${name}\0${password}`).digest("base64");
+  }
+
+  #cacheToken(digest: string, token: Promise<string>): void {
+    this.#tokens.delete(digest);
+    this.#tokens.set(digest, token);
+    const [oldest] = this.#tokens.keys();
+    if (this.#tokens.size > TOKENS_MAX && oldest !== undefined) this.#tokens.delete(oldest);
+  }
+}
+
+async function fetchToken(member: MemberPort, account: Account): Promise<string> {
+  return (await member.authenticate(AuthenticateRequest.create(account))).token;
+}
+
+async function withCredentials(
+  member: MemberPort,
+  {
+    token,
+    certificateName,
+  }: { readonly token?: string; readonly certificateName?: string | undefined },
+  client: ClientConnection,
+): Promise<MemberPort> {
+  const caller = member.as({ token, certificateName }, client);
+  await caller.verifyCredentials();
+  return caller;
+}
+
+/** Returns false if the token has expired or the user's password has changed. */
+function isTokenValid(caller: MemberPort): boolean {
+  try {
+    caller.checkRoot();
+    return true;
+  } catch (error) {
+    if (!(error instanceof EtcdError)) throw error;
+    return !STALE_TOKEN.some((status) => error.is(status));
+  }
+}
+
+function accountOf(authorization: string): Account {
+  const encoded = SCHEME.exec(authorization)?.[1];
+  const text = Buffer.from(encoded ?? "", "base64").toString();
+  const colon = text.indexOf(":");
+  if (colon < 0) throw unauthorized();
+  return { name: text.slice(0, colon), password: text.slice(colon + 1) };
+}
+
+function unauthorized(): TreeError {
+  return new TreeError(110, INSUFFICIENT_CREDENTIALS);
+}
