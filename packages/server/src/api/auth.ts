@@ -15,7 +15,12 @@ export function authMethods(member: MemberPort): MethodRegistration[] {
   const change = <K extends AuthChangeKind>(method: Change<K>, kind: K): MethodRegistration =>
     unaryFor(member, method, (scoped, request) => scoped.changeAuth(kind, request), complete);
   return [
-    unaryFor(member, Auth.authenticate, (scoped, request) => scoped.authenticate(request), complete),
+    unaryFor(
+      member,
+      Auth.authenticate,
+      (scoped, request) => scoped.authenticate(request),
+      complete,
+    ),
     unaryFor(member, Auth.authStatus, (scoped) => scoped.authStatus(), complete),
     change(Auth.authEnable, "authEnable"),
     change(Auth.authDisable, "authDisable"),

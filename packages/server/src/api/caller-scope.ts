@@ -50,7 +50,11 @@ export function unaryFor<Request, Response>(
 export function serverStreamFor<Request, Response>(
   member: MemberPort,
   method: RpcMethod<Request, Response>,
-  handler: (scoped: MemberPort, request: Request, stream: ResponseStream<Response>) => Promise<void>,
+  handler: (
+    scoped: MemberPort,
+    request: Request,
+    stream: ResponseStream<Response>,
+  ) => Promise<void>,
 ): MethodRegistration {
   return serverStream(method, async (request, call, sink) => {
     const scoped = member.as(credentialsOf(call), call.client);

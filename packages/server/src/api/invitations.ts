@@ -38,7 +38,8 @@ export function invitationMethods(
   { joinConfig, clock }: InvitationMethodsOptions,
 ): MethodRegistration[] {
   const { complete } = new Headers(member);
-  const requireSupport = (): Promise<void> => requireClusterSupport("invitation", "invitations", member);
+  const requireSupport = (): Promise<void> =>
+    requireClusterSupport("invitation", "invitations", member);
   return [
     unaryFor(
       member,

@@ -12,7 +12,9 @@ export function requestText<T>(type: MessageType<T>, message: T): string {
     .flatMap((field) => {
       const value = values[field.localName];
       const all = field.repeated ? (value as readonly unknown[]) : [value];
-      return all.filter((item) => field.repeated || isSet(item)).map((item) => formatField(field, item));
+      return all
+        .filter((item) => field.repeated || isSet(item))
+        .map((item) => formatField(field, item));
     })
     .join(" ");
 }

@@ -36,7 +36,9 @@ export class SignedTokenProvider implements TokenProvider {
 
   callerOf(token: string): Caller | undefined {
     const cached = this.#cache.get(token);
-    return cached !== undefined && cached.expiryMs > this.#clock.wallMs() ? cached.caller : undefined;
+    return cached !== undefined && cached.expiryMs > this.#clock.wallMs()
+      ? cached.caller
+      : undefined;
   }
 
   verify(token: string): Promise<void> | undefined {

@@ -31,7 +31,8 @@ const TLS13_SUITES: readonly string[] = [
 ];
 
 /** Insecure suites that Go still supports but that OpenSSL is built without. */
-const UNSUPPORTED = /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
+const UNSUPPORTED =
+  /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
 
 function opensslName(suite: string): string {
   if (TLS13_SUITES.includes(suite)) return suite;

@@ -7,7 +7,12 @@ import { ValueError } from "../lib/value-error.ts";
 import { dataDirOf } from "./data-dir.ts";
 import type { Environment } from "./environment.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
-import { applySavedFlags, type JoinedSettings, type ReadSaved, readJoined } from "./joined-settings.ts";
+import {
+  applySavedFlags,
+  type JoinedSettings,
+  type ReadSaved,
+  readJoined,
+} from "./joined-settings.ts";
 
 export interface JoinSettings {
   /** A join token, or client URLs of the cluster. */
@@ -17,7 +22,12 @@ export interface JoinSettings {
 }
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */
-const CONFLICTING_FLAGS = ["initial-cluster", "discovery-srv", "discovery-endpoints", "force-new-cluster"];
+const CONFLICTING_FLAGS = [
+  "initial-cluster",
+  "discovery-srv",
+  "discovery-endpoints",
+  "force-new-cluster",
+];
 
 /** `--join` is honored even with a configuration file, which otherwise replaces all other flags. */
 export function joinText(commandLine: FlagSet, env: Environment): string {

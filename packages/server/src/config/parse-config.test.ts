@@ -752,7 +752,10 @@ for (const [text, error] of inconsistent) {
 }
 
 test("configuration file: rejects invalid YAML and a missing file", () => {
-  assert.match(String(rejected(FILE_ARGS, file("x: y\na: b: c"))), /^kvorum.yml:2: Nested mappings/);
+  assert.match(
+    String(rejected(FILE_ARGS, file("x: y\na: b: c"))),
+    /^kvorum.yml:2: Nested mappings/,
+  );
   assert.equal(rejected(["--config-file=nope"]), "open nope: no such file or directory");
 });
 

@@ -108,7 +108,11 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const joining = resolveJoin(flags, joinText(commandLine, env), readSaved);
     const config = buildConfig(flags, path !== "", joining);
     validateConfig(config, flags);
-    return { kind: "run", config, notices: [running(input), ...notices, ...configWarnings(config, flags)] };
+    return {
+      kind: "run",
+      config,
+      notices: [running(input), ...notices, ...configWarnings(config, flags)],
+    };
   } catch (error) {
     return exitForError(error, input, notices);
   }

@@ -16,7 +16,12 @@ import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-reco
 import { EngineView } from "../storage/engine-view.ts";
 import type { Engine } from "../storage/engine.ts";
 import { checkedLevelOpener, SECONDARY_HANDLE } from "../storage/level/classic-level.ts";
-import type { BackupCorruption, BackupHeader, BackupRequest, StopRequest } from "./backup-threads.ts";
+import type {
+  BackupCorruption,
+  BackupHeader,
+  BackupRequest,
+  StopRequest,
+} from "./backup-threads.ts";
 import { throttledSource } from "./throttled-source.ts";
 
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
@@ -87,7 +92,9 @@ async function createFile({ directory, requestCounter, isPartial }: BackupReques
 async function send(engine: Engine, requestCounter: Int32Array, isPartial: boolean): Promise<void> {
   const leftOut: VersionId[] = [];
   const buckets = await etcdBuckets(new EngineView(engine), isPartial ? leftOut : undefined);
-  const throttled = buckets.map((bucket) => throttledSource(bucket, requestCounter, shutdown.signal));
+  const throttled = buckets.map((bucket) =>
+    throttledSource(bucket, requestCounter, shutdown.signal),
+  );
   const stream = await openSnapshotStream(throttled, CHUNK_BYTES);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);

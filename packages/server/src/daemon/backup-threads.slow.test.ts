@@ -120,7 +120,7 @@ test("corrupt records are reported to the reader, which can request a partial fi
   const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   await assert.rejects(readAll(file), {
-    name: "DamagedRecordError",
+    name: "CorruptRecordError",
     message: 'kvorum: damaged on this member: key "lost" at revision 14',
   });
   await file.close();

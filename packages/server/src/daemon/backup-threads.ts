@@ -19,7 +19,10 @@ export interface ThreadScript {
   readonly flags: readonly string[];
 }
 
-const BUNDLED_SCRIPT: ThreadScript = { url: new URL("backup-thread.js", import.meta.url), flags: [] };
+const BUNDLED_SCRIPT: ThreadScript = {
+  url: new URL("backup-thread.js", import.meta.url),
+  flags: [],
+};
 
 /** Asks a thread to create a snapshot file. */
 export interface BackupRequest {

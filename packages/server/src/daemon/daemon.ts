@@ -87,9 +87,13 @@ export class Daemon {
     const overload = this.#overload;
     const http1 = { fs, protocols: ["http/1.1"] };
     const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
-    for (const address of peerAddresses) await this.#peers.listen(overload.withLimit("peer", address));
+    for (const address of peerAddresses)
+      await this.#peers.listen(overload.withLimit("peer", address));
     await this.#clients.listen({ fs, secure: clients });
-    const metricsAddresses = listenAddresses(config.listenMetricsUrls, { ...http1, secure: clients });
+    const metricsAddresses = listenAddresses(config.listenMetricsUrls, {
+      ...http1,
+      secure: clients,
+    });
     for (const address of metricsAddresses) {
       await this.#metricsPorts.listen(overload.withLimit("metrics", address));
     }
@@ -125,7 +129,8 @@ export class Daemon {
     const member = this.#member;
     if (member === undefined) return "starting";
     const { leaderId, isLeader, isLearner } = member;
-    const followerState = leaderId === 0n ? "without a leader" : `follower of ${formatId(leaderId)}`;
+    const followerState =
+      leaderId === 0n ? "without a leader" : `follower of ${formatId(leaderId)}`;
     const role = isLeader ? "leader" : isLearner ? "learner" : followerState;
     return `${role}, revision ${member.maintenance.status().header?.revision ?? 0}`;
   }
@@ -163,7 +168,8 @@ export class Daemon {
     const room = disks.data;
     const world: MemberDeps = {
       env,
-      openStore: () => room.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace: room })),
+      openStore: () =>
+        room.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace: room })),
       disks,
       passwordHashing: new Bcrypt(config.bcryptCost),
       tokenSigner: await openTokenSigner(config.authToken, env),

@@ -18,19 +18,19 @@ const SECRET_BYTES = 16;
 /** Rejects with `CertificateError` if the CA key is unusable. */
 export async function createJoinerSupport(config: Config, env: Env): Promise<JoinConfig> {
   const { clientTls, peerTls, shared } = config;
-  const authority = await openSigningCa(config, env);
-  const trusted = authority?.certificate ?? (await selfSignedCertificate(config, env));
+  const ca = await openSigningCa(config, env);
+  const trusted = ca?.certificate ?? (await selfSignedCertificate(config, env));
   return {
     isOpen: clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "",
     caCert: trusted,
-    issue: credentialIssuer(clientTls, authority, trusted, env),
-    neededFlags: authority === undefined ? fileFlags(config).map(([flag]) => flag) : [],
+    issue: credentialIssuer(clientTls, ca, trusted, env),
+    neededFlags: ca === undefined ? fileFlags(config).map(([flag]) => flag) : [],
     settings: shared.map((setting) => Setting.create(setting)),
     files: async (request) =>
       // A joining member that has its own certificates sends no public key.
-      authority === undefined || request.publicKey.length === 0
+      ca === undefined || request.publicKey.length === 0
         ? []
-        : filesFor(request, authority, { config, env }),
+        : filesFor(request, ca, { config, env }),
   };
 }
 
@@ -55,20 +55,20 @@ async function selfSignedCertificate(config: Config, { fs }: Env): Promise<strin
 /** If clients need a certificate, the join token carries one, and its private key is the token's secret. */
 function credentialIssuer(
   { allowedHostnames, allowedNames, trustedCaFile }: TlsSettings,
-  authority: SigningCa | undefined,
+  ca: SigningCa | undefined,
   trusted: string,
   { random }: Env,
 ): IssueCredentials {
   return async (notAfterMs) => {
     const fingerprint = trusted === "" ? "" : fingerprintOf(new X509Certificate(trusted));
-    if (authority === undefined || trustedCaFile === "") {
+    if (ca === undefined || trustedCaFile === "") {
       const secret = random.bytes(SECRET_BYTES);
       return { secret, caFingerprint: fingerprint, certificate: new Uint8Array() };
     }
     const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const commonName = allowedNames[0] ?? "invitation";
     const hosts = allowedHostnames.slice(0, 1);
-    const certificate = authority.sign({ publicKey, commonName, hosts, notAfterMs });
+    const certificate = ca.sign({ publicKey, commonName, hosts, notAfterMs });
     return {
       secret: Buffer.from(privateKey.export({ format: "jwk" }).d ?? "", "base64url"),
       caFingerprint: fingerprint,
@@ -94,15 +94,15 @@ function fileFlags({ clientTls, peerTls }: Config): [flag: string, file: string]
 
 async function filesFor(
   { publicKey, hosts, name }: JoinRequest,
-  authority: SigningCa,
+  ca: SigningCa,
   { config, env }: { readonly config: Config; readonly env: Env },
 ): Promise<SettingFile[]> {
-  const certificate = authority.sign({
+  const certificate = ca.sign({
     publicKey: parseKey(publicKey),
     commonName: config.peerTls.allowedNames[0] ?? name,
     hosts: [...hosts, ...config.peerTls.allowedHostnames.slice(0, 1)],
   });
-  const files = [SettingFile.create({ flag: "authority-key-file", content: authority.key })];
+  const files = [SettingFile.create({ flag: "authority-key-file", content: ca.key })];
   for (const [flag, file] of fileFlags(config)) {
     if (flag.endsWith("key-file")) continue;
     const isJoinerCertificate = flag.endsWith("cert-file");

@@ -24,7 +24,8 @@ test("a name that does not resolve is retried for a while, then left unchanged",
   });
   const urls = Promise.all([resolver.resolve("http://late:1"), resolver.resolve("http://never:1")]);
   const isDone = urls.then(() => true);
-  const nextIteration = (): Promise<false> => new Promise((resolve) => setImmediate(resolve, false));
+  const nextIteration = (): Promise<false> =>
+    new Promise((resolve) => setImmediate(resolve, false));
   while (!(await Promise.race([isDone, nextIteration()]))) clock.advance(1_000);
   assert.deepEqual(await urls, ["http://10.0.0.1:1", "http://never:1"]);
 });

@@ -41,7 +41,10 @@ interface DiscoveryInput {
 
 const ALL = { "etcd-server": at("a.example", "b.example", "c.example") };
 
-function discover({ peerUrls = "http://10.0.0.1:2380", ...more }: DiscoveryInput = {}): Promise<InitialCluster> {
+function discover({
+  peerUrls = "http://10.0.0.1:2380",
+  ...more
+}: DiscoveryInput = {}): Promise<InitialCluster> {
   const { serviceName = "", services = ALL } = more;
   const settings = { kind: "dns", domain: "example", serviceName } as const;
   const self = { name: "me", peerUrls: parseUrlList(peerUrls) };

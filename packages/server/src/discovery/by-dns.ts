@@ -56,7 +56,9 @@ export async function discoverByDns(
     throw failure(toError(cause).message, cause);
   });
   // A host that does not resolve yet cannot be this one, so it belongs to another member.
-  const addresses = await Promise.all(urls.map((url) => resolveAddress(url, resolver).catch(() => undefined)));
+  const addresses = await Promise.all(
+    urls.map((url) => resolveAddress(url, resolver).catch(() => undefined)),
+  );
   const [own, ...duplicates] = urls.filter((_, position) => addresses[position] === localAddress);
   if (own === undefined) {
     throw failure(`cannot find local etcd member ${quote(name)} in SRV records`);

@@ -43,7 +43,10 @@ test("members with the same name are kept distinct", () =>
     ]);
     assert.deepEqual(one!.members, other!.members);
     assert.equal(one!.members.length, 2);
-    assert.deepEqual([one!.local.peerURLs, other!.local.peerURLs], [["http://a:1"], ["http://b:1"]]);
+    assert.deepEqual(
+      [one!.local.peerURLs, other!.local.peerURLs],
+      [["http://a:1"], ["http://b:1"]],
+    );
   }));
 
 test("a member that registers too late is told that the token was already used", () =>

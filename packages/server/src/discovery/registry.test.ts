@@ -29,7 +29,9 @@ test("all members that register in time see the same membership, however many tr
     const names = ["e", "d", "c", "b", "a"];
     const results = await Promise.allSettled(names.map((name) => join(service, name)));
     const joined = results.flatMap((end) => (end.status === "fulfilled" ? [end.value] : []));
-    const rejected = results.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
+    const rejected = results.flatMap((end) =>
+      end.status === "rejected" ? [String(end.reason)] : [],
+    );
     assert.equal(joined.length, 3);
     assert.equal(joined[0]!.length, 3);
     for (const members of joined) assert.deepEqual(members, joined[0]);

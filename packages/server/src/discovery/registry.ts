@@ -136,7 +136,11 @@ export class Registry {
   /** Retries indefinitely, because the members have no other way to find each other. */
   async #withRetry<T>(step: string, attempt: () => Promise<T>): Promise<T> {
     const { clock, log } = this.#options.env;
-    for (let backoffMs = BACKOFF_INITIAL_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
+    for (
+      let backoffMs = BACKOFF_INITIAL_MS;
+      ;
+      backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)
+    ) {
       try {
         return await attempt();
       } catch (error) {

@@ -11,7 +11,9 @@ import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
  */
 export async function configInput(argv: readonly string[], env: Environment): Promise<ConfigInput> {
   const hasConfigFile = env["ETCD_CONFIG_FILE"] !== undefined || argv.some(isConfigFileFlag);
-  const yaml: Yaml | undefined = hasConfigFile ? (await import("./yaml-library.ts")).yaml : undefined;
+  const yaml: Yaml | undefined = hasConfigFile
+    ? (await import("./yaml-library.ts")).yaml
+    : undefined;
   return {
     argv,
     env,

@@ -17,11 +17,7 @@ export interface LogSource {
 }
 
 /** Turns a line in console format into `name time level message fields caller`. */
-export function readableLine(
-  line: string,
-  { name, index }: LogSource,
-  hasColors: boolean,
-): string {
+export function readableLine(line: string, { name, index }: LogSource, hasColors: boolean): string {
   const paint = (color: string | undefined, text: string): string =>
     hasColors && color !== undefined ? `${color}${text}${RESET}` : text;
   const member = paint(NAME_COLORS[index % NAME_COLORS.length], name);

@@ -15,7 +15,11 @@ function setUp() {
   const warnings: string[] = [];
   const log = { ...silentLog, warn: (message: string) => void warnings.push(message) };
   const env = { clock: immediateClock, fs, log, random: nodeRandom };
-  return { fs, warnings, room: new DiskSpaceMonitor({ env, directory: "/", reservePath: "/reserve" }) };
+  return {
+    fs,
+    warnings,
+    room: new DiskSpaceMonitor({ env, directory: "/", reservePath: "/reserve" }),
+  };
 }
 
 const measure = async (monitor: DiskSpaceMonitor, times: number): Promise<void> => {

@@ -48,7 +48,7 @@ function hasPlenty({ freeBytes, totalBytes }: DiskSpace): boolean {
 
 /** A synthetic ENOSPC for a write that was not attempted. */
 class OutOfSpaceError extends Error {
-  override readonly name = "NoRoomError";
+  override readonly name = "OutOfSpaceError";
   readonly code = "ENOSPC";
 }
 
@@ -123,7 +123,10 @@ export class DiskSpaceMonitor {
    * Retries `attempt` as long as it fails because the disk is full. Other errors propagate. For
    * `spuriousErrorsMax`, see `SPURIOUS_ERRORS_MAX`.
    */
-  async retryWhileFull<T>(attempt: () => Promise<T>, spuriousErrorsMax: number = SPURIOUS_ERRORS_MAX): Promise<T> {
+  async retryWhileFull<T>(
+    attempt: () => Promise<T>,
+    spuriousErrorsMax: number = SPURIOUS_ERRORS_MAX,
+  ): Promise<T> {
     try {
       return await attempt();
     } catch (error) {
@@ -156,13 +159,18 @@ export class DiskSpaceMonitor {
     this.#isStopped = true;
   }
 
-  async #retry<T>(attempt: () => Promise<T>, first: unknown, spuriousErrorsMax: number): Promise<T> {
+  async #retry<T>(
+    attempt: () => Promise<T>,
+    first: unknown,
+    spuriousErrorsMax: number,
+  ): Promise<T> {
     const { clock, log } = this.#options.env;
     let error = first;
     let isReported = false;
     for (let spuriousErrors = 0; ; ) {
       const space = await this.#querySpace();
-      const isSpurious = space !== undefined && hasPlenty(space) && !(error instanceof OutOfSpaceError);
+      const isSpurious =
+        space !== undefined && hasPlenty(space) && !(error instanceof OutOfSpaceError);
       spuriousErrors = isSpurious ? spuriousErrors + 1 : 0;
       const canWait = space !== undefined || this.#isUnmeasurable;
       if (!canWait || spuriousErrors > spuriousErrorsMax || this.#isStopped) throw error;

@@ -93,7 +93,10 @@ function toProfile({ types, period, startedAtMs, durationMs, samples }: ProfileD
   const strings = new Interner();
   const locations = new Interner();
   const profile = Profile.create();
-  const typeOf = ({ type, unit }: ValueType) => ({ type: strings.intern(type), unit: strings.intern(unit) });
+  const typeOf = ({ type, unit }: ValueType) => ({
+    type: strings.intern(type),
+    unit: strings.intern(unit),
+  });
   const locationOf = ({ functionName, url, lineNumber }: Frame): number =>
     locations.intern(`${url}:${lineNumber}:${functionName}`, (id) => {
       const [name, filename] = [strings.intern(functionName || "(anonymous)"), strings.intern(url)];

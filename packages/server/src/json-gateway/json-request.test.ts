@@ -74,7 +74,10 @@ test("json: integers may use any notation with an integral value and lose no pre
   }
   const huge = `1${"0".repeat(1_000_000)}`;
   for (const json of ["1.5", "1e-1", "9223372036854775808", "1e300", `${huge}1`, "true", '"007"']) {
-    assert.match(rejection(LeaseGrantRequest, `{"ID":${json}}`), /invalid value for int64 field ID/);
+    assert.match(
+      rejection(LeaseGrantRequest, `{"ID":${json}}`),
+      /invalid value for int64 field ID/,
+    );
   }
 });
 
@@ -94,7 +97,10 @@ test("json: an unknown enum name is treated as unset, but is rejected in a compa
   assert.equal(read(RangeRequest, '{"sort_order":"SIDEWAYS"}').sortOrder, 0);
   assert.equal(read(RangeRequest, '{"sort_order":"toString"}').sortOrder, 0);
   assert.deepEqual(read(WatchCreateRequest, '{"filters":["NO","NODELETE"]}').filters, [1]);
-  assert.match(rejection(AlarmRequest, '{"alarm":4294967297}'), /invalid value for enum field alarm/);
+  assert.match(
+    rejection(AlarmRequest, '{"alarm":4294967297}'),
+    /invalid value for enum field alarm/,
+  );
   const compare = '{"compare":[{"result":"greater"}]}';
   assert.match(rejection(TxnRequest, compare), /invalid value for enum field result: "greater"/);
 });

@@ -3,7 +3,8 @@
 /** Node.js silently skips invalid characters, so they are detected by a result that is too short. */
 function decodeDigits(digits: string): Buffer | undefined {
   const bytes = Buffer.from(digits, "base64");
-  const isComplete = digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
+  const isComplete =
+    digits.length % 4 !== 1 && bytes.length === Math.floor((digits.length * 3) / 4);
   return isComplete ? bytes : undefined;
 }
 

@@ -153,7 +153,11 @@ function higherOf<V>(node: Node<V>, key: string): V | undefined {
 }
 
 /** Inserts the new sibling that resulted from splitting the child at `at`. */
-function insertSplit<V>(parent: Inner<V>, at: number, split: Split<V> | undefined): Split<V> | undefined {
+function insertSplit<V>(
+  parent: Inner<V>,
+  at: number,
+  split: Split<V> | undefined,
+): Split<V> | undefined {
   if (split === undefined) return undefined;
   insertAt(parent.keys, at, split.key);
   insertAt(parent.children, at + 1, split.right);

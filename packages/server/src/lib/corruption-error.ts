@@ -5,13 +5,13 @@
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";
   /** The corrupt file or store bucket. */
-  readonly place: string;
+  readonly location: string;
   /** The position of the corruption: a byte offset, or a key in hexadecimal. */
   readonly position: string;
 
   constructor(location: string, position: number | string, reason: string) {
     super(`${location}: corrupt at ${position}: ${reason}`);
-    this.place = location;
+    this.location = location;
     this.position = String(position);
   }
 }

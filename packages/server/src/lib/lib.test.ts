@@ -161,7 +161,11 @@ test("deleting an item that is no longer in the heap removes no other item", () 
 
 test("a due queue returns the due items, except for deleted ones", () => {
   const queue = new DueQueue<string>();
-  const [late, early, deleted] = [queue.add("late", 20), queue.add("early", 10), queue.add("gone", 5)];
+  const [late, early, deleted] = [
+    queue.add("late", 20),
+    queue.add("early", 10),
+    queue.add("gone", 5),
+  ];
   queue.delete(deleted);
   assert.equal(queue.takeDue(9), undefined);
   assert.equal(queue.takeDue(10), "early");

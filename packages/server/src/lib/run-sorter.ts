@@ -70,7 +70,9 @@ export class RunSorter {
       } else {
         // Keys that all share a word often share a longer prefix.
         const isWhole = to - from === end - start;
-        const common = isWhole ? this.commonBytes(start, start, end, next, COMMON_PREFIX_BYTES_MAX) : 0;
+        const common = isWhole
+          ? this.commonBytes(start, start, end, next, COMMON_PREFIX_BYTES_MAX)
+          : 0;
         runs.push({ start: from, end: to, depth: next + common });
       }
     }

@@ -248,7 +248,11 @@ export class MemberCore {
     this.checkpointer.suspend();
     await this.applyQueue.longApplied();
     const { state, stableLog } = opened;
-    const unapplied = stableLog.entries(state.applied.index + 1, stableLog.lastIndex() + 1, Infinity);
+    const unapplied = stableLog.entries(
+      state.applied.index + 1,
+      stableLog.lastIndex() + 1,
+      Infinity,
+    );
     this.#lost.replaced(unapplied, message.snapshot?.metadata.index ?? 0);
     const metadata = await installSnapshot(message, { ...opened, snapshots: this.snapshots });
     this.checkpointer.reset(metadata.index);

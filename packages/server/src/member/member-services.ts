@@ -88,12 +88,7 @@ export function createErasure(
   return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
 
-export function createMembership({
-  settings,
-  deps,
-  opened,
-  core,
-}: MemberParts): MembershipService {
+export function createMembership({ settings, deps, opened, core }: MemberParts): MembershipService {
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
   const { learnersMax, strictReconfigCheck: strict } = settings;

@@ -352,7 +352,9 @@ export class Member {
     this.#failed = true;
     // Shutdown does not wait for free disk space.
     if (this.#stopping !== undefined && isOutOfSpace(error)) return;
-    this.#stopWith(error instanceof LostEntriesError ? this.#lostEntriesError(error) : toError(error));
+    this.#stopWith(
+      error instanceof LostEntriesError ? this.#lostEntriesError(error) : toError(error),
+    );
   }
 
   #lostEntriesError({ message }: LostEntriesError): StartError {

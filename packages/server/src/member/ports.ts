@@ -196,7 +196,10 @@ export type IssueCredentials = (
 /** Joining members: the `kvorumpb.Invitations` service. */
 export interface InvitationPort {
   /** `issue` creates the token's credentials, with which the joining member authenticates until they expire. */
-  create(request: InvitationCreateRequest, issue: IssueCredentials): Promise<InvitationCreateResponse>;
+  create(
+    request: InvitationCreateRequest,
+    issue: IssueCredentials,
+  ): Promise<InvitationCreateResponse>;
   /** `isOpen` means clients need no certificate. If auth is also disabled, joining needs no invitation. */
   join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse>;
 }

@@ -39,8 +39,11 @@ async function setUp(): Promise<{ cluster: Cluster; backend: Backend }> {
 
 test("invalid changes are rejected", async () => {
   const { cluster } = await setUp();
-  const rejected = (kind: MemberChangeKind, requested: MemberChange, why: (error: unknown) => boolean) =>
-    assert.throws(() => cluster.validate(kind, requested, LEARNERS_MAX), why);
+  const rejected = (
+    kind: MemberChangeKind,
+    requested: MemberChange,
+    why: (error: unknown) => boolean,
+  ) => assert.throws(() => cluster.validate(kind, requested, LEARNERS_MAX), why);
   rejected("add", change(memberOf(2n)), is(EtcdErrors.memberExists));
   rejected(
     "add",

@@ -351,7 +351,8 @@ export class Store {
    */
   async saveImage(): Promise<void> {
     const { images, clock } = this.#options;
-    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted) return;
+    if (images === undefined || this.incrementalWrite !== undefined || this.#isImageUncompacted)
+      return;
     await this.#images?.written;
     if (this.#images?.isCurrent !== true) await saveImage(this.#state, images, clock);
   }
@@ -372,7 +373,12 @@ export class Store {
   }
 
   /** Starts the background work that a restored state needs. */
-  #adopt({ state, image, isImageUncompacted, unfinishedCompaction: revision }: RestoredState): void {
+  #adopt({
+    state,
+    image,
+    isImageUncompacted,
+    unfinishedCompaction: revision,
+  }: RestoredState): void {
     const { images } = this.#options;
     this.#images = images && new PeriodicImages(images, state, image);
     const previousRevision = state.compactRevision;
@@ -440,7 +446,10 @@ export class Store {
     const { clock, foreground, freeze, archive } = this.#options;
     const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
-    const beforeRemoval = async (revision: number, maxRemovedKeyRevision: number): Promise<void> => {
+    const beforeRemoval = async (
+      revision: number,
+      maxRemovedKeyRevision: number,
+    ): Promise<void> => {
       await images?.beforeRemoval(revision, maxRemovedKeyRevision, this.#imageContext(state));
     };
     return { clock, foreground, freeze, archive, isCanceled, beforeRemoval };

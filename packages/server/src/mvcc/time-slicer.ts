@@ -122,7 +122,9 @@ export class TimeSlicer {
       const isCatchingUp = this.#foreground?.hasCompactionDebt === true;
       if (this.#foreground !== undefined && !isCatchingUp) await this.#yieldTo(this.#foreground);
       const nowMs = this.#clock.monotonicMs();
-      const [fraction, longestMs] = isCatchingUp ? [1, CATCH_UP_SLICE_MS] : [SLICE_FRACTION, this.#sliceMsMax];
+      const [fraction, longestMs] = isCatchingUp
+        ? [1, CATCH_UP_SLICE_MS]
+        : [SLICE_FRACTION, this.#sliceMsMax];
       const sliceMs = Math.min(Math.max(SLICE_MS, (nowMs - beginMs) * fraction), longestMs);
       this.#sliceEndMs = nowMs + sliceMs;
     }

@@ -39,7 +39,10 @@ async function newestVersions(source: RandomAccessSource): Promise<Map<string, N
 }
 
 /** Returns the keys of `own` that are missing from `other` or have a different version there. */
-function differingKeys(own: ReadonlyMap<string, Newest>, other: ReadonlyMap<string, Newest>): string[] {
+function differingKeys(
+  own: ReadonlyMap<string, Newest>,
+  other: ReadonlyMap<string, Newest>,
+): string[] {
   return [...own.keys()].filter((key) => {
     const [a, b] = [own.get(key), other.get(key)];
     return a?.record !== b?.record || a?.checksum !== b?.checksum;

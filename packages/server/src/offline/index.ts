@@ -65,7 +65,8 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { LevelBulkLoader } = await import("../storage/level/bulk-loader.ts");
   const { tryLock } = await import("../storage/level/lock.ts");
   const { env, engines } = await createDeps("warn");
-  const startImport = (directory: string) => new StoreImport(new LevelBulkLoader(env.fs, directory));
+  const startImport = (directory: string) =>
+    new StoreImport(new LevelBulkLoader(env.fs, directory));
   return restoreInto({ env, engines, tryLock, startImport }, options);
 }
 

@@ -19,7 +19,11 @@ import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";
-import { scheduledCompactKey, skippedToKey, writeCompactRevision } from "../mvcc/compaction/compact-marks.ts";
+import {
+  scheduledCompactKey,
+  skippedToKey,
+  writeCompactRevision,
+} from "../mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -176,7 +180,10 @@ async function writeBootstrapState(
 }
 
 /** Returns the log position and membership right after bootstrap. */
-function appliedAfter({ hardState }: BootstrapState, changes: readonly MemberChange[]): SnapshotMetadata {
+function appliedAfter(
+  { hardState }: BootstrapState,
+  changes: readonly MemberChange[],
+): SnapshotMetadata {
   const voters = changes.map(({ member }) => member.id);
   const confState = { ...createConfState(), voters };
   return { index: hardState.commit, term: hardState.term, confState };
@@ -199,7 +206,11 @@ function bumpRevision(backend: Backend, options: RestoreOptions, latest: number)
   writeCompactRevision(backend, skippedToKey, Number(bumped));
 }
 
-function logAdded(options: RestoreOptions, bootstrap: BootstrapState, { member }: MemberChange): void {
+function logAdded(
+  options: RestoreOptions,
+  bootstrap: BootstrapState,
+  { member }: MemberChange,
+): void {
   options.log("added member", {
     "cluster-id": formatId(bootstrap.clusterId),
     "local-member-id": "0",

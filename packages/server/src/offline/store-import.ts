@@ -9,7 +9,11 @@ import { BUCKET_NAME } from "../backup/buckets/names.ts";
 import { ContentDigest } from "../backup/content-digest.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
-import { finishedCompactKey, scheduledCompactKey, skippedToKey } from "../mvcc/compaction/compact-marks.ts";
+import {
+  finishedCompactKey,
+  scheduledCompactKey,
+  skippedToKey,
+} from "../mvcc/compaction/compact-marks.ts";
 import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
 import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
 import { type Bucket, buckets } from "../storage/buckets.ts";

@@ -12,7 +12,13 @@ import { encodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
-import { clusterHeaders, formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
+import {
+  clusterHeaders,
+  formatHex,
+  isOtherCluster,
+  parseHex,
+  type PeerIdentity,
+} from "./identity.ts";
 import { callPeer } from "./peer-client.ts";
 import {
   DIAL_TIMEOUT_MS,
@@ -155,11 +161,15 @@ export class OutgoingStream {
     const { identity, onRemoved, onClusterMismatch } = this.#options;
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
-    if (clusterId !== undefined && isOtherCluster(response.headers, identity)) onClusterMismatch(clusterId);
+    if (clusterId !== undefined && isOtherCluster(response.headers, identity))
+      onClusterMismatch(clusterId);
     // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);
-    this.#redial(rejectionReason(response), isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS);
+    this.#redial(
+      rejectionReason(response),
+      isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS,
+    );
   }
 
   #attach(socket: Socket, url: string): void {

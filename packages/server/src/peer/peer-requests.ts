@@ -63,7 +63,9 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
     },
     leaseTimeToLive: async (request) => {
       const body = LeaseTimeToLiveRequest.encode(request);
-      return LeaseTimeToLiveResponse.decode(await post(options, PATHS.leasesInternal, pooled, body));
+      return LeaseTimeToLiveResponse.decode(
+        await post(options, PATHS.leasesInternal, pooled, body),
+      );
     },
     hashKV: async (request) => {
       const body = HashKVRequest.encode(request);

@@ -9,7 +9,13 @@ import type { PeerHost } from "../member/ports.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import { trackRequest, usageOf } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
-import { clusterHeaders, formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
+import {
+  clusterHeaders,
+  formatHex,
+  isOtherCluster,
+  parseHex,
+  type PeerIdentity,
+} from "./identity.ts";
 import { readIncomingStream } from "./incoming-stream.ts";
 import {
   HEADER_TIMEOUT_MS,
@@ -54,7 +60,10 @@ function rejectionStatus(request: IncomingMessage, options: PeerServerOptions): 
 }
 
 /** Like `rejectionStatus`, for a Raft stream. Also rejects a member whose release is too old to apply the log. */
-function streamRejectionStatus(request: IncomingMessage, options: PeerServerOptions): number | undefined {
+function streamRejectionStatus(
+  request: IncomingMessage,
+  options: PeerServerOptions,
+): number | undefined {
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;

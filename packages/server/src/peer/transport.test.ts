@@ -199,7 +199,8 @@ test("a stream that is idle for too long is closed", async () => {
   }
   assert.notEqual(patient.transport.activeSince(2n), undefined);
   await patient.transport.close();
-  for (const { answer: response } of [patient, other]) assert.match(await response, /^HTTP\/1\.1 101 /);
+  for (const { answer: response } of [patient, other])
+    assert.match(await response, /^HTTP\/1\.1 101 /);
 });
 
 test("metrics report each peer's traffic and round-trip time", async () => {
@@ -294,10 +295,9 @@ test("a connection without a complete request is closed", async () => {
     await sendRaw(two.port, bytes).catch(() => "reset");
   }
   // A connection whose request body never completes is closed too.
-  await sendRaw(
-    two.port,
-    "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nabc",
-  ).catch(() => "reset");
+  await sendRaw(two.port, "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nabc").catch(
+    () => "reset",
+  );
 });
 
 test("malformed data closes only its own connection", async () => {

@@ -91,7 +91,11 @@ test("responses from unknown members are rejected", () => {
   const types = MESSAGE_TYPES.filter((type) => isResponseMessage(type) && !isLocalMessage(type));
   assert.ok(types.length > 0);
   for (const type of types) {
-    assert.throws(() => raw.step(messageFrom(9, type, 1)), hasErrorCode("ErrStepPeerNotFound"), type);
+    assert.throws(
+      () => raw.step(messageFrom(9, type, 1)),
+      hasErrorCode("ErrStepPeerNotFound"),
+      type,
+    );
   }
 });
 

@@ -475,7 +475,9 @@ test("concurrent messages that are encoded incrementally arrive intact", () =>
   roundTrip(
     async (_client, toy) => {
       const texts = ["long".repeat(700_000), "", "x", "longer".repeat(500_000)];
-      const replies = await Promise.all(texts.map((text) => callUnary(toy.client, LONG_ECHO.path, text)));
+      const replies = await Promise.all(
+        texts.map((text) => callUnary(toy.client, LONG_ECHO.path, text)),
+      );
       replies.forEach(({ response }, at) => assert.ok(response === texts[at]));
     },
     [unary(LONG_ECHO, (request) => request)],
@@ -576,7 +578,9 @@ test("draining: the last stream is served to completion, and later streams are r
   const stopped = toy.server.stop(60_000);
   const first = await client.waitForFrame(({ type }) => type === FrameType.GOAWAY);
   assert.equal(readUint32(first.payload, 0), 0x7fff_ffff);
-  const ping = await client.waitForFrame(({ type, flags }) => type === FrameType.PING && flags === 0);
+  const ping = await client.waitForFrame(
+    ({ type, flags }) => type === FrameType.PING && flags === 0,
+  );
   client.call(3, "after the first GOAWAY");
   assert.equal((await client.trailers(3))["grpc-message"], "server stopped");
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
@@ -603,7 +607,9 @@ test("keepalive: an idle client is pinged, and disconnected if it does not respo
   const client = await RawClient.open(toy.port);
   await client.settled();
   clock.advance(10_000);
-  const ping = await client.waitForFrame(({ type, flags }) => type === FrameType.PING && flags === 0);
+  const ping = await client.waitForFrame(
+    ({ type, flags }) => type === FrameType.PING && flags === 0,
+  );
   client.send(FrameType.PING, Flag.ACK, 0, ping.payload);
   client.call(1, "still here");
   await client.trailers(1);

@@ -142,7 +142,11 @@ interface Http2Response {
 }
 
 /** Sends a non-gRPC request over HTTP/2. Rejects if the stream is reset. */
-function requestHttp2(session: ClientHttp2Session, headers: OutgoingHttpHeaders, body = ""): Promise<Http2Response> {
+function requestHttp2(
+  session: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+  body = "",
+): Promise<Http2Response> {
   return new Promise((resolve, reject) => {
     const request = session.request(headers, { endStream: body === "" });
     const chunks: Buffer[] = [];
@@ -241,7 +245,8 @@ test("the first bytes of a plaintext connection are buffered for its receiver", 
   closeAfterTest(() => client.destroy());
   client.write("hello");
   const socket = await promise;
-  for (let iteration = 0; iteration < 10; iteration++) await new Promise((next) => setImmediate(next));
+  for (let iteration = 0; iteration < 10; iteration++)
+    await new Promise((next) => setImmediate(next));
   const [bytes] = (await once(socket, "data")) as [Buffer];
   assert.equal(bytes.toString(), "hello");
 });
@@ -291,7 +296,8 @@ test("concurrent handshakes start in separate event-loop iterations, with other 
   const responses = clients.map((client) => once(client, "data"));
   // A handshake is not queued until its ClientHello is complete.
   for (const client of clients) client.write(hello.subarray(0, 100));
-  for (const since = iteration; iteration < since + 10; ) await new Promise((next) => setImmediate(next));
+  for (const since = iteration; iteration < since + 10; )
+    await new Promise((next) => setImmediate(next));
   assert.equal(started.length, 0);
   for (const client of clients) client.write(hello.subarray(100));
   await Promise.all(responses);

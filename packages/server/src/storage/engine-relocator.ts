@@ -42,7 +42,12 @@ export class EngineRelocator {
   wrap(engine: Engine, handle: StoreHandle): Engine {
     const { diskSpace } = this.#options;
     const status = (): StoreStatus => handle.status;
-    return new ReopeningEngine({ engine, diskSpace, status, openReplacement: () => this.#move(handle) });
+    return new ReopeningEngine({
+      engine,
+      diskSpace,
+      status,
+      openReplacement: () => this.#move(handle),
+    });
   }
 
   async #move(handle: StoreHandle): Promise<ReplacementEngine | undefined> {

@@ -21,7 +21,12 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 async function openOn(fs: LimitedSpaceFileSystem): Promise<StoreDir> {
   const env = { clock: immediateClock, fs, log: silentLog, random: nodeRandom };
   const room = new DiskSpaceMonitor({ env, directory: "/data" });
-  const store = await openStoreDir({ env, dataDir: "/data", engines: new MemoryEngines(fs), diskSpace: room });
+  const store = await openStoreDir({
+    env,
+    dataDir: "/data",
+    engines: new MemoryEngines(fs),
+    diskSpace: room,
+  });
   await store.accept();
   return store;
 }

@@ -185,7 +185,9 @@ export class ReopeningEngine implements Engine {
   }
 
   obsoleteFiles(): Promise<string[]> {
-    return this.#compactions.run(async () => (await this.#generation.engine.obsoleteFiles?.()) ?? []);
+    return this.#compactions.run(
+      async () => (await this.#generation.engine.obsoleteFiles?.()) ?? [],
+    );
   }
 
   #compact(compact: (engine: Engine) => Promise<void>): Promise<void> {
@@ -230,8 +232,12 @@ export class ReopeningEngine implements Engine {
     }
   }
 
-  #resolve(snapshot: EngineSnapshot | undefined): readonly [Generation, EngineSnapshot | undefined] {
-    return snapshot instanceof View ? [snapshot.generation, snapshot.inner] : [this.#generation, undefined];
+  #resolve(
+    snapshot: EngineSnapshot | undefined,
+  ): readonly [Generation, EngineSnapshot | undefined] {
+    return snapshot instanceof View
+      ? [snapshot.generation, snapshot.inner]
+      : [this.#generation, undefined];
   }
 
   async #write(batch: EngineBatch): Promise<void> {

@@ -226,7 +226,7 @@ test("a data directory in the legacy record format is rejected with a specific e
 
 const opener = `
   import { createNodeEnv } from ${JSON.stringify(new URL("../env/node-env.ts", import.meta.url))};
-  import { classicLevels } from ${JSON.stringify(new URL("level/level-twin.ts", import.meta.url))};
+  import { classicLevels } from ${JSON.stringify(new URL("level/clone.ts", import.meta.url))};
   import { openStoreDir } from ${JSON.stringify(new URL("store-dir.ts", import.meta.url))};
   const env = createNodeEnv({ logLevel: "fatal" });
   const opening = openStoreDir({ env, engines: classicLevels(env), dataDir: process.argv[1] });

@@ -85,7 +85,9 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
   const rejection = "certificate files cannot be used; what was read from them before is";
 
   await put(expired);
-  const [reported = "", ...more] = (await advanceDays(0)).filter((line) => !line.includes("does not match"));
+  const [reported = "", ...more] = (await advanceDays(0)).filter(
+    (line) => !line.includes("does not match"),
+  );
   assert.equal(
     reported,
     `${rejection}: the certificate in /cert has expired on 2030-01-06T00:00:00.000000Z`,

@@ -36,5 +36,8 @@ export function failureReason(socket: TLSSocket, error: Error): string | undefin
   if (code === "ECONNRESET") return undefined;
   // OpenSSL's full message starts with a source location.
   const { reason } = error as { reason?: string };
-  return REASONS[code ?? ""] ?? (typeof verifyError === "string" ? verifyError : (reason ?? error.message));
+  return (
+    REASONS[code ?? ""] ??
+    (typeof verifyError === "string" ? verifyError : (reason ?? error.message))
+  );
 }

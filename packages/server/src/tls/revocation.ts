@@ -28,7 +28,10 @@ function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean 
 }
 
 /** Reports whether the chain reaches one of the trusted CAs. */
-function isComplete(chain: readonly ChainLink[], caCertificates: readonly X509Certificate[]): boolean {
+function isComplete(
+  chain: readonly ChainLink[],
+  caCertificates: readonly X509Certificate[],
+): boolean {
   return chain.some(({ raw }) => {
     const certificate = new X509Certificate(raw);
     return caCertificates.some((ca) => isSignedBy(certificate, ca));

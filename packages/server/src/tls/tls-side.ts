@@ -58,7 +58,10 @@ export class TlsSide implements SecurePort {
     this.#settings = settings;
     this.#certificates = certificates;
     this.#rejections = new RejectionLog(`rejected connection on ${settings.side} endpoint`, env);
-    const latest = certificates.derive(({ revoked, caCertificates }) => ({ revoked, authorities: caCertificates }));
+    const latest = certificates.derive(({ revoked, caCertificates }) => ({
+      revoked,
+      authorities: caCertificates,
+    }));
     this.#checkRevocation = (certificate) => {
       const { revoked, authorities } = latest();
       return checkRevocation(certificate, revoked, authorities);

@@ -25,7 +25,8 @@ export async function openDurably(
 ): Promise<File> {
   const { maybeUnsyncedStart, end } = segment.content;
   const file = await fs.open(segment.path, { access: "read-write", dataSync: true });
-  if (maybeUnsyncedStart < end) await writeFully(file, bytes.subarray(maybeUnsyncedStart, end), maybeUnsyncedStart);
+  if (maybeUnsyncedStart < end)
+    await writeFully(file, bytes.subarray(maybeUnsyncedStart, end), maybeUnsyncedStart);
   await file.sync();
   return file;
 }

@@ -118,7 +118,10 @@ export class ImageReader {
     return decodeLeaf({ header: readPageHeader(bytes), bytes, file: this.#pages.file, offset });
   }
 
-  #assertNotNested(bucket: BucketReference, elements: readonly LeafElement[]): readonly LeafElement[] {
+  #assertNotNested(
+    bucket: BucketReference,
+    elements: readonly LeafElement[],
+  ): readonly LeafElement[] {
     const nested = elements.find((element) => element.isBucket);
     if (nested !== undefined) {
       throw this.#corrupt(nested.offset, `bucket ${bucket.name} contains a nested bucket`);

@@ -47,7 +47,16 @@ function fixture(more: Partial<LogRotation> = {}) {
   const rotation = { ...ROTATION, ...more };
   const put = (name: string, text = name): void => writeFileSync(join(directory, name), text);
   const read = (name: string): string => readFileSync(join(directory, name), "utf8");
-  return { folder: directory, path, put, read, rotation, troubles: warnings, world: env, names: () => readdirSync(directory) };
+  return {
+    folder: directory,
+    path,
+    put,
+    read,
+    rotation,
+    troubles: warnings,
+    world: env,
+    names: () => readdirSync(directory),
+  };
 }
 
 test("a full file is rotated at a line boundary, and no line is lost", () => {
@@ -85,7 +94,15 @@ test("a file that cannot be renamed keeps growing, and rotation is retried later
 });
 
 test("the newest rotated files are retained and compressed, and unrelated files are left alone", async () => {
-  const { names, path, put, folder: directory, rotation, troubles: warnings, world: env } = fixture({
+  const {
+    names,
+    path,
+    put,
+    folder: directory,
+    rotation,
+    troubles: warnings,
+    world: env,
+  } = fixture({
     backupsMax: 2,
     compress: true,
   });

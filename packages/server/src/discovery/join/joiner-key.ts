@@ -21,6 +21,9 @@ export async function createJoinerKey({ clients, peers }: JoinerUrls): Promise<J
   const uniqueHosts = new Set([...hosts, ...LOCAL_HOSTS].filter((host) => host !== ""));
   return {
     privateKey: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
-    request: { publicKey: publicKey.export({ type: "spki", format: "der" }), hosts: [...uniqueHosts] },
+    request: {
+      publicKey: publicKey.export({ type: "spki", format: "der" }),
+      hosts: [...uniqueHosts],
+    },
   };
 }

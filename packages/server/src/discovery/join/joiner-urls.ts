@@ -39,7 +39,10 @@ export async function chooseUrls(
   const clients = withDefaults(
     given.has("listen-client-urls") ? config.listenClientUrls : undefined,
     given.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
-    { listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)], advertise: [client] },
+    {
+      listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)],
+      advertise: [client],
+    },
   );
   const peer = joinHostPort(address, peerPort);
   const peers = withDefaults(

@@ -54,7 +54,7 @@ export async function requestJoin(
         const request = { ...joiner, invitation, secret, clusterId, time };
         return await client.call(Invitations.join, request, { retry: "repeatable" });
       } catch (error) {
-        if (!isPassing(error)) throw joinError(error);
+        if (!isRetryable(error)) throw joinError(error);
         log.warn("the cluster cannot add a member yet; retrying", { error });
         await sleep(clock, RETRY_DELAY_MS);
       }
@@ -64,7 +64,7 @@ export async function requestJoin(
   }
 }
 
-function isPassing(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const failures = error.cause instanceof UnreachableError ? error.cause.failures : undefined;
   if (failures?.every(({ isTransient }) => !isTransient) === true) return false;

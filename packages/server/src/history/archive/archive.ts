@@ -351,7 +351,12 @@ export class Archive implements VersionArchive {
       await (isEnabled ? this.#trim() : this.#segments.removeAll());
     };
     const running = { state, job, tools, guard, archivedTo, segments: this.#segments, onDropped };
-    return new CompactionArchiver({ ...running, clock, revisionMeta: revisionMeta(), purges: purges() });
+    return new CompactionArchiver({
+      ...running,
+      clock,
+      revisionMeta: revisionMeta(),
+      purges: purges(),
+    });
   }
 
   async #trim(): Promise<void> {

@@ -1,6 +1,10 @@
 /** Archives the versions that one compaction drops, in a new segment. */
 import type { Clock } from "../../env/env.ts";
-import type { CompactionJob, CompactionContext, DroppedRevisionSink } from "../../mvcc/compaction/compaction.ts";
+import type {
+  CompactionJob,
+  CompactionContext,
+  DroppedRevisionSink,
+} from "../../mvcc/compaction/compaction.ts";
 import type { DropRevision } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
@@ -62,7 +66,8 @@ export class CompactionArchiver implements DroppedRevisionSink {
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
-      if (!tools.isCanceled()) await segments.resetAfterError("failed to archive the history", error);
+      if (!tools.isCanceled())
+        await segments.resetAfterError("failed to archive the history", error);
     }
   }
 
@@ -85,10 +90,22 @@ export class CompactionArchiver implements DroppedRevisionSink {
 
   /** Resolves to undefined if the compaction is canceled. */
   #write(): Promise<Segment | undefined> {
-    const { state, job, tools, guard, segments, archivedTo: previous, clock, revisionMeta } = this.#options;
+    const {
+      state,
+      job,
+      tools,
+      guard,
+      segments,
+      archivedTo: previous,
+      clock,
+      revisionMeta,
+    } = this.#options;
     const { revision } = job;
     // A timestamp in the future would keep this segment, and all later ones, beyond the retention.
-    const timeMs = Math.min(revisionMeta.timeFrom(revision) ?? Infinity, Math.floor(clock.wallMs()));
+    const timeMs = Math.min(
+      revisionMeta.timeFrom(revision) ?? Infinity,
+      Math.floor(clock.wallMs()),
+    );
     const span = { previous, revision, timeMs };
     const pause = (): Promise<void> => this.#slicer.pause();
     const write = async (writer: SegmentWriter): Promise<boolean> => {

@@ -111,7 +111,12 @@ export class DroppedVersions implements VersionList {
   }
 
   /** Reports whether the version belongs in the segment. Records a gap for a purged value. */
-  #shouldArchive(keyPurges: readonly Purge[], main: number, isDeletion: boolean, endedAt: number): boolean {
+  #shouldArchive(
+    keyPurges: readonly Purge[],
+    main: number,
+    isDeletion: boolean,
+    endedAt: number,
+  ): boolean {
     const { archivedTo } = this.#options;
     // The version may already be archived if the process crashed during the compaction that dropped it.
     if (isDeletion) return main >= archivedTo && findPurge(keyPurges, main) === undefined;

@@ -16,7 +16,12 @@ export interface Gap extends KeyInterval {
 const GAPS_MAX = 1024;
 
 /** Extends a gap to cover a missing version that was current in [from, to). */
-export function extendGap(gap: Gap | undefined, { start, end }: KeyInterval, from: number, to: number): Gap {
+export function extendGap(
+  gap: Gap | undefined,
+  { start, end }: KeyInterval,
+  from: number,
+  to: number,
+): Gap {
   return { start, end, from: Math.min(gap?.from ?? from, from), to: Math.max(gap?.to ?? to, to) };
 }
 

@@ -67,7 +67,9 @@ export class Purges {
    * revision remains, because the store retains tombstones at the compacted revision.
    */
   compacted(revision: number, applied: readonly Purge[]): void {
-    const remaining = this.#all.filter((purge) => purge.revision >= revision || !applied.includes(purge));
+    const remaining = this.#all.filter(
+      (purge) => purge.revision >= revision || !applied.includes(purge),
+    );
     if (remaining.length < this.#all.length) this.#set(remaining);
   }
 

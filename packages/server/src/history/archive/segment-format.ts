@@ -126,7 +126,11 @@ export function* directoryParts(directory: SegmentDirectory): Generator<Buffer> 
   yield deflateRawSync(`${text}}`, { level: LEVEL });
 }
 
-export function decodeDirectory(path: string, place: PartHandle, bytes: Uint8Array): SegmentDirectory {
+export function decodeDirectory(
+  path: string,
+  place: PartHandle,
+  bytes: Uint8Array,
+): SegmentDirectory {
   const text = asBuffer(decompress(path, place, bytes)).toString();
   return JSON.parse(text) as SegmentDirectory;
 }

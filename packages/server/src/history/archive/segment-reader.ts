@@ -7,7 +7,11 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { KeyMetaReader } from "../../mvcc/records/key-meta.ts";
-import { type RevisionMeta, RevisionMetaPage, type TimedPage } from "../revision-meta/revision-meta-page.ts";
+import {
+  type RevisionMeta,
+  RevisionMetaPage,
+  type TimedPage,
+} from "../revision-meta/revision-meta-page.ts";
 import type { Gap } from "./gaps.ts";
 import { isSingleKey } from "./key-ranges.ts";
 import type { HistoryVersion } from "./history-version.ts";
@@ -149,7 +153,10 @@ export class SegmentReader {
   async #revisionMetaPage(at: number): Promise<RevisionMetaPage> {
     if (this.#revisionMeta?.at !== at) {
       const { origins } = await this.#open();
-      this.#revisionMeta = { at, page: RevisionMetaPage.decode(await this.#part(origins[at]!.place)) };
+      this.#revisionMeta = {
+        at,
+        page: RevisionMetaPage.decode(await this.#part(origins[at]!.place)),
+      };
     }
     return this.#revisionMeta.page;
   }

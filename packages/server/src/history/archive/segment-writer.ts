@@ -28,7 +28,7 @@ const SYNC_BYTES = 1024 * 1024;
 
 /** Thrown if the file would exceed its size limit. */
 export class SegmentTooLargeError extends Error {
-  override readonly name = "SegmentTooLongError";
+  override readonly name = "SegmentTooLargeError";
 }
 
 /** Writes a segment. Add versions in key and revision order, and call `maybeFlush` periodically. */

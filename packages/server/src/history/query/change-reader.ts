@@ -168,7 +168,8 @@ export class ChangeReader {
         // The placeholder for a corrupt record is not a change, because the key was never deleted.
         const isChange = version.segment?.isPlaceholder(version) !== true;
         if (isChange && version.main >= from && this.#isAfterCursor(version)) {
-          const isKnown = withPrevious && version.main > view.oldestRevision && replaces(version, last);
+          const isKnown =
+            withPrevious && version.main > view.oldestRevision && replaces(version, last);
           found.add(version, isKnown ? last : undefined);
         }
         last = version;

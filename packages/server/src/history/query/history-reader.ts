@@ -3,7 +3,12 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
-import { ChangeReader, type ChangesQuery, type KeyChange, type LargeQuerySlots } from "./change-reader.ts";
+import {
+  ChangeReader,
+  type ChangesQuery,
+  type KeyChange,
+  type LargeQuerySlots,
+} from "./change-reader.ts";
 import { countHidden, type HiddenCounts } from "./hidden-versions.ts";
 import { type HistorySources, HistoryView } from "./history-view.ts";
 import { type KeyAt, RangeAtReader, type RangeAtQuery } from "./range-at.ts";

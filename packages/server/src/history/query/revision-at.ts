@@ -67,14 +67,17 @@ export async function checkNextRevision(
   if (found.timeMs === timeMs || found.revision >= view.state.currentRevision) return;
   const next = found.revision + 1;
   const timestampMs = await view.timeOf(next);
-  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs))) return;
-  const reason = timestampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
+  if (timestampMs > 0 && timestampMs <= Math.min(found.laterMs, futureThreshold(timeMs, nowMs)))
+    return;
+  const reason =
+    timestampMs === 0 ? "has no timestamp" : "was written by a member whose clock was ahead";
   throw ambiguousTimeError(
     `revision ${next} ${reason}, so that time could refer to revision ${found.revision} or a later one`,
   );
 }
 
-const futureThreshold = (timeMs: number, nowMs: number): number => Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
+const futureThreshold = (timeMs: number, nowMs: number): number =>
+  Math.max(timeMs, nowMs) + CLOCK_SKEW_MS;
 
 function clocksDisagree(earlier: number, later: number): EtcdError {
   return ambiguousTimeError(
@@ -87,7 +90,9 @@ function ambiguousTimeError(reason: string): EtcdError {
 }
 
 /** Below `oldest`, a page holds only the revisions that still have a version. */
-async function* pagesNewestFirst(view: HistoryView): AsyncGenerator<TimedPage & { oldest: number }> {
+async function* pagesNewestFirst(
+  view: HistoryView,
+): AsyncGenerator<TimedPage & { oldest: number }> {
   for (const page of view.revisionMeta.timedPages().toReversed()) {
     yield { ...page, oldest: view.compactedTo };
   }

@@ -72,7 +72,8 @@ export class RevisionMetaPage {
 
   /** Returns undefined for a revision that was only observed. */
   metaAt(position: number): RevisionMeta | undefined {
-    const { user, address, leaseExpired, isObserved } = this.#authors[this.#authorIndexes[position]!]!;
+    const { user, address, leaseExpired, isObserved } =
+      this.#authors[this.#authorIndexes[position]!]!;
     return isObserved ? undefined : { user, address, leaseExpired, timeMs: this.#times[position]! };
   }
 
@@ -120,7 +121,11 @@ export class RevisionMetaPage {
       at = writeVarint(revisions, at, (this.#mains[i]! - main) * 2 + (authorChanged ? 1 : 0));
       if (authorChanged) at = writeVarint(revisions, at, this.#authorIndexes[i]!);
       at = writeVarint(revisions, at, this.#highWaters[i]! - timeMs);
-      [main, timeMs, authorIndex] = [this.#mains[i]!, this.#highWaters[i]!, this.#authorIndexes[i]!];
+      [main, timeMs, authorIndex] = [
+        this.#mains[i]!,
+        this.#highWaters[i]!,
+        this.#authorIndexes[i]!,
+      ];
     }
     if (this.#times.some((time, i) => time !== this.#highWaters[i])) {
       for (const [i, time] of this.#times.entries()) {

@@ -118,9 +118,7 @@ export class RevisionMetaStore {
   find(revision: number): RevisionMeta | undefined {
     const page = this.#pageOf(revision);
     const position = page.positionOf(revision);
-    return position >= 0 && page.mainAt(position) === revision
-      ? page.metaAt(position)
-      : undefined;
+    return position >= 0 && page.mainAt(position) === revision ? page.metaAt(position) : undefined;
   }
 
   /**
@@ -205,7 +203,10 @@ export class RevisionMetaStore {
   /** Returns the first revision after a full page; Infinity if there is no such page or nothing follows it. */
   #endOf(pageIndex: number): number {
     if (pageIndex >= this.#firstRevisions.length) return Infinity;
-    return this.#firstRevisions[pageIndex + 1] ?? (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity);
+    return (
+      this.#firstRevisions[pageIndex + 1] ??
+      (this.#open.length > 0 ? this.#open.mainAt(0) : Infinity)
+    );
   }
 
   #replace(pageIndex: number, count: number, page: RevisionMetaPage): void {
@@ -262,7 +263,11 @@ export class RevisionMetaStore {
   }
 }
 
-function copyLive(from: RevisionMetaPage, to: RevisionMetaPage, isLive: (main: number) => boolean): void {
+function copyLive(
+  from: RevisionMetaPage,
+  to: RevisionMetaPage,
+  isLive: (main: number) => boolean,
+): void {
   for (let at = 0; at < from.length; at++) {
     if (isLive(from.mainAt(at))) to.copy(from, at);
   }

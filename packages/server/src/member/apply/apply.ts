@@ -130,7 +130,10 @@ function deleteRange(
   const { store, clock, longDeleteKeysMin: keysMin } = state;
   // Only the member that responds to the client needs the deleted values.
   const effective = isLocal || !request.prevKv ? request : { ...request, prevKv: false };
-  return IncrementalDelete.tryBegin(store, effective, { clock, keysMin }) ?? applyDeleteRange(store, effective);
+  return (
+    IncrementalDelete.tryBegin(store, effective, { clock, keysMin }) ??
+    applyDeleteRange(store, effective)
+  );
 }
 
 function compaction(state: StateMachine, request: CompactionRequest): CompactionOutcome {

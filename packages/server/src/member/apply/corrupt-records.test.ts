@@ -47,7 +47,8 @@ function applierOn(t: TestStore, voters: bigint[]): { apply(message: PutRequest)
   const proposals = {
     findByData: () => undefined,
     findById: () => ({}),
-    settle: (_pending: unknown, response: unknown, error: unknown) => responses.push(error ?? response),
+    settle: (_pending: unknown, response: unknown, error: unknown) =>
+      responses.push(error ?? response),
   };
   const options = { state, proposals, log: silentLog } as unknown as EntryApplierOptions;
   const applier = new EntryApplier(options);
@@ -75,10 +76,10 @@ test("an entry that needs a corrupt value stops a member of a larger cluster, an
     },
   );
   const alone = applierOn(t, [1n]);
-  assert.match(String(alone.apply(keepsValue)[0]), /DamagedRecordError.*key "b"/);
+  assert.match(String(alone.apply(keepsValue)[0]), /CorruptRecordError.*key "b"/);
   assert.equal(t.store.currentRevision, 4);
   const [, error] = alone.apply(putRequest("b", "b2", { prevKv: true }));
-  assert.match(String(error), /UnansweredError.*made at revision 5/);
+  assert.match(String(error), /ResponseUnavailableError.*made at revision 5/);
   await t.close();
 });
 
@@ -99,7 +100,7 @@ test("a backup that omits a corrupt version does not expose an older one", async
     const t = await corruptStore(2);
     if (isDeletedLater) t.delete("b");
     const view = await frozen(t);
-    await assert.rejects(imageOf(view), { name: "DamagedRecordError" });
+    await assert.rejects(imageOf(view), { name: "CorruptRecordError" });
     const leftOut: VersionId[] = [];
     const image = await imageOf(view, leftOut);
     await view.close();
@@ -147,7 +148,7 @@ test("a corrupt member delegates snapshots to another member, or logs the omitte
     } as unknown as SnapshotTransferOptions);
   };
   const message = { to: 0x2an } as Message;
-  await assert.rejects(transferOf(true).send(message), { name: "DamagedRecordError" });
+  await assert.rejects(transferOf(true).send(message), { name: "CorruptRecordError" });
   assert.deepEqual([warnings, sent], [[], []]);
   await transferOf(false).send(message);
   assert.deepEqual(warnings, ['{"to":"2a","left-out":"key \\"b\\" at revision 3"}']);

@@ -4,7 +4,11 @@ import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { decodeMemberChange, kindOf } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import { CorruptRecordError, formatVersions, ResponseUnavailableError } from "../../mvcc/records/corrupt-records.ts";
+import {
+  CorruptRecordError,
+  formatVersions,
+  ResponseUnavailableError,
+} from "../../mvcc/records/corrupt-records.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
@@ -60,14 +64,19 @@ export class EntryApplier {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
-    if (pending?.request !== undefined) return this.#applyRequest(pending.id, pending.request, pending);
+    if (pending?.request !== undefined)
+      return this.#applyRequest(pending.id, pending.request, pending);
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return undefined;
     return this.#applyRequest(id, request, proposals.findById(id, data));
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
-  #applyRequest(id: bigint, request: RaftRequest, pending: Pending | undefined): LongApply | undefined {
+  #applyRequest(
+    id: bigint,
+    request: RaftRequest,
+    pending: Pending | undefined,
+  ): LongApply | undefined {
     const { state, proposals } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const since = supportedSince(request.kind);
@@ -105,7 +114,11 @@ export class EntryApplier {
     log.error("rejected a request that needs a corrupt record", { index: index + 1, damaged });
   }
 
-  #applyLong(work: IncrementalDelete, request: RaftRequest, pending: Pending | undefined): LongApply {
+  #applyLong(
+    work: IncrementalDelete,
+    request: RaftRequest,
+    pending: Pending | undefined,
+  ): LongApply {
     const { state, proposals } = this.#options;
     const finish = (): void => {
       const revisionBefore = state.store.currentRevision;

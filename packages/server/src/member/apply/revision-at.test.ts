@@ -129,7 +129,10 @@ test("changes are identical under either read budget, in both orders and across 
     await put(undefined, `k${random.nextInt(60)}`);
     if (i % 150 === 149) await compact();
   }
-  const [large, exhausted] = [new LargeQuerySlots(), Object.assign(new LargeQuerySlots(), { free: 0 })];
+  const [large, exhausted] = [
+    new LargeQuerySlots(),
+    Object.assign(new LargeQuerySlots(), { free: 0 }),
+  ];
   const all = await changesOf(replica, {}, large);
   assert.deepEqual(
     all.map((change) => Number.parseInt(change, 10)),

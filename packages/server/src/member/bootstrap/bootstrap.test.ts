@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { computeMemberId, type Member } from "../../membership/member.ts";
-import { bootstrap, type BootstrapOptions, type RemoteMembership, StartError } from "./bootstrap.ts";
+import {
+  bootstrap,
+  type BootstrapOptions,
+  type RemoteMembership,
+  StartError,
+} from "./bootstrap.ts";
 
 const cluster = ["a", "b", "c"].map((name) => ({ name, peerURLs: [`http://${name}:2380`] }));
 
@@ -67,14 +72,20 @@ test("an empty member does not bootstrap a new cluster next to its restored peer
     cluster.map(({ name }) => known(name)),
     ["http://c:2380"],
   );
-  await assertRejects({ fetchMembership }, /restored from a snapshot.*--initial-cluster-state=existing/);
+  await assertRejects(
+    { fetchMembership },
+    /restored from a snapshot.*--initial-cluster-state=existing/,
+  );
 });
 
 test("a member that was added to a running cluster does not bootstrap a new one", async () => {
   const own = { ...known("a"), id: 99n, name: "" };
   const members = [own, known("b", ["http://b:2379"]), known("c", ["http://c:2379"])];
   const fetchMembership = responding(members, ["http://c:2380"]);
-  await assertRejects({ fetchMembership }, /runs already \(b, c\).*--initial-cluster-state=existing/);
+  await assertRejects(
+    { fetchMembership },
+    /runs already \(b, c\).*--initial-cluster-state=existing/,
+  );
   // The other members may still belong to a cluster that this one replaces member by member.
   const former = responding([{ ...own, clientURLs: ["http://a:2379"] }], ["http://c:2380"]);
   await bootstrap(options({ fetchMembership: former }));
@@ -124,7 +135,10 @@ test("peer URLs match if they resolve to the same address", async () => {
 test("contradictory settings are rejected", async () => {
   const existing = { initialClusterState: "existing" } as const;
   await assertRejects({ name: "x" }, /couldn't find local name "x"/);
-  await assertRejects({ initialCluster: [...cluster, { ...cluster[0]!, name: "d" }] }, /duplicate url/);
+  await assertRejects(
+    { initialCluster: [...cluster, { ...cluster[0]!, name: "d" }] },
+    /duplicate url/,
+  );
   await assertRejects(
     { advertisePeerURLs: ["http://z:1"] },
     /missing from --initial-advertise-peer-urls/,
@@ -137,5 +151,8 @@ test("contradictory settings are rejected", async () => {
   const two = responding([known("a"), known("b")], ["http://b:2380"]);
   await assertRejects({ ...existing, fetchMembership: two }, /member count is unequal/);
   const other = responding([known("a"), known("b"), known("z")], ["http://b:2380"]);
-  await assertRejects({ ...existing, fetchMembership: other }, /no match found for existing member/);
+  await assertRejects(
+    { ...existing, fetchMembership: other },
+    /no match found for existing member/,
+  );
 });

@@ -72,7 +72,10 @@ export const BOOTSTRAP_TERM = 1;
  * Writes nothing to disk. Rejects with StartError. `hasLog` means that the member has a log, possibly empty,
  * so it has not lost data even if its peers already know it.
  */
-export async function bootstrap(options: BootstrapOptions, hasLog = false): Promise<BootstrapState> {
+export async function bootstrap(
+  options: BootstrapOptions,
+  hasLog = false,
+): Promise<BootstrapState> {
   const initial = await (options.discover?.() ?? configuredMembers(options));
   checkNoDuplicateUrls(initial.members);
   return options.initialClusterState === "new"
@@ -113,7 +116,10 @@ function bootstrapEntry(member: Member, position: number): Entry {
   return { term: BOOTSTRAP_TERM, index: position + 1, ...encodeConfChange(change) };
 }
 
-async function bootstrapNewCluster(options: BootstrapOptions, initial: InitialCluster): Promise<BootstrapState> {
+async function bootstrapNewCluster(
+  options: BootstrapOptions,
+  initial: InitialCluster,
+): Promise<BootstrapState> {
   const state = newClusterState(initial, options.initialClusterToken);
   const others = initial.members.filter((member) => member !== initial.local);
   const responses = await Promise.all(
@@ -151,7 +157,11 @@ function checkNotRestored({ clusterId, memberId }: BootstrapState, remote: Remot
 }
 
 /** Refuses to bootstrap a new cluster if a running cluster has added this member and is waiting for it. */
-function checkNotAddedElsewhere(local: InitialMember, state: BootstrapState, remote: RemoteMembership): void {
+function checkNotAddedElsewhere(
+  local: InitialMember,
+  state: BootstrapState,
+  remote: RemoteMembership,
+): void {
   const self = remote.members.find(({ peerURLs }) => sameUrls(peerURLs, local.peerURLs));
   if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);

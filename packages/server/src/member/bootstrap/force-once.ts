@@ -18,7 +18,12 @@ export interface ForceOptions {
   readonly force: () => Promise<void>;
 }
 
-export async function forceOnce({ env, isRequested, directory, force }: ForceOptions): Promise<void> {
+export async function forceOnce({
+  env,
+  isRequested,
+  directory,
+  force,
+}: ForceOptions): Promise<void> {
   const { fs, log } = env;
   const path = `${directory}/${MARKER_FILE}`;
   const wasRequested = (await tryStat(fs, path)) !== undefined;

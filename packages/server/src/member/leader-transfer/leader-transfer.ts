@@ -59,7 +59,13 @@ export class LeaderTransfer {
       lastIndex: () => wal.last.index,
       matches,
     });
-    const candidates = new Candidates({ memberId, voters, transport, matches, lagTracker: this.#lagTracker });
+    const candidates = new Candidates({
+      memberId,
+      voters,
+      transport,
+      matches,
+      lagTracker: this.#lagTracker,
+    });
     this.#candidates = candidates;
     this.#stallTransfer = new DiskStallTransfer({
       disk: this.#disk,

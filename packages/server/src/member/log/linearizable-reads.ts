@@ -7,7 +7,13 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
-import { isAsyncResult, type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
+import {
+  isAsyncResult,
+  type AsyncResult,
+  listenTo,
+  Reply,
+  type ReplyListener,
+} from "../../lib/reply.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 /** A read waiting for a ReadIndex round. */

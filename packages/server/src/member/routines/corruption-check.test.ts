@@ -3,7 +3,11 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, HashKVResponse } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { CorruptionCheck, type CorruptionCheckOptions, findMismatched } from "./corruption-check.ts";
+import {
+  CorruptionCheck,
+  type CorruptionCheckOptions,
+  findMismatched,
+} from "./corruption-check.ts";
 
 const responsesOf = (...hashes: number[]) =>
   hashes.map((hash, i) => ({ id: BigInt(i + 1), hash, compactRevision: 1 }));

@@ -119,7 +119,11 @@ export class CorruptionCheck {
   }
 
   /** Resolves to undefined if the member does not respond. The next check retries. */
-  async #fetchHash(id: bigint, revision: number, attemptsMax: number): Promise<MemberHash | undefined> {
+  async #fetchHash(
+    id: bigint,
+    revision: number,
+    attemptsMax: number,
+  ): Promise<MemberHash | undefined> {
     const { hashOf, clock, log } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
@@ -153,12 +157,17 @@ export class CorruptionCheck {
  * majority. Hashes cover only uncompacted revisions, so only members with the same compact revision are
  * compared.
  */
-export function findMismatched(responses: readonly MemberHash[], members: number): readonly MemberHash[] {
+export function findMismatched(
+  responses: readonly MemberHash[],
+  members: number,
+): readonly MemberHash[] {
   for (const { compactRevision } of responses) {
     const comparable = responses.filter((other) => other.compactRevision === compactRevision);
     const hashes = comparable.map(({ hash }) => hash);
     if (new Set(hashes).size <= 1) continue;
-    const majorityHash = hashes.find((hash) => hashes.filter((one) => one === hash).length * 2 > members);
+    const majorityHash = hashes.find(
+      (hash) => hashes.filter((one) => one === hash).length * 2 > members,
+    );
     return comparable.filter(({ hash }) => hash !== majorityHash);
   }
   return [];

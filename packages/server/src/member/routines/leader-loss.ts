@@ -35,7 +35,10 @@ export class LeaderLoss {
     if (hasLeader()) {
       this.#leaderSeenMs = nowMs;
       this.#notified = false;
-    } else if (!this.#notified && nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
+    } else if (
+      !this.#notified &&
+      nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs
+    ) {
       this.#notified = true;
       for (const listener of [...this.#listeners]) listener();
     }

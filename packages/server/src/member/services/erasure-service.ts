@@ -126,7 +126,8 @@ export class ErasureService {
       members.map((member) => this.#runStep(member, { ...target, phase: "settle" })),
     );
     const failures = members.map(
-      async (member, position) => unsettled[position] ?? this.#runStep(member, { ...target, phase: "erase" }),
+      async (member, position) =>
+        unsettled[position] ?? this.#runStep(member, { ...target, phase: "erase" }),
     );
     for (const [position, { id: memberId, name }] of members.entries()) {
       const error = (await failures[position]) ?? "";

@@ -85,7 +85,13 @@ export class HistoryService {
     const first = { ...(await this.#preamble(history)), revision, time };
     const { limit, keysOnly, countOnly, origins: withOrigins } = request;
     const keys = toKeyRange(request.key, request.rangeEnd);
-    const query = { keys, revision, limit: limit > 0 ? limit : Infinity, countOnly, withMeta: withOrigins };
+    const query = {
+      keys,
+      revision,
+      limit: limit > 0 ? limit : Infinity,
+      countOnly,
+      withMeta: withOrigins,
+    };
     for await (const { items, unknown, end } of history.rangeAt(query, check)) {
       yield RangeAtResponse.create({
         ...(unknown !== undefined && { ...first, unknown: unknown.map(keyRangeOf) }),

@@ -65,7 +65,9 @@ export class InvitationService {
   ): Promise<InvitationCreateResponse> {
     const { env, identity, proposals, reads } = this.#options;
     if (ttl < 0 || ttl > TTL_SECONDS_MAX) {
-      throw invalidArgument(`invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`);
+      throw invalidArgument(
+        `invitation TTL must be between 1 second and 30 days, got ${ttl} seconds`,
+      );
     }
     await reads.wait();
     const name = requestedName === "" ? this.#freeName() : requestedName;
@@ -81,7 +83,11 @@ export class InvitationService {
       time: Math.floor(time),
       secretHash: hashSecret(credentials.secret),
     };
-    const { header } = await proposals.submit("invitation", InvitationChange.create(change), getCaller());
+    const { header } = await proposals.submit(
+      "invitation",
+      InvitationChange.create(change),
+      getCaller(),
+    );
     const token = encodeJoinToken({
       endpoints: this.#endpoints(),
       clusterId: identity.clusterId,
@@ -108,7 +114,8 @@ export class InvitationService {
     if (known === undefined) {
       if (invitation !== undefined && invitation.expiresMs < nowMs) throw expired(invitation);
       this.#checkName(request.name);
-      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined) this.#checkUrls(peerURLs);
+      if (unstartedLearnerAt(this.#options.state, peerURLs) === undefined)
+        this.#checkUrls(peerURLs);
     } else if (known.name !== "" || known.peerURLs.join() !== peerURLs.join()) {
       throw alreadyUsed();
     }
@@ -160,7 +167,9 @@ export class InvitationService {
     return invitations.all.find(({ id, memberId = 0n }) => {
       const member = cluster.member(memberId);
       return (
-        id.startsWith(UNINVITED_ID_PREFIX) && member?.name === "" && member.peerURLs.join() === peerURLs.join()
+        id.startsWith(UNINVITED_ID_PREFIX) &&
+        member?.name === "" &&
+        member.peerURLs.join() === peerURLs.join()
       );
     });
   }
@@ -248,7 +257,9 @@ function checkClock(remoteMs: number, localMs: number): void {
 }
 
 function expired({ expiresMs }: Invitation): EtcdError {
-  return failedPrecondition(`the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`);
+  return failedPrecondition(
+    `the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`,
+  );
 }
 
 function failedPrecondition(reason: string): EtcdError {

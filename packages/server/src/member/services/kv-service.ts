@@ -185,10 +185,15 @@ export class KvService {
     }
   }
 
-  async #readOnlyTxn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): Promise<TxnResponse> {
+  async #readOnlyTxn(
+    request: TxnRequest,
+    getCaller: GetCaller,
+    memory?: ReadMemory,
+  ): Promise<TxnResponse> {
     const { reads, state } = this.#options;
     if (!isSerializableTxn(request)) await reads.wait();
-    if (mayReadManyKeys(request)) await whenAdmitted(() => this.#reserve(request, getCaller, memory));
+    if (mayReadManyKeys(request))
+      await whenAdmitted(() => this.#reserve(request, getCaller, memory));
     while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
     if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
     return applyTxn(state.store, request, { leases: state.lessor });

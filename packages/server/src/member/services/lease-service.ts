@@ -85,7 +85,8 @@ export class LeaseService {
       () => this.timeToLiveAsLeader(request),
       (leader) => leader.leaseTimeToLive(request),
     );
-    if (state.auth.isEnabled) state.permissions.keys(getCaller(), "read", response.keys.map(bytesToKey));
+    if (state.auth.isEnabled)
+      state.permissions.keys(getCaller(), "read", response.keys.map(bytesToKey));
     return response;
   }
 
@@ -168,7 +169,10 @@ export class LeaseService {
   }
 
   /** Retries the request across leader changes. A leader's response is final. */
-  async #atLeader<T>(runLocally: () => Promise<T>, forward: (leader: PeerRequests) => Promise<T>): Promise<T> {
+  async #atLeader<T>(
+    runLocally: () => Promise<T>,
+    forward: (leader: PeerRequests) => Promise<T>,
+  ): Promise<T> {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     while (!reads.isStopped) {

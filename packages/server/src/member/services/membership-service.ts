@@ -98,7 +98,11 @@ export class MembershipService implements ClusterPort {
     if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
     if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
-    const members = await this.#change("ConfChangeAddNode", { ...existing, isLearner: false }, true);
+    const members = await this.#change(
+      "ConfChangeAddNode",
+      { ...existing, isLearner: false },
+      true,
+    );
     this.#promotedTotal += 1;
     return members;
   }

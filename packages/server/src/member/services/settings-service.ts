@@ -34,7 +34,10 @@ export class SettingsService {
   }
 
   /** Requires the root role, which is checked when the entry is applied. */
-  async change(request: SettingsChangeRequest, getCaller: GetCaller): Promise<SettingsChangeResponse> {
+  async change(
+    request: SettingsChangeRequest,
+    getCaller: GetCaller,
+  ): Promise<SettingsChangeResponse> {
     const { state, proposals, reads } = this.#options;
     await reads.wait();
     const change = checkChange(request, state.settings.texts);

@@ -14,7 +14,10 @@ function unstartedLearners({ cluster, invitations }: Members): Member[] {
 }
 
 /** Returns the unstarted learner with these peer URLs, if any. */
-export function unstartedLearnerAt(state: Members, peerURLs: readonly string[]): Member | undefined {
+export function unstartedLearnerAt(
+  state: Members,
+  peerURLs: readonly string[],
+): Member | undefined {
   return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
 }
 

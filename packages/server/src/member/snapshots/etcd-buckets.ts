@@ -16,7 +16,11 @@ import {
   scheduledCompactKey,
 } from "../../mvcc/compaction/compact-marks.ts";
 import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
-import { etcdRecordLengths, etcdRecords, salvagedRecords } from "../../mvcc/records/etcd-records.ts";
+import {
+  etcdRecordLengths,
+  etcdRecords,
+  salvagedRecords,
+} from "../../mvcc/records/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";

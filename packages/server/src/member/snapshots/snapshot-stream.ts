@@ -39,7 +39,8 @@ export async function* encodeSnapshot(
 ): AsyncGenerator<Uint8Array> {
   const chunk = new ChunkBuffer();
   for (const bucket of stateBuckets()) {
-    const batches = bucket === buckets.keyValue ? records(view, onCorrupt) : bucketEntries(view, bucket);
+    const batches =
+      bucket === buckets.keyValue ? records(view, onCorrupt) : bucketEntries(view, bucket);
     for await (const entries of batches) {
       for (const [key, value] of entries) {
         for (const part of [recordHeader(bucket, key.length, value.length), key, value]) {
@@ -206,7 +207,8 @@ export class SnapshotReader {
   }
 
   #consumeEnd(bytes: Buffer, offset: number): void {
-    if (bytes.readUInt32LE(offset + 1) !== this.#crc) this.#fail("snapshot checksum does not match");
+    if (bytes.readUInt32LE(offset + 1) !== this.#crc)
+      this.#fail("snapshot checksum does not match");
     this.#ended = true;
   }
 

@@ -72,7 +72,8 @@ export class Eraser {
     await this.#eraseLog(step.index);
     await this.#eraseStore(backend);
     await this.#eraseOtherStores();
-    if (state.backend !== backend) throw failedPrecondition("it received a snapshot during the erasure");
+    if (state.backend !== backend)
+      throw failedPrecondition("it received a snapshot during the erasure");
     this.#erased = { backend, step };
   }
 
@@ -90,13 +91,19 @@ export class Eraser {
   async #eraseStore(backend: Backend): Promise<void> {
     const { maintenance } = this.#options;
     // The engine retains deleted data for older views, and a backup opens its view in another thread.
-    await this.#waitUntil(() => !maintenance.isBackingUp, PINNED_MS, "a running backup pins its files");
+    await this.#waitUntil(
+      () => !maintenance.isBackingUp,
+      PINNED_MS,
+      "a running backup pins its files",
+    );
     await this.#withTimeout(backend.snapshotsClosed(), PINNED_MS, PINNED);
     await backend.expunge();
     let remaining: readonly string[] | undefined;
     const areGone = async (): Promise<boolean> => {
       // Files that become obsolete later were written without the values.
-      remaining = (await backend.obsoleteFiles()).filter((name) => remaining?.includes(name) ?? true);
+      remaining = (await backend.obsoleteFiles()).filter(
+        (name) => remaining?.includes(name) ?? true,
+      );
       return remaining.length === 0;
     };
     await this.#waitUntil(areGone, PINNED_MS, PINNED, FILES_POLL_MS);

@@ -156,6 +156,8 @@ export class SpaceGuard {
   #hasSpace(bytes: number): boolean {
     const { quotaBytes } = this;
     const used = this.#usedBytes;
-    return quotaBytes === 0 || (used < quotaBytes * CLEAR_ALARM_FRACTION && used + bytes < quotaBytes);
+    return (
+      quotaBytes === 0 || (used < quotaBytes * CLEAR_ALARM_FRACTION && used + bytes < quotaBytes)
+    );
   }
 }

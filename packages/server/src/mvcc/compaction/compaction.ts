@@ -37,7 +37,11 @@ export interface CompactionJob {
 /** Archives the versions that compactions drop. */
 export interface VersionArchive {
   /** Must be called before a compaction modifies the index. */
-  begin(state: StoreState, job: CompactionJob, ctx: CompactionContext): Promise<DroppedRevisionSink>;
+  begin(
+    state: StoreState,
+    job: CompactionJob,
+    ctx: CompactionContext,
+  ): Promise<DroppedRevisionSink>;
 }
 
 /** Receives the revisions that one compaction will drop from the index, ordered by key and revision. */

@@ -9,7 +9,10 @@ const YIELD_INTERVAL = 8192;
  * Sorts revisions in ascending order, yielding periodically. Sorting a million at once would block for 100
  * ms.
  */
-export async function sortedRevisions(mains: ChunkedNumberList, pause: Pause): Promise<Float64Array> {
+export async function sortedRevisions(
+  mains: ChunkedNumberList,
+  pause: Pause,
+): Promise<Float64Array> {
   const order = await fullOrder(mains.length, (position) => mains.at(position), pause);
   const sorted = new Float64Array(order.length);
   for (let at = 0; at < order.length; at++) {

@@ -4,7 +4,13 @@ import { DeleteRangeRequest, type RangeRequest } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
 import { IncrementalDelete } from "../txn/incremental-delete.ts";
-import { describe, DIRECTORY, alwaysYieldClock, rangeRequest, TestStore } from "../testing/test-store.ts";
+import {
+  describe,
+  DIRECTORY,
+  alwaysYieldClock,
+  rangeRequest,
+  TestStore,
+} from "../testing/test-store.ts";
 import { yieldToEventLoop } from "../time-slicer.ts";
 
 const NAME = "index-image";
@@ -116,7 +122,10 @@ test("the image includes keys whose deletion was in progress when the store clos
   const before = everything(t);
   const key = Buffer.from("k");
   const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
-  const long = IncrementalDelete.tryBegin(t.store, request, { clock: alwaysYieldClock(), keysMin: 100 });
+  const long = IncrementalDelete.tryBegin(t.store, request, {
+    clock: alwaysYieldClock(),
+    keysMin: 100,
+  });
   // Apply has stopped, but the deletion is still reading the previous values for its response.
   const run = long!.run();
   t.store.close();

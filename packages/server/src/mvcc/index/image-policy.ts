@@ -12,7 +12,11 @@ import type { Clock, Env, Log } from "../../env/env.ts";
 import type { Pause } from "../../lib/key-order.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { finishedCompactKey, readCompactRevision, scheduledCompactKey } from "../compaction/compact-marks.ts";
+import {
+  finishedCompactKey,
+  readCompactRevision,
+  scheduledCompactKey,
+} from "../compaction/compact-marks.ts";
 import { ImageError } from "./image-error.ts";
 import { IMAGE_HEADER_BYTES, type ImageHeader, type ImageOrigin } from "./image-header.ts";
 import {

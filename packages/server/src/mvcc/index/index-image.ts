@@ -207,7 +207,10 @@ class ImageReader {
     let slab = await this.#readSlab();
     for (let location = 0; location < header.slabs; location++) {
       const isLast = location + 1 === header.slabs;
-      const [next] = await Promise.all([isLast ? EMPTY : this.#readSlab(), this.#addSlab(slab, location)]);
+      const [next] = await Promise.all([
+        isLast ? EMPTY : this.#readSlab(),
+        this.#addSlab(slab, location),
+      ]);
       slab = next;
     }
     const blocks = this.#blocks;

@@ -38,7 +38,8 @@ export class LeafAllocator {
     }
     const { bytes, words, start } = rest;
     const remaining = rest.length - size;
-    this.#rest = remaining === 0 ? undefined : { bytes, words, start: start + size, length: remaining };
+    this.#rest =
+      remaining === 0 ? undefined : { bytes, words, start: start + size, length: remaining };
     return { bytes, words, start, length: size };
   }
 

@@ -65,7 +65,12 @@ export class PackedLeaf implements BlockStats {
     this.#region = region;
   }
 
-  static of(lowerBound: string, allocator: LeafAllocator, block: FrozenBlock, newest: number): PackedLeaf {
+  static of(
+    lowerBound: string,
+    allocator: LeafAllocator,
+    block: FrozenBlock,
+    newest: number,
+  ): PackedLeaf {
     const leaf = new PackedLeaf(lowerBound, allocator);
     leaf.#frozen = block;
     leaf.size = block.size;

@@ -95,8 +95,13 @@ export class PeriodicImages {
    * Call this after a compaction to `revision` has updated the index and before it changes anything else.
    * `maxRemovedKeyRevision` is the highest revision of any key that it removed entirely.
    */
-  async beforeRemoval(revision: number, maxRemovedKeyRevision: number, ctx: ImageContext): Promise<void> {
-    if (this.#referenced === undefined || maxRemovedKeyRevision <= this.#referenced.revision) return;
+  async beforeRemoval(
+    revision: number,
+    maxRemovedKeyRevision: number,
+    ctx: ImageContext,
+  ): Promise<void> {
+    if (this.#referenced === undefined || maxRemovedKeyRevision <= this.#referenced.revision)
+      return;
     if (this.#state.index.size >= this.#changesMin) await this.write(revision, ctx);
     if (maxRemovedKeyRevision <= this.#referenced.revision || ctx.isCanceled()) return;
     this.#referenced = undefined;
@@ -131,7 +136,8 @@ export class PeriodicImages {
     this.#changes = 0;
     let id: Uint8Array;
     try {
-      const finalMetadata = (): Promise<ImageMetadata> => this.#metadata(revision, compactRevision, ctx);
+      const finalMetadata = (): Promise<ImageMetadata> =>
+        this.#metadata(revision, compactRevision, ctx);
       id = await prepareIndexImage(location, index, finalMetadata, pause);
     } catch (error) {
       await discardPreparedImage(location);

@@ -10,7 +10,11 @@ import type { Pause } from "../../lib/key-order.ts";
 import type { Backend, BucketRange } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
-import { finishedCompactKey, readCompactRevision, scheduledCompactKey } from "../compaction/compact-marks.ts";
+import {
+  finishedCompactKey,
+  readCompactRevision,
+  scheduledCompactKey,
+} from "../compaction/compact-marks.ts";
 import { findImage, type IndexImageOptions } from "./image-policy.ts";
 import type { LoadedImage } from "./index-image.ts";
 import { IndexLoader } from "./index-loader.ts";
@@ -102,7 +106,11 @@ async function pagesFrom(backend: Backend, revision: number): Promise<BucketRang
   }
 }
 
-async function loadIndexWithRepair(state: StoreState, leases: LeaseHooks, pause: Pause): Promise<void> {
+async function loadIndexWithRepair(
+  state: StoreState,
+  leases: LeaseHooks,
+  pause: Pause,
+): Promise<void> {
   const { backend } = state;
   let loader = new IndexLoader();
   try {

@@ -141,7 +141,8 @@ export class TreeIndex {
       while (leaf !== undefined && (end === undefined || start < end)) {
         const next: PackedLeaf | undefined = this.#leaves.higher(leaf.lowerBound);
         const isInRange =
-          start <= leaf.lowerBound && (end === undefined || (next !== undefined && next.lowerBound <= end));
+          start <= leaf.lowerBound &&
+          (end === undefined || (next !== undefined && next.lowerBound <= end));
         const isSkipped = isInRange && leaf.size > 0 && trySkip?.(leaf.group) === true;
         if (!isSkipped && !this.#visitLeaf(leaf, start, end, visit)) return;
         leaf = next;

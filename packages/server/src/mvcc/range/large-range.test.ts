@@ -45,7 +45,10 @@ test("a large range of small records retains little memory and reports the amoun
   const large = await t.store.range(rangeRequest("", "\0", { limit: 513 }));
   assert.ok(large instanceof LargeRangeResponse);
   const { length, retainedBytes } = large.encode();
-  assert.ok(length < retainedBytes && retainedBytes < length + 50_000, `${retainedBytes} for ${length} bytes`);
+  assert.ok(
+    length < retainedBytes && retainedBytes < length + 50_000,
+    `${retainedBytes} for ${length} bytes`,
+  );
   await t.close();
 });
 

@@ -75,7 +75,13 @@ export class RangeMessage implements LongMessage {
   #copyRecord(target: Buffer, start: number, end: number): number {
     const count = Math.min(this.#recordRemaining, end - start);
     const last = this.#next - 1;
-    this.#records.copy(last, this.#records.lengthAt(last) - this.#recordRemaining, count, target, start);
+    this.#records.copy(
+      last,
+      this.#records.lengthAt(last) - this.#recordRemaining,
+      count,
+      target,
+      start,
+    );
     this.#recordRemaining -= count;
     return start + count;
   }
@@ -87,7 +93,8 @@ export class RangeMessage implements LongMessage {
       return start;
     }
     this.#recordRemaining = this.#records.lengthAt(this.#next++);
-    if (end - start >= FIELD_HEAD_BYTES_MAX) return writeFieldHead(target, start, this.#recordRemaining);
+    if (end - start >= FIELD_HEAD_BYTES_MAX)
+      return writeFieldHead(target, start, this.#recordRemaining);
     const head = Buffer.allocUnsafe(FIELD_HEAD_BYTES_MAX);
     this.#prefix = head.subarray(0, writeFieldHead(head, 0, this.#recordRemaining));
     return start;

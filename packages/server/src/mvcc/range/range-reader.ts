@@ -213,7 +213,9 @@ async function readMissing(
       const found = await state.readRecords(mains, subs, memory);
       const corruptAt = found.indexOf(undefined);
       if (corruptAt >= 0) {
-        throw state.corruptRecords.report(await versionAt(state, plan, selection, batch[corruptAt]!));
+        throw state.corruptRecords.report(
+          await versionAt(state, plan, selection, batch[corruptAt]!),
+        );
       }
       const records = found as Uint8Array[];
       if (selection.buffer !== undefined) state.repeatedReads.observe(read, mains, subs, records);

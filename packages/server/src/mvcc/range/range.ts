@@ -239,7 +239,11 @@ export class Selection {
   }
 
   /** Sets the records at `positions`. Only a large result may retain `memory`, into which they were read. */
-  setRecords(positions: readonly number[], records: readonly Uint8Array[], memory?: SlabArena): void {
+  setRecords(
+    positions: readonly number[],
+    records: readonly Uint8Array[],
+    memory?: SlabArena,
+  ): void {
     if (this.buffer !== undefined && memory !== undefined) {
       this.buffer.setAll(positions, records, memory);
       return;

@@ -55,7 +55,11 @@ async function bounds(
   return { lowest, highest };
 }
 
-async function sortedBy(order: Uint32Array, digitOf: SortKeyAt, pause: Pause): Promise<Uint32Array> {
+async function sortedBy(
+  order: Uint32Array,
+  digitOf: SortKeyAt,
+  pause: Pause,
+): Promise<Uint32Array> {
   // A counting sort. After the prefix sum, `offsets[digit]` is the output index of the next position with
   // that digit.
   const offsets = new Uint32Array(RADIX + 1);

@@ -21,7 +21,7 @@ const leases = { has: () => true };
 const range = (t: TestStore, key: string, end = "", more = {}): Promise<string[]> =>
   Promise.resolve(t.store.range(rangeRequest(key, end, more))).then(({ kvs }) => describe(kvs));
 const corrupt = (names: string) => ({
-  name: "DamagedRecordError",
+  name: "CorruptRecordError",
   code: 15,
   message: `kvorum: damaged on this member: ${names}`,
 });
@@ -149,7 +149,7 @@ test("a write is applied even if its response needs a corrupt record, and the er
     await assert.rejects(
       async () => change(t),
       {
-        name: "UnansweredError",
+        name: "ResponseUnavailableError",
         message: /the change was made at revision 7, but .*key "c" at revision 4$/,
       },
       name,

@@ -40,7 +40,7 @@ function formatKey(key: string): string {
  * deterministic rejection, because other members can read these records.
  */
 export class CorruptRecordError extends EtcdError {
-  override readonly name = "DamagedRecordError";
+  override readonly name = "CorruptRecordError";
   readonly versions: readonly VersionId[];
 
   constructor(versions: readonly VersionId[]) {
@@ -51,7 +51,7 @@ export class CorruptRecordError extends EtcdError {
 
 /** The write took effect, as on every other member, but its response could not be built. */
 export class ResponseUnavailableError extends EtcdError {
-  override readonly name = "UnansweredError";
+  override readonly name = "ResponseUnavailableError";
 
   constructor(revision: number, { versions }: CorruptRecordError) {
     const reason = `its response needs records that are corrupt on this member: ${formatVersions(versions)}`;

@@ -27,7 +27,10 @@ test("trimming preserves the records and retains little extra memory", () => {
   for (const bytes of [100, 200_000, 60_000, 30_000]) records.push(Buffer.alloc(bytes, bytes));
   const before = records.retainedBytes;
   records.trim();
-  assert.ok(before - records.retainedBytes > 200_000, `${before} and ${records.retainedBytes} bytes`);
+  assert.ok(
+    before - records.retainedBytes > 200_000,
+    `${before} and ${records.retainedBytes} bytes`,
+  );
   assert.equal(pool.acquire().length, 256 * 1024);
   for (const [at, bytes] of [100, 200_000, 60_000, 30_000].entries()) {
     assert.ok(Buffer.alloc(bytes, bytes).equals(records.at(at)));
@@ -88,7 +91,10 @@ test("a large in-memory record is not copied, unless it would retain much more m
   assert.deepEqual([own, records.isBorrowed], [Buffer.alloc(19_000, 1), false]);
   assert.notEqual(records.at(1).buffer, page.buffer);
   assert.equal(records.borrow(2, 0, 5), undefined, "a copy is cheaper");
-  assert.deepEqual([records.borrow(1, 0, 20_000), records.isBorrowed], [Buffer.alloc(20_000, 7), true]);
+  assert.deepEqual(
+    [records.borrow(1, 0, 20_000), records.isBorrowed],
+    [Buffer.alloc(20_000, 7), true],
+  );
   records.release();
   pool.acquire().fill(0);
   assert.deepEqual(own, Buffer.alloc(19_000, 1));

@@ -85,7 +85,8 @@ export class RecordPage {
   get(slot: number, main: number, sub: number): Uint8Array | undefined {
     if (slot >= this.#count) return undefined;
     const start = getUint32(this.#page, this.#startAt(slot));
-    const isMatch = getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
+    const isMatch =
+      getUint64(this.#page, start) === main && getUint32(this.#page, start + 8) === sub;
     return isMatch ? this.recordAt(slot) : undefined;
   }
 

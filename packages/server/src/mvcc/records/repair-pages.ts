@@ -149,7 +149,11 @@ function isIn({ key, below }: CorruptPage, revision: Uint8Array): boolean {
   );
 }
 
-async function versionsIn(state: StoreState, gap: CorruptPage, slicer: TimeSlicer): Promise<Version[]> {
+async function versionsIn(
+  state: StoreState,
+  gap: CorruptPage,
+  slicer: TimeSlicer,
+): Promise<Version[]> {
   const found: Version[] = [];
   const first = revisionMain(gap.key);
   const visit = (key: string, keyIndex: KeyIndex): void => {

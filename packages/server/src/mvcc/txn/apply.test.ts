@@ -114,7 +114,11 @@ test("comparisons against an existing key", async () => {
     [{ target: 9, result: NOT_EQUAL }, false],
   ];
   for (const [compare, expected] of cases) {
-    assert.equal(succeeds(t, compare), expected, JSON.stringify(Object.entries(compare).map(String)));
+    assert.equal(
+      succeeds(t, compare),
+      expected,
+      JSON.stringify(Object.entries(compare).map(String)),
+    );
   }
 });
 

@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DeleteRangeRequest } from "@kvorum/proto";
 import { applyDeleteRange } from "./apply-kv.ts";
-import { INCREMENTAL_DELETE_KEYS_MIN, IncrementalDelete, type IncrementalDeleteOptions } from "./incremental-delete.ts";
+import {
+  INCREMENTAL_DELETE_KEYS_MIN,
+  IncrementalDelete,
+  type IncrementalDeleteOptions,
+} from "./incremental-delete.ts";
 import { describe, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 
 const KEYS = 5000;
@@ -25,7 +29,10 @@ function deletion(prevKv = false): DeleteRangeRequest {
   return DeleteRangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l"), prevKv });
 }
 
-const bounds = (): IncrementalDeleteOptions => ({ clock: alwaysYieldClock(), keysMin: INCREMENTAL_DELETE_KEYS_MIN });
+const bounds = (): IncrementalDeleteOptions => ({
+  clock: alwaysYieldClock(),
+  keysMin: INCREMENTAL_DELETE_KEYS_MIN,
+});
 
 function begin(t: TestStore, request = deletion()): IncrementalDelete {
   const incremental = IncrementalDelete.tryBegin(t.store, request, bounds());
@@ -94,8 +101,14 @@ test("an incremental delete stores the same data as a synchronous one", async ()
     await t.checkpoint();
     await t.restart();
   }
-  assert.deepEqual(await incremental.store.hashByRevision(0), await synchronous.store.hashByRevision(0));
-  assert.deepEqual(describe(incremental.range("", "\0").kvs), describe(synchronous.range("", "\0").kvs));
+  assert.deepEqual(
+    await incremental.store.hashByRevision(0),
+    await synchronous.store.hashByRevision(0),
+  );
+  assert.deepEqual(
+    describe(incremental.range("", "\0").kvs),
+    describe(synchronous.range("", "\0").kvs),
+  );
   await Promise.all([incremental.close(), synchronous.close()]);
 });
 

@@ -44,7 +44,11 @@ export class IncrementalDelete {
   #txn: WriteTxn | undefined;
   #corruption: CorruptRecordError | undefined;
 
-  private constructor(store: Store, request: DeleteRangeRequest, { clock, keysMin }: IncrementalDeleteOptions) {
+  private constructor(
+    store: Store,
+    request: DeleteRangeRequest,
+    { clock, keysMin }: IncrementalDeleteOptions,
+  ) {
     this.#store = store;
     this.#sliceKeys = Math.min(SLICE_KEYS, Math.ceil(keysMin / 2));
     this.#request = request;
@@ -90,7 +94,8 @@ export class IncrementalDelete {
     const txn = this.#txn;
     assert(txn !== undefined, "an incremental delete was finished before it ran");
     txn.end();
-    if (this.#corruption !== undefined) throw new ResponseUnavailableError(txn.revision, this.#corruption);
+    if (this.#corruption !== undefined)
+      throw new ResponseUnavailableError(txn.revision, this.#corruption);
     return DeleteRangeResponse.create({
       header: ResponseHeader.create({ revision: txn.revision }),
       deleted: txn.changes.length,

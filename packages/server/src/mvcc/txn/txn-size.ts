@@ -37,7 +37,9 @@ export function estimateTxn(store: Store, request: TxnRequest): number {
 
 /** Reads the records to get their actual size, and stops once it exceeds `bytesMax`. */
 export function measureTxn(store: Store, request: TxnRequest, bytesMax: number): number {
-  return sumOfReads(request, bytesMax, (read, remaining) => measureRange(store.state, read, remaining));
+  return sumOfReads(request, bytesMax, (read, remaining) =>
+    measureRange(store.state, read, remaining),
+  );
 }
 
 type SizeOf = (read: RangeRequest, bytesMax: number) => number;

@@ -21,7 +21,8 @@ export function rankSurvivors(found: readonly [Survivor, ...Survivor[]]): Surviv
   requireDistinctMembersOfOneCluster(found);
   const survivors = [...found].sort(
     (a, b) =>
-      Number(isSuperseded(a, found)) - Number(isSuperseded(b, found)) || newestFirst(a.last, b.last),
+      Number(isSuperseded(a, found)) - Number(isSuperseded(b, found)) ||
+      newestFirst(a.last, b.last),
   );
   const newest = survivors[0]!;
   const voters = newest.members.filter(({ isLearner }) => !isLearner);

@@ -41,7 +41,10 @@ test("a pre-vote never changes the recipient's term or vote", () => {
     cluster.get(1),
     messageFrom(2, "MsgPreVote", 7, { index: 1, logTerm: 1 }),
   );
-  assert.deepEqual([response?.type, response?.reject, response?.term], ["MsgPreVoteResp", false, 7]);
+  assert.deepEqual(
+    [response?.type, response?.reject, response?.term],
+    ["MsgPreVoteResp", false, 7],
+  );
   const { term, vote } = cluster.get(1).raw.basicStatus();
   assert.deepEqual([term, vote], [0, 0n]);
 });

@@ -39,7 +39,8 @@ export class AbuseGuard {
 
   /** Called for a valid frame that has no effect. */
   glitch(): void {
-    if (!this.#glitches.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many useless frames");
+    if (!this.#glitches.take(this.#clock.monotonicMs()))
+      throw enhanceYourCalm("too many useless frames");
   }
 
   /**

@@ -384,7 +384,8 @@ export class Http2Connection implements StreamHost, FrameEvents {
       .all()
       .filter((stream) => stream.retainedBytes > 0 && stream.reservation?.isSending !== true)
       .sort(
-        (a, b) => Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
+        (a, b) =>
+          Number(a.sendWindow > 0) - Number(b.sendWindow > 0) || b.retainedBytes - a.retainedBytes,
       );
     let left = bytes;
     for (const stream of streams) {

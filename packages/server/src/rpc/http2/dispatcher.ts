@@ -4,7 +4,13 @@
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { AbuseGuard } from "./abuse-guard.ts";
-import { enhanceYourCalm, ConnectionError, frameSizeError, Http2Code, protocolError } from "./error-codes.ts";
+import {
+  enhanceYourCalm,
+  ConnectionError,
+  frameSizeError,
+  Http2Code,
+  protocolError,
+} from "./error-codes.ts";
 import type { FrameHandler, FrameInfo } from "./frame-reader.ts";
 import { encodePing, Flag, FrameType, readUint31, SETTINGS_ACK } from "./frames.ts";
 import { HeaderReader } from "./header-reader.ts";

@@ -135,7 +135,9 @@ for (const [what, ending] of STREAM_ENDINGS) {
           );
           // Drop earlier frames, so that they are not searched again.
           attacker.frames.length = 0;
-          await attacker.waitForFrame(({ type, streamId }) => type === FrameType.DATA && streamId === id);
+          await attacker.waitForFrame(
+            ({ type, streamId }) => type === FrameType.DATA && streamId === id,
+          );
           const ends = attacker.frames.filter(({ flags }) => (flags & Flag.END_STREAM) !== 0);
           assert.deepEqual(ends, [], "trailers for a stream that is reset");
         }

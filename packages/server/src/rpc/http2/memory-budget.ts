@@ -88,7 +88,9 @@ export class MemoryBudget {
   }
 
   get isThrottled(): boolean {
-    return this.#used - this.responseBytes + this.extraWindowBytes > this.#bytesMax * THROTTLE_FRACTION;
+    return (
+      this.#used - this.responseBytes + this.extraWindowBytes > this.#bytesMax * THROTTLE_FRACTION
+    );
   }
 
   get isUnderPressure(): boolean {

@@ -6,9 +6,21 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createDeferred } from "../../lib/deferred.ts";
 import { bidi, openEnded, type RequestReceiver, unary } from "../service.ts";
-import { assertEnhanceYourCalm, attack, flood, openHeld, nextIteration } from "../testing/attack.ts";
+import {
+  assertEnhanceYourCalm,
+  attack,
+  flood,
+  openHeld,
+  nextIteration,
+} from "../testing/attack.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "../testing/raw-client.ts";
-import { callUnary, EXTRA_RETAINED_BYTES, LONG_ECHO, startToy, Toy } from "../testing/toy-service.ts";
+import {
+  callUnary,
+  EXTRA_RETAINED_BYTES,
+  LONG_ECHO,
+  startToy,
+  Toy,
+} from "../testing/toy-service.ts";
 import { Http2Code } from "./error-codes.ts";
 import { encodeFrame, encodeSettings, encodeWindowUpdate, Flag, FrameType } from "./frames.ts";
 import * as limits from "./limits.ts";
@@ -160,7 +172,10 @@ test("slow read: a message counts in full until its last byte is sent", () =>
       for (const id of [3, 5]) attacker.send(FrameType.RST_STREAM, 0, id, Buffer.alloc(4));
       await attacker.settled();
       const { retainedBytes } = toy.server;
-      assert.ok(retainedBytes > whole && retainedBytes < whole + 64 * KIB, `${retainedBytes} bytes`);
+      assert.ok(
+        retainedBytes > whole && retainedBytes < whole + 64 * KIB,
+        `${retainedBytes} bytes`,
+      );
       attacker.write(encodeWindowUpdate(1, 100 * KIB));
       assert.equal((await attacker.trailers(1))["grpc-status"], "0");
     },
@@ -287,7 +302,9 @@ test("large requests whose handlers wait for each other do not count as incomple
   });
   const toy = await startToy([openEnded(slow)], { receiveBytesMax: size });
   const request = Buffer.alloc(size, 97);
-  const responses = Array.from({ length: CALLS }, () => callUnary(toy.client, Toy.echo.path, request));
+  const responses = Array.from({ length: CALLS }, () =>
+    callUnary(toy.client, Toy.echo.path, request),
+  );
   for (const { response } of await Promise.all(responses)) assert.equal(response, "together");
   await toy.close();
   assert.equal(toy.server.retainedBytes, 0);

@@ -1,5 +1,11 @@
 /** SETTINGS, RFC 9113, section 6.5. */
-import { enhanceYourCalm, ConnectionError, frameSizeError, Http2Code, protocolError } from "./error-codes.ts";
+import {
+  enhanceYourCalm,
+  ConnectionError,
+  frameSizeError,
+  Http2Code,
+  protocolError,
+} from "./error-codes.ts";
 import { readUint32, STREAM_ID_MAX } from "./frames.ts";
 import { SETTINGS_ENTRIES_MAX } from "./limits.ts";
 
@@ -64,7 +70,8 @@ export function applySettings(
 ): void {
   if (payload.length % ENTRY_BYTES !== 0)
     throw frameSizeError("SETTINGS length is not a multiple of 6");
-  if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX) throw enhanceYourCalm("too many settings");
+  if (payload.length > ENTRY_BYTES * SETTINGS_ENTRIES_MAX)
+    throw enhanceYourCalm("too many settings");
   for (let at = 0; at < payload.length; at += ENTRY_BYTES) {
     const id = (payload[at]! << 8) | payload[at + 1]!;
     const value = readUint32(payload, at + 2);

@@ -35,7 +35,9 @@ test("slabs are not retained for an event that never comes", () => {
     socket.release();
   }
   writer.drained();
-  const retained = Array.from({ length: 20 }, () => pool.acquire()).filter((slab) => slabs.has(slab));
+  const retained = Array.from({ length: 20 }, () => pool.acquire()).filter((slab) =>
+    slabs.has(slab),
+  );
   assert.deepEqual(retained, []);
   socket.destroy();
 });

@@ -57,7 +57,9 @@ export async function attack(
   const toy = await startToy(methods, { clock, concurrentStreamsMax: 100_000, ...options });
   const [bystander, checkBystander] = await startBystander(toy);
   const attacker = await RawClient.open(toy.port);
-  await attacker.waitForFrame(({ type, flags }) => type === FrameType.SETTINGS && flags === Flag.ACK);
+  await attacker.waitForFrame(
+    ({ type, flags }) => type === FrameType.SETTINGS && flags === Flag.ACK,
+  );
   try {
     await withTimeout(body({ toy, attacker, clock, checkBystander }));
     await withTimeout(checkBystander());

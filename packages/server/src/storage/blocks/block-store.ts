@@ -140,7 +140,9 @@ export class BlockStore {
       // missing there are read from the current state.
       find(await this.#engine.getManyStale(names.map(blockKeyOf), memory));
     }
-    const missing = new Set(blockIndexByKey.filter((index, at) => index >= 0 && values[at] === undefined));
+    const missing = new Set(
+      blockIndexByKey.filter((index, at) => index >= 0 && values[at] === undefined),
+    );
     const rest = [...missing];
     const blocks = await this.#readShared(rest.map((index) => names[index]!));
     const current: (Uint8Array | undefined)[] = [];

@@ -62,7 +62,7 @@ async function check(corrupt: (directory: string) => Promise<unknown>): Promise<
     return patched === undefined ? `${files.length} files` : `${patched.name}: mended`;
   } catch (error) {
     assert.ok(error instanceof CorruptionError, String(error));
-    return `${error.place.slice(directory.length + 1)}: ${error.message.split(": ").at(-1)!}`;
+    return `${error.location.slice(directory.length + 1)}: ${error.message.split(": ").at(-1)!}`;
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -102,7 +102,12 @@ test("a deleted key stays deleted when its tombstone and its value were split be
 
 test("an oversized manifest is replaced while views and writes continue", async () => {
   const dataDir = join(root, "rotation");
-  const options = { env, dataDir, engines, diskSpace: new DiskSpaceMonitor({ env, directory: root }) };
+  const options = {
+    env,
+    dataDir,
+    engines,
+    diskSpace: new DiskSpaceMonitor({ env, directory: root }),
+  };
   const applied = () => ({ index: 1, term: 1, confState: new Uint8Array(0) });
   const store = await openStoreDir(options);
   await store.accept();

@@ -153,7 +153,8 @@ export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
 async function disableInfoLog(fs: FileSystem, directory: string): Promise<void> {
   const [infoLog, oldInfoLog] = [`${directory}/LOG`, `${directory}/LOG.old`];
   if ((await tryStat(fs, directory)) === undefined) return;
-  if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined) return;
+  if ((await tryStat(fs, infoLog)) !== undefined || (await tryStat(fs, oldInfoLog)) !== undefined)
+    return;
   await (await fs.open(oldInfoLog, { access: "read-write", create: "may" })).close();
   await fs.mkdir(infoLog, 0o700);
 }
@@ -286,7 +287,10 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  getManyStale(keys: readonly Uint8Array[], memory: SlabArena): Promise<(Uint8Array | undefined)[]> {
+  getManyStale(
+    keys: readonly Uint8Array[],
+    memory: SlabArena,
+  ): Promise<(Uint8Array | undefined)[]> {
     return this.#tableReads.read(keys, memory);
   }
 

@@ -34,9 +34,13 @@ export function entriesOfBlock(block: Buffer): LevelEntry[] | undefined {
     if (isRestart) restart++;
     const [shared, unshared, valueBytes] = [reader.next(), reader.next(), reader.next()];
     const valueStart = reader.at + unshared;
-    if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > end) return undefined;
+    if (Math.min(shared, unshared, valueBytes) < 0 || valueStart + valueBytes > end)
+      return undefined;
     if (shared > (isRestart ? 0 : previous.length)) return undefined;
-    const key = Buffer.concat([previous.subarray(0, shared), block.subarray(reader.at, valueStart)]);
+    const key = Buffer.concat([
+      previous.subarray(0, shared),
+      block.subarray(reader.at, valueStart),
+    ]);
     const value = block.subarray(valueStart, valueStart + valueBytes);
     if (key.length <= KEY_TRAILER_BYTES || !isAbove(key, previous)) return undefined;
     const entry = entryOf(key.at(-KEY_TRAILER_BYTES)!, key.subarray(0, -KEY_TRAILER_BYTES), value);
@@ -53,14 +57,20 @@ function restartsOf(block: Buffer): number[] | undefined {
   const count = block.length < RESTART_BYTES ? 0 : block.readUInt32LE(block.length - RESTART_BYTES);
   const start = block.length - RESTART_BYTES * (count + 1);
   if (count === 0 || start < 0) return undefined;
-  return Array.from({ length: count }, (_none, at) => block.readUInt32LE(start + at * RESTART_BYTES));
+  return Array.from({ length: count }, (_none, at) =>
+    block.readUInt32LE(start + at * RESTART_BYTES),
+  );
 }
 
 /** True if `key` may follow `previous`. Entries with the same user key are ordered newest first. */
 function isAbove(key: Buffer, previous: Buffer): boolean {
   if (previous.length === 0) return true;
-  const order = Buffer.compare(key.subarray(0, -KEY_TRAILER_BYTES), previous.subarray(0, -KEY_TRAILER_BYTES));
-  const trailerOf = (internalKey: Buffer): bigint => internalKey.readBigUInt64LE(internalKey.length - KEY_TRAILER_BYTES);
+  const order = Buffer.compare(
+    key.subarray(0, -KEY_TRAILER_BYTES),
+    previous.subarray(0, -KEY_TRAILER_BYTES),
+  );
+  const trailerOf = (internalKey: Buffer): bigint =>
+    internalKey.readBigUInt64LE(internalKey.length - KEY_TRAILER_BYTES);
   return order > 0 || (order === 0 && trailerOf(key) < trailerOf(previous));
 }
 
@@ -101,7 +111,10 @@ const TOLERABLE_BUCKETS: ReadonlySet<number> = new Set([
 ]);
 
 function isRevisionMetaKey(key: Buffer): boolean {
-  return key[0] === buckets.meta && key.subarray(1, 1 + revisionMetaPrefix.length).equals(revisionMetaPrefix);
+  return (
+    key[0] === buckets.meta &&
+    key.subarray(1, 1 + revisionMetaPrefix.length).equals(revisionMetaPrefix)
+  );
 }
 
 /**

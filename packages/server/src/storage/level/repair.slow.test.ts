@@ -122,6 +122,9 @@ for (const place of ["table", "log"]) {
       assert.deepEqual(await readFile(join(copy, name)), bytes, "the store itself has changed");
       lost += RECORDS - remaining.length;
     }
-    assert.ok(lost > 0 && repaired.length > lost, `${lost} records lost, ${repaired.length} mended`);
+    assert.ok(
+      lost > 0 && repaired.length > lost,
+      `${lost} records lost, ${repaired.length} mended`,
+    );
   });
 }

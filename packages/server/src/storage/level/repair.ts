@@ -26,7 +26,12 @@ const TRAILER_BYTES = 1 + CHECKSUM_BYTES;
  * Repairs `bytes[start, end)`, which do not match the checksum at `checksumAt`, by flipping the single bit
  * that explains the mismatch. Returns false without changing anything if there is no such bit.
  */
-export function repairBitFlip(bytes: Buffer, start: number, end: number, checksumAt: number): boolean {
+export function repairBitFlip(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  checksumAt: number,
+): boolean {
   const actual = maskedCrc32c(bytes, start, end);
   const stored = bytes.readUInt32LE(checksumAt);
   const inChecksum = (actual ^ stored) >>> 0;

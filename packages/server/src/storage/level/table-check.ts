@@ -44,7 +44,12 @@ type Repairs = readonly ((block: Buffer, recordsKey: Uint8Array | undefined) => 
 
 const INDEX_REPAIRS: Repairs = [repairBlockBitFlip];
 const FILTER_REPAIRS: Repairs = [repairBlockBitFlip, disableFilters];
-const DATA_REPAIRS: Repairs = [acceptCorruptRecords, repairBlockBitFlip, acceptCorruptPages, clearBlock];
+const DATA_REPAIRS: Repairs = [
+  acceptCorruptRecords,
+  repairBlockBitFlip,
+  acceptCorruptPages,
+  clearBlock,
+];
 
 /**
  * Verifies the size, the index, the filter and each data block selected by `needsCheck`. Resolves to the
@@ -83,7 +88,11 @@ class TableReader {
   async checkIndex(table: TableFile, needsCheck: NeedsCheck): Promise<Handle[]> {
     this.#tail = await this.#readTail();
     const { filters, index } = this.#readFooter();
-    for (const filter of handlesIn(await this.#block(filters, INDEX_REPAIRS), NO_KEYS, () => true)) {
+    for (const filter of handlesIn(
+      await this.#block(filters, INDEX_REPAIRS),
+      NO_KEYS,
+      () => true,
+    )) {
       await this.#block(filter, FILTER_REPAIRS);
     }
     return handlesIn(await this.#block(index, INDEX_REPAIRS), table, needsCheck);
@@ -134,7 +143,8 @@ class TableReader {
     const isComplete = block.length === length + TRAILER_BYTES;
     if (isComplete && maskedCrc32c(bytes, start, end) === bytes.readUInt32LE(end)) return;
     const reason = "a block does not match its checksum";
-    if (!isComplete || !repairs.some((repair) => repair(block, recordsKey))) this.#fail(offset, reason);
+    if (!isComplete || !repairs.some((repair) => repair(block, recordsKey)))
+      this.#fail(offset, reason);
     this.patches.push({ offset, bytes: Buffer.from(block), reason });
   }
 

@@ -104,7 +104,8 @@ export class TableIndex {
     const at = this.#offsetOf(entry);
     const unshared = this.#index[at + 1]!;
     // The three lengths are one byte each, unless the key is long.
-    if (unshared < 128) return compareAt(this.#index, at + 3, unshared - KEY_TRAILER_BYTES, key, from);
+    if (unshared < 128)
+      return compareAt(this.#index, at + 3, unshared - KEY_TRAILER_BYTES, key, from);
     const reader = new VarintReader(this.#index, at + 1);
     const length = reader.next() - KEY_TRAILER_BYTES;
     reader.next();
@@ -115,7 +116,13 @@ export class TableIndex {
     const at = this.#offsetOf(this.#count - 1);
     // Skip this optimization for long keys.
     if (this.#index[at + 1]! >= 128) return 0;
-    return commonPrefixLength(this.#index, at + 3, this.#index[at + 1]! - KEY_TRAILER_BYTES, this.first, 0);
+    return commonPrefixLength(
+      this.#index,
+      at + 3,
+      this.#index[at + 1]! - KEY_TRAILER_BYTES,
+      this.first,
+      0,
+    );
   }
 
   /**

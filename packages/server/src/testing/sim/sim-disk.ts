@@ -21,7 +21,9 @@ const dataKinds: ReadonlySet<OperationKind> = new Set<OperationKind>(["write", "
 
 export class SimDisk extends FaultFileSystem {
   readonly #clock: SimClock;
-  #pendingFailure: { readonly code: string; readonly onFailed: (operation: Operation) => void } | undefined;
+  #pendingFailure:
+    | { readonly code: string; readonly onFailed: (operation: Operation) => void }
+    | undefined;
   #hasFailed = false;
   #currentStall: Promise<void> | undefined;
   /** While true, every operation that needs free space fails with ENOSPC. */

@@ -162,7 +162,9 @@ export class SimMember {
     this.#options.report(`${this.name} is told to stop`);
     incarnation.stopping = true;
     this.#expectExit(incarnation, "does not stop");
-    const stopped = (handOver ? member.transferLeadership() : Promise.resolve()).then(() => member.stop());
+    const stopped = (handOver ? member.transferLeadership() : Promise.resolve()).then(() =>
+      member.stop(),
+    );
     stopped.then(
       () => this.#restartAfter(incarnation, restartMs),
       (error: unknown) => {
@@ -220,7 +222,8 @@ export class SimMember {
   #expectExit(incarnation: Incarnation, failureMessage: string): void {
     const { time, onViolation } = this.#options;
     time.createClock().setTimer(STOP_MS, () => {
-      if (this.#incarnation === incarnation) onViolation(new Error(`${this.name} ${failureMessage}`));
+      if (this.#incarnation === incarnation)
+        onViolation(new Error(`${this.name} ${failureMessage}`));
     });
   }
 
@@ -229,7 +232,8 @@ export class SimMember {
     this.#options.report(`${this.name} has stopped`);
     this.#incarnation = undefined;
     incarnation.clock.kill();
-    if (incarnation.member !== undefined) this.#options.network.detach(incarnation.member.identity.memberId);
+    if (incarnation.member !== undefined)
+      this.#options.network.detach(incarnation.member.identity.memberId);
     this.#disk.kill();
   }
 
@@ -266,7 +270,10 @@ export class SimMember {
       env,
       bootstrap,
       passwordHashing: PLAIN_PASSWORDS,
-      openStore: () => diskMonitor.retryWhileFull(() => openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor })),
+      openStore: () =>
+        diskMonitor.retryWhileFull(() =>
+          openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor }),
+        ),
       disks: { data: diskMonitor, log: diskMonitor },
       connect: (identity, host) => {
         id = identity.memberId;
@@ -300,7 +307,8 @@ export class SimMember {
     if (this.#incarnation !== incarnation) return;
     const { report, onViolation, network } = this.#options;
     report(`${this.name} stops: ${failure?.message ?? "removed"}`);
-    if (failure !== undefined && incarnation.disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_MS);
+    if (failure !== undefined && incarnation.disk.hasFailed)
+      return this.#restartAfter(incarnation, REPAIR_MS);
     this.#incarnation = undefined;
     incarnation.clock.kill();
     if (incarnation.member !== undefined) network.detach(incarnation.member.identity.memberId);

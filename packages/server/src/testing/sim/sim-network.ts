@@ -23,7 +23,12 @@ export interface NetworkFaults {
   readonly delayMeanMs: number;
 }
 
-export const NO_NETWORK_FAULTS: NetworkFaults = { loss: 0, duplicate: 0, delayMinMs: 0.2, delayMeanMs: 0.5 };
+export const NO_NETWORK_FAULTS: NetworkFaults = {
+  loss: 0,
+  duplicate: 0,
+  delayMinMs: 0.2,
+  delayMeanMs: 0.5,
+};
 
 /** A member that is running. */
 export interface SimNode {
@@ -210,7 +215,9 @@ export class SimTransport implements Transport {
   activeSince(id: NodeId): number | undefined {
     const activity = this.#activity.get(id);
     const now = this.#clock.monotonicMs();
-    return activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : undefined;
+    return activity !== undefined && now - activity.last < PEER_TIMEOUT_MS
+      ? activity.since
+      : undefined;
   }
 
   leaderPriority(id: NodeId): number {
@@ -229,7 +236,8 @@ export class SimTransport implements Transport {
     this.#peers.add(id);
     const now = this.#clock.monotonicMs();
     const activity = this.#activity.get(id);
-    const since = activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : now;
+    const since =
+      activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : now;
     this.#activity.set(id, { since, last: now });
   }
 
@@ -255,7 +263,11 @@ export class SimTransport implements Transport {
   }
 
   /** Sends a request and resolves to its response. If either is lost, rejects after a timeout. */
-  #request<T>(to: NodeId, request: (host: PeerHost) => Promise<T>, timeoutMs = PEER_TIMEOUT_MS): Promise<T> {
+  #request<T>(
+    to: NodeId,
+    request: (host: PeerHost) => Promise<T>,
+    timeoutMs = PEER_TIMEOUT_MS,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#clock.setTimer(timeoutMs, () => reject(new Error("no response")));
       this.#network.transmit(this.#id, to, (host) => {

@@ -81,7 +81,9 @@ export class StalledLeader {
   async #nextLeader(): Promise<SimMember> {
     const { clock, stall, report } = this.#options;
     const slowestWriteMs = Math.max(...this.#others.map(({ diskLatencyMs }) => diskLatencyMs));
-    await clock.sleep(FAILOVER_ELECTION_TIMEOUTS[stall] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs);
+    await clock.sleep(
+      FAILOVER_ELECTION_TIMEOUTS[stall] * ELECTION_TIMEOUT_MS + ELECTION_WRITES * slowestWriteMs,
+    );
     const next = this.#others.find(({ member }) => member?.isLeader === true);
     if (next === undefined)
       throw new Violation(`no member replaced ${this.#leader?.name} as leader`);

@@ -353,7 +353,9 @@ export class Workload {
   }
 
   #withTimeout<T>(pending: AsyncResult<T>): Promise<T | typeof TIMED_OUT> {
-    const timeout = this.#options.clock.sleep(REQUEST_TIMEOUT_MS).then((): typeof TIMED_OUT => TIMED_OUT);
+    const timeout = this.#options.clock
+      .sleep(REQUEST_TIMEOUT_MS)
+      .then((): typeof TIMED_OUT => TIMED_OUT);
     return Promise.race([pending, timeout]);
   }
 }

@@ -137,7 +137,10 @@ export function toDer(pem: string): Buffer {
 
 export function writePair(directory: string, name: string, { cert, key }: Issued): IssuedFiles {
   mkdirSync(directory, { recursive: true });
-  const files = { certFile: join(directory, `${name}.pem`), keyFile: join(directory, `${name}-key.pem`) };
+  const files = {
+    certFile: join(directory, `${name}.pem`),
+    keyFile: join(directory, `${name}-key.pem`),
+  };
   writeFileSync(files.certFile, cert);
   writeFileSync(files.keyFile, key);
   return files;

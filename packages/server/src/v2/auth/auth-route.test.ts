@@ -25,7 +25,10 @@ async function open() {
   return { ...opened, call: callerOf(opened.member) };
 }
 
-const messageOf = ({ status, body }: V2Response) => [status, (body as { message?: string }).message];
+const messageOf = ({ status, body }: V2Response) => [
+  status,
+  (body as { message?: string }).message,
+];
 
 test("roles can be created, granted paths, read and deleted", async () => {
   const { call, state } = await open();

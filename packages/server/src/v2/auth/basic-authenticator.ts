@@ -15,8 +15,14 @@ const DIGEST_KEY_BYTES = 32;
 /** Maximum number of cached tokens. The least recently used one is evicted. */
 const TOKENS_MAX = 1_000;
 
-const BAD_CREDENTIALS: readonly EtcdStatus[] = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
-const STALE_TOKEN: readonly EtcdStatus[] = [EtcdErrors.invalidAuthToken, EtcdErrors.authOldRevision];
+const BAD_CREDENTIALS: readonly EtcdStatus[] = [
+  EtcdErrors.authFailed,
+  EtcdErrors.authNoPasswordUser,
+];
+const STALE_TOKEN: readonly EtcdStatus[] = [
+  EtcdErrors.invalidAuthToken,
+  EtcdErrors.authOldRevision,
+];
 
 interface Account {
   readonly name: string;
@@ -67,7 +73,8 @@ export class BasicAuthenticator {
       return await withCredentials(member, { token: await token }, client);
     } catch (error) {
       if (this.#tokens.get(digest) === token) this.#tokens.delete(digest);
-      const isBadCredentials = error instanceof EtcdError && BAD_CREDENTIALS.some((status) => error.is(status));
+      const isBadCredentials =
+        error instanceof EtcdError && BAD_CREDENTIALS.some((status) => error.is(status));
       throw isBadCredentials ? unauthorized() : error;
     }
   }

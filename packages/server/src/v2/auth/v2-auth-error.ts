@@ -2,7 +2,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 
 /** A rejected v2 auth request. The response has only a message, without a v2 error code. */
 export class V2AuthError extends Error {
-  override readonly name = "Refusal";
+  override readonly name = "V2AuthError";
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -25,7 +25,8 @@ export const INSUFFICIENT_CREDENTIALS = "Insufficient credentials";
 export function toV2AuthError(error: unknown): V2AuthError {
   if (error instanceof V2AuthError) return error;
   if (!(error instanceof EtcdError)) throw error;
-  if (UNAUTHORIZED.some((status) => error.is(status))) return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
+  if (UNAUTHORIZED.some((status) => error.is(status)))
+    return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
   return new V2AuthError(500, error.message);
 }
 

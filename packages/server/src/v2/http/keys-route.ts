@@ -43,7 +43,10 @@ export function createKeysRoute(options: KeysOptions): V2Route {
       const events = await wait(member, keyRequest);
       return { status: 200, headers: headersFor(member, index), events };
     }
-    const result = await counts.count(keyRequest, execute(treeOf(member), keyRequest, request.memory));
+    const result = await counts.count(
+      keyRequest,
+      execute(treeOf(member), keyRequest, request.memory),
+    );
     const { index, ...event } = result;
     const omitsNodes = keyRequest.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);
     return {

@@ -156,11 +156,13 @@ export class V2Http {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#stream(events, output);
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
-    else if (typeof body === "string") sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
+    else if (typeof body === "string")
+      sendResponse(response, status, { ...TEXT, ...allHeaders }, body);
     else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       delivery.endWith(jsonChunks(body, "\n"));
-    } else sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, `${JSON.stringify(body)}\n`);
+    } else
+      sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, `${JSON.stringify(body)}\n`);
   }
 
   /** Sends the headers immediately, and then each event as it occurs. */

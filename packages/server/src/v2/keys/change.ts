@@ -29,14 +29,14 @@ export interface Change {
   readonly guards: readonly Compare[];
   readonly writes: readonly RequestOp[];
   /** The put of the parent's directory marker. Included only if the caller has permission to write it. */
-  readonly keep?: readonly RequestOp[];
+  readonly parentMarker?: readonly RequestOp[];
   /** The node's previous lease. It is revoked if no other key is attached to it. */
-  readonly leaves?: bigint | undefined;
+  readonly previousLease?: bigint | undefined;
   /**
    * Key ranges of a large directory. They are deleted after the transaction, which would otherwise block the
    * member.
    */
-  readonly sweeps?: readonly KeyRange[];
+  readonly bulkDeletes?: readonly KeyRange[];
   /**
    * Build the node as it is after and before the change. `replaced` is the previous key-value, if a put
    * requested it.

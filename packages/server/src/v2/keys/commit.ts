@@ -16,13 +16,14 @@ export type WritePort = Pick<MemberPort, "txn" | "deleteRange">;
 
 /** Returns undefined if a concurrent write invalidated the change. */
 export async function commit(member: WritePort, change: Change): Promise<TreeResult | undefined> {
-  const { action, node, prevNode, sweeps: bulkDeletes = [] } = change;
+  const { action, node, prevNode, bulkDeletes = [] } = change;
   const { succeeded, header, responses } = await transact(member, change);
   if (!succeeded) return undefined;
   let index = header!.revision;
   if (bulkDeletes.length > 0) {
     const deletions: DeleteRangeResponse[] = [];
-    for (const keys of bulkDeletes) deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
+    for (const keys of bulkDeletes)
+      deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
     const last = deletions.findLast(({ deleted }) => deleted > 0);
     if (last === undefined) return undefined;
     index = last.header!.revision;
@@ -34,7 +35,7 @@ export async function commit(member: WritePort, change: Change): Promise<TreeRes
 
 async function transact(
   member: WritePort,
-  { guards, writes, keep: parentMarker = [] }: Change,
+  { guards, writes, parentMarker = [] }: Change,
 ): Promise<TxnResponse> {
   const submit = (ops: readonly RequestOp[]): AsyncResult<TxnResponse> =>
     member.txn(TxnRequest.create({ compare: [...guards], success: [...ops] }));

@@ -30,7 +30,10 @@ export async function createInOrder(
   const number = numbers.allocate(path, await nextNumber(path, snapshot));
   const node = { ...options, prevExist: false, refresh: false };
   const change = await setNode(`${path}/${nameOf(number)}`, node, request);
-  return { ...change, guards: [...change.guards, ...(await lastNumberGuards(path, number, snapshot))] };
+  return {
+    ...change,
+    guards: [...change.guards, ...(await lastNumberGuards(path, number, snapshot))],
+  };
 }
 
 function nameOf(number: number): string {
@@ -71,7 +74,11 @@ function numbersFrom(prefix: string, from: number): KeyRange {
 }
 
 /** Returns guards that hold as long as no other writer has created this number or a higher one. */
-async function lastNumberGuards(path: string, number: number, snapshot: Snapshot): Promise<Compare[]> {
+async function lastNumberGuards(
+  path: string,
+  number: number,
+  snapshot: Snapshot,
+): Promise<Compare[]> {
   const guards: Compare[] = [];
   for (const prefix of prefixesOf(path)) {
     const numbers = numbersFrom(prefix, number);

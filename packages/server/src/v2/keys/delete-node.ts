@@ -48,8 +48,8 @@ export async function deleteNode(
   return {
     ...change,
     guards: [...node.guards, ...guards, ...rest.guards],
-    writes: change.sweeps === undefined ? deleted.map(deletionOf) : [],
-    keep: rest.keep,
+    writes: change.bulkDeletes === undefined ? deleted.map(deletionOf) : [],
+    parentMarker: rest.parentMarker,
   };
 }
 
@@ -63,7 +63,7 @@ async function deleteFile(
   return {
     action: hasConditions(options) ? "compareAndDelete" : "delete",
     guards: [isUnchanged(kv)],
-    leaves: kv.lease,
+    previousLease: kv.lease,
     deleted: [spanOf(bytesToKey(kv.key))],
     node: (revision) => ({ key: toText(path), ...indexes(changedAt(revision, kv)) }),
     ...(await previousFile(path, kv, parents.lease, request)),
@@ -95,7 +95,7 @@ async function deleteDirectory(
   return {
     action: "delete",
     guards,
-    leaves: isMarkerOf(path, kv) ? kv.lease : 0n,
+    previousLease: isMarkerOf(path, kv) ? kv.lease : 0n,
     deleted,
     ...(await bulkDeletesOf(prefixes, snapshot)),
     node: (revision) => directoryNode(path, changedAt(revision, kv), {}),
@@ -107,7 +107,7 @@ async function deleteDirectory(
 async function bulkDeletesOf(
   prefixes: readonly string[],
   snapshot: Snapshot,
-): Promise<Pick<Change, "sweeps">> {
+): Promise<Pick<Change, "bulkDeletes">> {
   const bulkDeletes: KeyRange[] = [];
   let total = 0;
   for (const keys of prefixes.map(keysBelow)) {
@@ -115,5 +115,5 @@ async function bulkDeletesOf(
     total += count;
     if (count > 0) bulkDeletes.push(keys);
   }
-  return total > KEYS_MAX ? { sweeps: bulkDeletes } : {};
+  return total > KEYS_MAX ? { bulkDeletes } : {};
 }

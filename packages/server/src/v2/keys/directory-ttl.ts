@@ -50,7 +50,7 @@ export async function setDirectoryTtl(
   const isSilent = isSame && refresh;
   return {
     action: "update",
-    leaves: isSame ? 0n : previous,
+    previousLease: isSame ? 0n : previous,
     guards: [...node.guards, ...parents.guards, ...moves.guards],
     writes: isSilent ? [] : grouped([marker, ...moves.writes]),
     node: (revision) =>

@@ -187,7 +187,10 @@ describe("the v2 tree over v3 keys", () => {
     test("reject a TTL change, because it would block the member", async () => {
       await fill("/dir", 10_100);
       const limited = client.set("/dir", { dir: true, prevExist: true, ttl: 10 });
-      await assert.rejects(limited, isTreeError(209, "ttl of /dir, which has more than 10000 keys"));
+      await assert.rejects(
+        limited,
+        isTreeError(209, "ttl of /dir, which has more than 10000 keys"),
+      );
     });
   });
 

@@ -80,7 +80,7 @@ export class KeyTree implements Tree {
       if (result === undefined) return undefined;
       await lease.written();
       // The client need not wait for this, and a leaked lease expires on its own.
-      lifetimes.revokeIfUnused(change.leaves ?? 0n).catch(() => undefined);
+      lifetimes.revokeIfUnused(change.previousLease ?? 0n).catch(() => undefined);
       return result;
     });
   }

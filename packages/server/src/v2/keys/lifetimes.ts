@@ -54,7 +54,9 @@ export class Lifetimes {
         left.set(ID, await this.#fetchTtl(ID));
       }
     };
-    const lookups = Promise.all(Array.from({ length: Math.min(pending.length, CONCURRENT_LOOKUPS_MAX) }, worker));
+    const lookups = Promise.all(
+      Array.from({ length: Math.min(pending.length, CONCURRENT_LOOKUPS_MAX) }, worker),
+    );
     await (this.#isLocal ? this.#waitFor(lookups) : lookups);
     pending.length = 0;
     return left;

@@ -49,7 +49,11 @@ export async function listDirectory(
   }
   const left = await lifetimes.secondsLeft(listing.leases);
   const lifetimeOf = (own: bigint): Lifetime => lifetimes.toLifetime(left.get(own)!);
-  return new NodeWriter(lifetimeOf, () => snapshot.yieldToEventLoop()).nodesIn(listing.root, path, lease);
+  return new NodeWriter(lifetimeOf, () => snapshot.yieldToEventLoop()).nodesIn(
+    listing.root,
+    path,
+    lease,
+  );
 }
 
 /** Groups keys into directories. */

@@ -44,7 +44,10 @@ export function unlessLeaseExists<T>(grant: () => T | AsyncResult<T>): Promise<T
   return unless(EtcdErrors.leaseExists, grant);
 }
 
-async function unless<T>(status: EtcdStatus, request: () => T | AsyncResult<T>): Promise<T | undefined> {
+async function unless<T>(
+  status: EtcdStatus,
+  request: () => T | AsyncResult<T>,
+): Promise<T | undefined> {
   try {
     return await request();
   } catch (error) {

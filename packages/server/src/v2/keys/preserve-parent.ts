@@ -36,13 +36,13 @@ export async function preserveParent(
   deleted: readonly Span[],
   parents: Parents,
   snapshot: Snapshot,
-): Promise<Required<Pick<Change, "guards" | "keep">>> {
-  if (parents.parentMarker.length === 0) return { guards: [], keep: [] };
+): Promise<Required<Pick<Change, "guards" | "parentMarker">>> {
+  if (parents.parentMarker.length === 0) return { guards: [], parentMarker: [] };
   for (const prefix of prefixesOf(parentOf(path))) {
     const other = await firstOutside(snapshot, prefix, deleted);
-    if (other !== undefined) return { guards: [stillExists(other)], keep: [] };
+    if (other !== undefined) return { guards: [stillExists(other)], parentMarker: [] };
   }
-  return { guards: parents.guards, keep: parents.parentMarker };
+  return { guards: parents.guards, parentMarker: parents.parentMarker };
 }
 
 async function firstOutside(

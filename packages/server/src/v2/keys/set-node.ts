@@ -35,11 +35,12 @@ export async function setNode(
     : writeFileNode(path, before, options, lease);
   return {
     action,
-    leaves: before?.lease === lease.id ? 0n : before?.lease,
+    previousLease: before?.lease === lease.id ? 0n : before?.lease,
     ...written,
     guards: [...node.guards, ...written.guards, ...parents.guards],
     // A node with its own TTL may leave its directory empty when it expires.
-    keep: lease.id === parents.lease || written.writes.length === 0 ? [] : parents.parentMarker,
+    parentMarker:
+      lease.id === parents.lease || written.writes.length === 0 ? [] : parents.parentMarker,
     ...previous,
   };
 }

@@ -86,6 +86,11 @@ function mergeChanges(one: NodeChange | undefined, other: NodeChange): NodeChang
 }
 
 /** Reports whether the change only adds a marker that keeps a directory alive after its last node was removed. */
-function isKeepMarker({ path, isDirectory, after }: NodeChange, all: readonly NodeChange[]): boolean {
-  return isDirectory && after !== undefined && all.some((other) => other.path.startsWith(`${path}/`));
+function isKeepMarker(
+  { path, isDirectory, after }: NodeChange,
+  all: readonly NodeChange[],
+): boolean {
+  return (
+    isDirectory && after !== undefined && all.some((other) => other.path.startsWith(`${path}/`))
+  );
 }

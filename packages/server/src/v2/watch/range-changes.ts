@@ -115,7 +115,8 @@ export class RangeChanges {
    * partial one.
    */
   get #isFull(): boolean {
-    const isOverLimit = this.#buffered.length >= BUFFERED_CHANGES_MAX || this.#bufferedBytes >= BUFFERED_BYTES_MAX;
+    const isOverLimit =
+      this.#buffered.length >= BUFFERED_CHANGES_MAX || this.#bufferedBytes >= BUFFERED_BYTES_MAX;
     return isOverLimit && this.nextRevision <= this.#through;
   }
 
@@ -150,7 +151,9 @@ export class RangeChanges {
       this.#readHistory()
         // The remaining changes were removed during the read. On a retry, the history reports its new oldest
         // revision.
-        .catch((error: unknown) => (isCompacted(error) ? this.#readHistory() : Promise.reject(error)))
+        .catch((error: unknown) =>
+          isCompacted(error) ? this.#readHistory() : Promise.reject(error),
+        )
         .catch((error: unknown) => this.#fail(error));
       return true;
     }

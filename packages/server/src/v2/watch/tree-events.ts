@@ -20,7 +20,10 @@ export function eventsOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf)
  * would miss further events with the same index. The event names the deepest directory that contains all the
  * changes.
  */
-export function combinedEventOf(changes: readonly NodeChange[], lifetimeOf: LifetimeOf): [TreeEvent] {
+export function combinedEventOf(
+  changes: readonly NodeChange[],
+  lifetimeOf: LifetimeOf,
+): [TreeEvent] {
   const [first, ...others] = changes as readonly [NodeChange, ...NodeChange[]];
   if (others.length === 0) return [eventOf(first, lifetimeOf)];
   const actions = new Set(changes.map(actionOf));
