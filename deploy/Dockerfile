@@ -1,4 +1,4 @@
-# The image of a member, or of `kvorumctl`. From the repository's folder:
+# Container image with `kvorum` and `kvorumctl`. Build and run it from the repository root:
 #
 #   npm pack
 #   npm install -g --prefix deploy/image ./kvorum-*.tgz
@@ -6,7 +6,7 @@
 #   docker run -d --name kvorum -p 127.0.0.1:2379:2379 -v kvorum:/var/lib/kvorum kvorum
 #   docker exec kvorum kvorumctl put greeting hello
 #
-# `pnpm test:deploy image` shows it working: it carries out the lines below in a Debian of its own.
+# Tested by `pnpm test:deploy image`, which runs these instructions in a fresh Debian root file system.
 
 FROM debian:trixie-slim
 
@@ -18,7 +18,7 @@ RUN apt-get update \
 
 COPY image /usr/local
 
-# Members keep compiled code there, to start faster.
+# Location of the V8 code cache, which speeds up startup.
 ENV XDG_CACHE_HOME=/var/lib/kvorum/.cache
 
 USER 2379:2379
@@ -29,5 +29,5 @@ EXPOSE 2379 2380
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["kvorumctl", "endpoint", "health"]
 
 ENTRYPOINT ["kvorum"]
-# If you pass flags, they replace all of these. To set them by ETCD_* variables instead, add `--entrypoint kvorum`.
+# Passing any flag replaces all of these defaults. To use ETCD_* environment variables instead, add `--entrypoint kvorum`.
 CMD ["--data-dir=/var/lib/kvorum/data", "--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://127.0.0.1:2379"]

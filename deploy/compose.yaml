@@ -1,10 +1,10 @@
-# Three members on one machine, to try out a cluster. If the machine is lost, so are all members. Build the image first,
-# as the Dockerfile says. Then run this in the repository's folder:
+# A three-member cluster on a single host, for evaluation. It does not survive a host failure. Build the image as
+# described in the Dockerfile, then run from the repository root:
 #
 #   docker compose -p kvorum -f deploy/compose.yaml up -d --wait
 #   kvorumctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 #
-# `pnpm test:deploy compose` shows it working.
+# Tested by `pnpm test:deploy compose`.
 
 x-settings: &settings
   ETCD_DATA_DIR: /var/lib/kvorum/data
@@ -15,7 +15,8 @@ x-settings: &settings
 
 x-member: &member
   image: kvorum
-  # An entrypoint discards the image's default flags, which would conflict with the variables. An empty command does not.
+  # Setting the entrypoint clears the image's default flags, which would conflict with the environment variables.
+  # An empty `command` does not clear them.
   entrypoint: [kvorum]
   restart: unless-stopped
 

@@ -1,12 +1,12 @@
-# Three members in Kubernetes. Each has its own volume, and its own node if there are enough. Build the image with the
-# Dockerfile, push it to a registry that your nodes can reach, name it below, and run:
+# A three-member cluster on Kubernetes. Each member has its own volume and, where possible, its own node. Build the image
+# from the Dockerfile, push it to a registry that your nodes can reach, set `image` below, and run:
 #
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec kvorum-0 -- kvorumctl endpoint status --cluster -w table
 #
-# Clients in the cluster connect to kvorum:2379. `pnpm test:deploy kubernetes` shows it working.
+# In-cluster clients connect to kvorum:2379. Tested by `pnpm test:deploy kubernetes`.
 
-# The address for clients. It leads to members that are ready.
+# The client Service. It routes only to ready members.
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,8 +19,8 @@ spec:
     - name: client
       port: 2379
 ---
-# A DNS name for each member, such as kvorum-0.kvorum-members. It exists before the member is ready, because members
-# have to find each other first.
+# A headless Service that gives each member a DNS name, such as kvorum-0.kvorum-members. It publishes members before they
+# are ready, because they must reach each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -39,7 +39,7 @@ spec:
     - name: metrics
       port: 2381
 ---
-# Kubernetes drains one node at a time, because two of three members must keep running.
+# Allows only one member to be evicted at a time, to preserve quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -59,7 +59,7 @@ metadata:
 spec:
   serviceName: kvorum-members
   replicas: 3
-  # Starts all members at once, because the first one can serve only when a second is running.
+  # Start all members in parallel, because no member becomes ready without a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels: *labels
@@ -72,7 +72,7 @@ spec:
         runAsUser: 2379
         runAsGroup: 2379
         fsGroup: 2379
-        # By default, each mount makes all files accessible to the group, and the member warns about that.
+        # The default policy makes all files group-accessible on every mount, which causes a permission warning.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -109,7 +109,7 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # A live member answers. A ready member can serve reads and writes, which needs a quorum.
+          # Liveness checks that the process responds. Readiness checks that it can serve requests, which requires quorum.
           livenessProbe:
             httpGet:
               path: /livez

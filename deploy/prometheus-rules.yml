@@ -1,12 +1,12 @@
-# Alerts of docs/monitoring.md for Prometheus. Name this file in its `rule_files`, and have the members scraped by a
-# job named `kvorum`:
+# Prometheus alerting rules, described in docs/monitoring.md. Add this file to `rule_files`, and scrape the members with
+# a job named `kvorum`:
 #
 #   scrape_configs:
 #     - job_name: kvorum
 #       static_configs:
 #         - targets: ["10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"]
 #
-# `pnpm test:deploy alerts` shows it working.
+# Tested by `pnpm test:deploy alerts`.
 
 groups:
   - name: kvorum
@@ -17,22 +17,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no leader"
-          description: No writes. A quorum is down, or cut off from this member.
+          description: Writes fail. The cluster has lost quorum, or this member is partitioned from it.
 
       - alert: KvorumMemberDown
         expr: up{job="kvorum"} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: If a cluster of three loses one more member, it stops.
+          summary: "{{ $labels.instance }} is unreachable"
+          description: A three-member cluster loses quorum if one more member fails.
 
       - alert: KvorumLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job="kvorum"}[15m]) >= 4
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has seen {{ $value | humanize }} new leaders in 15 minutes"
-          description: Disks, network or processors are too slow for the election timeout.
+          summary: "{{ $labels.instance }} has seen {{ $value | humanize }} leader changes in 15 minutes"
+          description: Disk latency, network latency or CPU load is too high for the election timeout.
 
       - alert: KvorumDatabaseFillsUp
         expr: kvorum_quota_warning_percent{job="kvorum"} > 0
@@ -46,15 +46,15 @@ groups:
         expr: kvorum_disk_short{job="kvorum"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full"
-          description: Make room. The member then goes on by itself.
+          summary: "{{ $labels.instance }} is low on disk space"
+          description: Free up disk space. The member then resumes automatically.
 
       - alert: KvorumAlarm
         expr: etcd_debugging_server_alarms{job="kvorum"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has raised the alarm {{ $labels.alarm_type }}"
-          description: Writes are refused. `kvorumctl status` says what to do.
+          summary: "{{ $labels.instance }} has raised the {{ $labels.alarm_type }} alarm"
+          description: Writes are being rejected. Run `kvorumctl status` for the fix.
 
       - alert: KvorumSlowDisk
         expr: >-
@@ -62,8 +62,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to sync its log"
-          description: Every write waits for this disk.
+          summary: "{{ $labels.instance }} has a p99 WAL fsync latency of {{ $value | humanizeDuration }}"
+          description: High fsync latency delays every write.
 
       - alert: KvorumSlowPeer
         expr: >-
@@ -79,23 +79,23 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} fails to have writes confirmed"
-          description: Writes time out before a quorum has them.
+          summary: "{{ $labels.instance }} has failed proposals"
+          description: Writes time out before they are committed.
 
       - alert: KvorumBusy
         expr: rate(nodejs_eventloop_active_seconds_total{job="kvorum"}[5m]) > 0.9
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time"
-          description: The member is at the limit of one processor.
+          summary: "{{ $labels.instance }} has an event loop utilization of {{ $value | humanizePercentage }}"
+          description: The event loop, which runs on one CPU core, is saturated.
 
       - alert: KvorumDamagedRecords
         expr: kvorum_damaged_records{job="kvorum"} > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} damaged records"
-          description: The disk returned other bytes than were written. docs/recovery.md says what to do.
+          summary: "{{ $labels.instance }} has {{ $value }} corrupt records"
+          description: Stored records failed their checksum. See docs/recovery.md#data-corruption.
 
       - alert: KvorumFewFilesLeft
         expr: process_open_fds{job="kvorum"} / process_max_fds{job="kvorum"} > 0.8
@@ -103,15 +103,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptors"
-          description: Storage may soon be unable to open files. Raise the limit.
+          description: The store may soon fail to open files. Raise the file descriptor limit.
 
       - alert: KvorumOverloaded
         expr: increase(kvorum_overload_rejections_total{job="kvorum"}[10m]) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} rejects connections or requests: {{ $labels.reason }}"
-          description: A client leaks connections or does not read its responses, or the member needs higher limits.
+          summary: "{{ $labels.instance }} is rejecting connections or requests: {{ $labels.reason }}"
+          description: A client is leaking connections or not reading its responses, or the member needs higher limits.
 
       - alert: KvorumCertificateExpires
         expr: kvorum_certificate_days_left{job="kvorum"} < 14
