@@ -19,9 +19,9 @@ function section(title: string): string {
 }
 
 const sections = {
-  works: section("Works"),
+  works: section("Supported"),
   idle: section("Accepted without effect"),
-  planned: section("Not yet"),
+  planned: section("Not yet supported"),
 };
 
 test("every flag is in the section for its support, and in no other", () => {

@@ -13,12 +13,12 @@ const examples = [...readme.matchAll(/^## (.*)\n(?:(?!^#).*\n)*?```js\n([\s\S]*?
 const OUTPUTS: Readonly<Record<string, string>> = {
   "Keys and values": "wash\n2 [ 'jobs/1', 'jobs/2' ]\n",
   Transactions: "mine\n1\n",
-  Watching: "seen/1 a\n",
-  "The past":
+  Watches: "seen/1 a\n",
+  History:
     "past/1 by 127.0.0.1\npast/1 by 127.0.0.1\n1 keys; the history reaches back to revision 0\n",
   "Sessions, locks, elections": "host-a\n",
   "Queues, barriers, read-write locks": "Dear Ada\nDear Bob\n",
-  "Leaders, groups, semaphores":
+  "Leader election, groups, semaphores":
     "leads\nno longer leads\n[ 'host-a 10.0.0.1:8080', 'worker-0000000001 ' ] 2 0\n",
   Namespaces: "1\n",
 };
