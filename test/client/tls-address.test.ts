@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { networkInterfaces } from "node:os";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
-import { readPage } from "../../packages/ctl/src/diagnosis/member-page.ts";
+import { readPage } from "../../packages/ctl/src/diagnosis/member-http.ts";
 import { Authority } from "../../packages/server/src/tls/testing/authority.ts";
 
 const authority = new Authority();

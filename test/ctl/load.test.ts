@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
-import { runWriteLoad } from "../../packages/ctl/src/commands/write-load.ts";
+import { runWriteLoad } from "../../packages/ctl/src/commands/check/write-load.ts";
 import { connect, startCluster } from "../client/connect.ts";
 
 test("a load makes the wanted number of writes, with every client", async (t) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { type Client, prefixRange } from "@kvorum/client";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
-import { resumedWatch } from "../../packages/ctl/src/past/resumed-watch.ts";
+import { resumedWatch } from "../../packages/ctl/src/commands/watch/resume.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import type { ClusterOptions } from "../harness/cluster.ts";

@@ -1,6 +1,6 @@
 /** What only kvorumctl has is left out of the help that is compared with etcdctl's. */
-import { EXAMPLES } from "../../packages/ctl/src/commands/tree/examples.ts";
-import { ROOT } from "../../packages/ctl/src/commands/tree/root.ts";
+import { EXAMPLES } from "../../packages/ctl/src/commands/examples.ts";
+import { ROOT } from "../../packages/ctl/src/commands/root.ts";
 import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts";
 
 const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");

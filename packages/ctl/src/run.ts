@@ -1,7 +1,7 @@
 /** From an argument list to an exit status: finds the command, reads its flags, runs it. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext } from "./command.ts";
-import { ROOT } from "./commands/tree/root.ts";
+import { ROOT } from "./commands/root.ts";
 import { CtlError, SilentExit } from "./ctl-error.ts";
 import { errorText } from "./error-text.ts";
 import { ExitCode } from "./exit-codes.ts";
@@ -144,7 +144,7 @@ async function usageError(message: string, path: CommandPath): Promise<UsageErro
 
 async function showHelp(host: Host, path: CommandPath): Promise<void> {
   const { helpText } = await import("./grammar/help-text.ts");
-  const { examplesOf } = await import("./commands/tree/examples.ts");
+  const { examplesOf } = await import("./commands/examples.ts");
   const { strong } = await host.styleOf("stdout");
   host.out(multiline(helpText(path, strong, examplesOf(path))));
 }
@@ -196,7 +196,7 @@ export async function run(rawHost: Host): Promise<number> {
     if (error instanceof SilentExit) return error.exitCode;
     const { message, code, after } = verdict(error);
     const { bad } = await host.styleOf("stderr");
-    const advice = host.stderrHasAudience && (await import("./session/advice.ts")).adviceOn(error);
+    const advice = host.stderrHasAudience && (await import("./session/hints.ts")).adviceOn(error);
     host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n`);
     if (after !== "") host.err(multiline(after));
     return code;

@@ -6,7 +6,7 @@ import { compare } from "@kvorum/client";
 import { type KeyValue, type RequestOp, TxnRequest } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { shown } from "../keyspace/key-text.ts";
+import { shown } from "../printers/key-text.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { readKeys } from "./read-keys.ts";
 import { BYTES_MAX, inParts, OPERATIONS_MAX } from "./txn-size.ts";

@@ -4,9 +4,9 @@
  */
 import type { CommandContext } from "../command.ts";
 import type { Style } from "../host/style.ts";
-import { shown, textField } from "../keyspace/key-text.ts";
-import { loadValueDiff, type ValueDiff } from "../past/value-diff.ts";
-import { colouredDiffLine } from "../past/value-text.ts";
+import { shown, textField } from "../printers/key-text.ts";
+import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
+import { colouredDiffLine } from "../history/value-text.ts";
 import { printStreamed } from "../printers/streamed-list.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";

@@ -2,11 +2,11 @@
 import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../host/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
-import { KeySample } from "../keyspace/key-sample.ts";
+import { KeySample } from "./key-sample.ts";
 import { pagesOf, type Store } from "../keyspace/pages.ts";
-import { differences, hasSameValue } from "../past/differences.ts";
-import type { Past } from "../past/past.ts";
-import { UnknownKeys } from "../past/unknown-keys.ts";
+import { differences, hasSameValue } from "../history/range-diff.ts";
+import type { Past } from "../history/history.ts";
+import { UnknownKeys } from "../history/incomplete-ranges.ts";
 import { ChangedMeanwhileError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
 

@@ -4,7 +4,7 @@ import { EMPTY_BYTES, type KeyValue, type RequestOp } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { Spool } from "../input/spool.ts";
-import { shown } from "../keyspace/key-text.ts";
+import { shown } from "../printers/key-text.ts";
 import type { Step } from "./guarded-writer.ts";
 
 /** "keep" writes nothing, but the key must not have changed. */

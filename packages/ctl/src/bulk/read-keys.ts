@@ -3,7 +3,7 @@ import { getOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
-import { deniedError, isDenied } from "./denied.ts";
+import { deniedError, isDenied } from "./permission-denied.ts";
 import { inParts, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** The newest version of each key, in the order of `keys`; undefined for a key that does not exist. */

@@ -9,7 +9,7 @@ import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { type ProgressBar, withProgressBar } from "../host/progress.ts";
 import { onInterruption } from "../host/signals.ts";
-import { confirmDeletion } from "../keyspace/confirm-deletion.ts";
+import { confirmDeletion } from "../host/confirm.ts";
 import { keyCount } from "../keyspace/key-count.ts";
 import { despiteCompactions, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ROOT } from "../commands/tree/root.ts";
+import { ROOT } from "../commands/root.ts";
 import { MemoryHost } from "../testing/memory-host.ts";
 import { complete as completions } from "./complete.ts";
 

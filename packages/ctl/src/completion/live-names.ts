@@ -5,7 +5,7 @@ import { fromBytes } from "../go/byte-string.ts";
 import type { NamedThing } from "../grammar/command-spec.ts";
 import type { Host } from "../host/host.ts";
 import { type KeyRange, prefixEnd, withPrefix } from "../input/key-range.ts";
-import { FolderNames } from "../keyspace/folders.ts";
+import { FolderNames } from "../keyspace/directories.ts";
 import { after, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/rows.ts";
 import type { Session } from "../session/session.ts";

@@ -12,7 +12,7 @@ import { MILLISECOND } from "../go/duration.ts";
 import { variableOf } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
-import { clientOptions } from "../session/client-options.ts";
+import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress, isLocal } from "./address.ts";
 import { atContext, endpointsOf, PLACE_FLAGS } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";

@@ -5,7 +5,7 @@
 import type { Identity } from "@kvorum/client";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
-import { clientOptions } from "../session/client-options.ts";
+import { clientOptions } from "../connection/client-options.ts";
 import { hasAddress } from "./address.ts";
 import { endpointsOf, onlyContext } from "./choose-context.ts";
 import type { Context } from "./context-file.ts";

@@ -140,7 +140,7 @@ export function contextNamed(contexts: Contexts | undefined, name: string): Cont
 
 /** Replaces the file as a whole. Only its owner can read it. */
 export async function writeContexts(path: string, { current, all }: Contexts): Promise<void> {
-  const { WholeFile } = await import("../host/whole-file.ts");
+  const { WholeFile } = await import("../host/atomic-file.ts");
   const contexts = [...all.values()].map(({ name, flags, isReadOnly }) => {
     const fields = { ...Object.fromEntries(flags), ...(isReadOnly && { [READ_ONLY]: true }) };
     return [name, fields] as const;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterFacts, MemberFacts } from "./facts.ts";
+import type { ClusterFacts, MemberFacts } from "./observations.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
-import { cluster, down, member, NOW, statusOf } from "./testing/facts.ts";
+import { cluster, down, member, NOW, statusOf } from "./testing/observations.ts";
 import { Metrics } from "./metrics.ts";
 
 /** Each finding as "where, check: problem". */

@@ -11,8 +11,8 @@ import {
   NOTHING_COMMON,
   NOTHING_DEEP,
   valueOf,
-} from "./facts.ts";
-import { metricsIn, type Page, readPage } from "./member-page.ts";
+} from "./observations.ts";
+import { metricsIn, type Page, readPage } from "./member-http.ts";
 import { Prober } from "./prober.ts";
 
 interface Answer {
@@ -56,7 +56,7 @@ export class Collector {
 
   /** The facts of `collect` and those that take longer. */
   async examine(): Promise<ClusterFacts> {
-    const { deepFacts } = await import("./deep-facts.ts");
+    const { deepFacts } = await import("./deep-observations.ts");
     return deepFacts(await this.collect(), this.#prober, this.#pages);
   }
 

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
-import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "./facts.ts";
+import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
-import { cluster, deep, member, metrics, NOW, statusOf } from "./testing/facts.ts";
+import { cluster, deep, member, metrics, NOW, statusOf } from "./testing/observations.ts";
 
 const DAY_MS = 86_400_000;
 const [MIB, GIB] = [2 ** 20, 2 ** 30];

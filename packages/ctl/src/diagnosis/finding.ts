@@ -1,5 +1,5 @@
 /** The results of checks. */
-import type { ClusterFacts, Fact, MemberFacts } from "./facts.ts";
+import type { ClusterFacts, Fact, MemberFacts } from "./observations.ts";
 import type { Metrics } from "./metrics.ts";
 
 export type Severity = "critical" | "warning";

@@ -1,9 +1,9 @@
 /** Findings as lines for people, at most 80 columns wide, and as JSON for programs. */
 import type { Style } from "../host/style.ts";
-import { shown } from "../keyspace/key-text.ts";
-import { timeText } from "../past/wall-time.ts";
+import { shown } from "../printers/key-text.ts";
+import { timeText } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
-import { grouped } from "./grouped.ts";
+import { grouped } from "./group-by.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
 const COLUMNS = 80;

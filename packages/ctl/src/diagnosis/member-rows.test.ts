@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberRows } from "./member-rows.ts";
 import { CHECKS, diagnose } from "./run-checks.ts";
-import { cluster, down, member } from "./testing/facts.ts";
+import { cluster, down, member } from "./testing/observations.ts";
 
 test("a member that refuses whoever asks is not called down", () => {
   const refusing = member(2, { status: { missing: "no user", advice: "--user=root" } });

@@ -1,5 +1,5 @@
 /** The settings of a member, from its page /debug/vars. */
-import type { Fact } from "./facts.ts";
+import type { Fact } from "./observations.ts";
 
 interface Vars {
   readonly cmdline?: readonly string[];

@@ -10,7 +10,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
 import { problemText } from "../ui/problem-text.ts";
-import type { Fact, Missing } from "./facts.ts";
+import type { Fact, Missing } from "./observations.ts";
 
 interface Waiting {
   readonly endpoints: readonly string[];

@@ -1,4 +1,4 @@
-import type { MemberFacts } from "./facts.ts";
+import type { MemberFacts } from "./observations.ts";
 
 /** "kvorum 0.2.0", "etcd 3.5.9"; undefined for members that do not answer. */
 export function releaseOf({ about, status }: MemberFacts): string | undefined {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ROOT } from "../commands/tree/root.ts";
+import { ROOT } from "../commands/root.ts";
 import { allFlags, commandOf, type CommandPath, isOwnCommand, pathName } from "./command-spec.ts";
 import { findCommand } from "./find-command.ts";
 import type { ScannedArguments } from "./flag-scan.ts";

@@ -1,4 +1,4 @@
-import { endGroup, guardGroup, HAS_PROCESS_GROUPS } from "./end-group.ts";
+import { endGroup, guardGroup, HAS_PROCESS_GROUPS } from "./process-group.ts";
 import { outcomeOf, type ProgramFailure, startProgram, type StartOptions } from "./run-program.ts";
 
 /** When a program must end, and how long it may take to. */

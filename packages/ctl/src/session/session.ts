@@ -19,7 +19,11 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Host } from "../host/host.ts";
 import type { Printer } from "../printers/printer.ts";
 import { choosePrinter } from "./choose-printer.ts";
-import { authTokenSource, checkConnectionFlags, clientOptions } from "./client-options.ts";
+import {
+  authTokenSource,
+  checkConnectionFlags,
+  clientOptions,
+} from "../connection/client-options.ts";
 import { guardElsewhere, guardSession, learnId } from "./write-guard.ts";
 
 /** Variables of the watch command that do not stand for a flag. */

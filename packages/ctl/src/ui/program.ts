@@ -2,7 +2,7 @@
  * The `ui` without its terminal: gives each key to the part that it is for, and composes the screen from the parts'
  * panes.
  */
-import type { ClusterFacts } from "../diagnosis/facts.ts";
+import type { ClusterFacts } from "../diagnosis/observations.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
 import type { Desk, Hint, Page } from "./desk.ts";

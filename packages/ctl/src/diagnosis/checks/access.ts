@@ -1,6 +1,6 @@
 /** Ports that are open to everybody. Private addresses are taken for a network that is trusted. */
 import { BlockList, isIP } from "node:net";
-import { type ClusterFacts, type MemberFacts, valueOf } from "../facts.ts";
+import { type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, ofEach } from "../finding.ts";
 
 export const access: Check = { name: "access", examine };

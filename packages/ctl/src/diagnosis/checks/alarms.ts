@@ -1,7 +1,7 @@
 /** Alarms, which stop writes. A member's status names those of the whole cluster. */
-import { answering, type ClusterFacts, type MemberFacts } from "../facts.ts";
+import { answering, type ClusterFacts, type MemberFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
-import { makeRoom } from "./space.ts";
+import { makeRoom } from "./quota.ts";
 
 const ALARM = /memberID:(\d+)\s+alarm:(\w+)/;
 

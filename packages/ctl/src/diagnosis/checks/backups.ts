@@ -1,5 +1,5 @@
 /** Clusters that nobody backs up, as far as members can tell: they remember it until they restart. */
-import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../facts.ts";
+import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { startOf } from "../metrics.ts";
 

@@ -1,7 +1,7 @@
 /** Certificates that end soon. Members of Kvorum tell all of theirs, etcd's only show the one for clients. */
 import type { CertificateLeft } from "@kvorum/proto";
-import type { MemberFacts } from "../facts.ts";
-import { answering } from "../facts.ts";
+import type { MemberFacts } from "../observations.ts";
+import { answering } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 
 const DAYS_MIN = 14;

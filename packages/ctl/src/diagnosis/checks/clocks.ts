@@ -1,5 +1,5 @@
 /** Clocks that are apart. Certificates, tokens and the times in the history depend on them. */
-import type { ClusterFacts } from "../facts.ts";
+import type { ClusterFacts } from "../observations.ts";
 import { type Check, ofEach } from "../finding.ts";
 
 const APART_MAX_MS = 2_000;

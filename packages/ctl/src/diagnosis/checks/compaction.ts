@@ -1,10 +1,10 @@
 /** History that nobody removes. It fills the database, however few the keys are. */
 import { humanizeBytes } from "../../go/humanize.ts";
-import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../facts.ts";
+import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { startOf } from "../metrics.ts";
 import { canSet, compactsItself } from "./settings.ts";
-import { makeRoom } from "./space.ts";
+import { makeRoom } from "./quota.ts";
 
 const REVISIONS_MIN = 10_000;
 /** Kept revisions for each key. */

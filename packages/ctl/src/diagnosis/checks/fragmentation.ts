@@ -1,8 +1,8 @@
 /** Databases whose quota is taken up by free space. */
 import { humanizeBytes } from "../../go/humanize.ts";
-import { valueOf } from "../facts.ts";
+import { valueOf } from "../observations.ts";
 import { type Check, type Finding, ofEach } from "../finding.ts";
-import { spaceOf } from "./space.ts";
+import { spaceOf } from "./quota.ts";
 
 /** The free part of the database that is worth a word. */
 const FREE_MIN = 0.5;

@@ -1,9 +1,9 @@
 /** Databases that will be full soon if they grow as on the last day. */
 import { humanizeBytes } from "../../go/humanize.ts";
-import { type Fact, type MemberFacts, valueOf } from "../facts.ts";
+import { type Fact, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, type Finding, ofEach, ownMetric } from "../finding.ts";
 import { startOf } from "../metrics.ts";
-import { makeRoom, spaceOf } from "./space.ts";
+import { makeRoom, spaceOf } from "./quota.ts";
 
 const DAYS_MIN = 7;
 const SIX_HOURS_MS = 6 * 3_600_000;

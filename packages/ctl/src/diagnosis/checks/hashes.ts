@@ -1,6 +1,6 @@
 /** Members whose data differs. Only hashes of histories that were compacted alike can be compared. */
 import { shellWord } from "../../host/shell-word.ts";
-import type { ClusterFacts, HistoryHash } from "../facts.ts";
+import type { ClusterFacts, HistoryHash } from "../observations.ts";
 import { type Check, type Finding, type Gap, ofEach } from "../finding.ts";
 
 export const hashes: Check = { name: "hashes", examine };

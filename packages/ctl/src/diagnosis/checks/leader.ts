@@ -1,6 +1,6 @@
 /** A cluster without a leader, and members that are cut off from theirs. */
 import { quorumOf } from "@kvorum/proto";
-import { answering, type ClusterFacts } from "../facts.ts";
+import { answering, type ClusterFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 
 export const leader: Check = { name: "leader", isQuick: true, examine };

@@ -1,9 +1,9 @@
 /** Learners that have caught up and still have no vote. */
 import { hexId } from "../../printers/rows.ts";
-import { valueOf } from "../facts.ts";
+import { valueOf } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
 import { startOf } from "../metrics.ts";
-import { entriesBehind } from "./behind.ts";
+import { entriesBehind } from "./apply-lag.ts";
 
 const BEHIND_MAX = 1_000;
 

@@ -1,6 +1,6 @@
 /** Leases that clients grant and never use, and a lease that holds most keys. */
 import { leaseId } from "../../printers/rows.ts";
-import type { LeaseFacts } from "../facts.ts";
+import type { LeaseFacts } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 
 const LEASES_MIN = 1_000;

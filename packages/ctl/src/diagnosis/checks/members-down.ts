@@ -2,9 +2,9 @@
 import { quorumOf } from "@kvorum/proto";
 import { shellWord } from "../../host/shell-word.ts";
 import { hexId } from "../../printers/rows.ts";
-import type { ClusterFacts, MemberFacts } from "../facts.ts";
+import type { ClusterFacts, MemberFacts } from "../observations.ts";
 import type { Check, Finding } from "../finding.ts";
-import { refusalOf } from "./refused.ts";
+import { refusalOf } from "./rejected-members.ts";
 
 export const membersDown: Check = {
   name: "down",

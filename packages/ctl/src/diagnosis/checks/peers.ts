@@ -1,6 +1,6 @@
 /** Members that are far from each other, by the round trips that they measure. */
 import { hexId } from "../../printers/rows.ts";
-import type { ClusterFacts, MemberFacts } from "../facts.ts";
+import type { ClusterFacts, MemberFacts } from "../observations.ts";
 import { type Check, type Finding, ofEach } from "../finding.ts";
 import { slowSeries } from "../histogram.ts";
 import { type Metrics, startOf } from "../metrics.ts";

@@ -1,9 +1,9 @@
 /** Settings that all members must share. */
 import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
-import { type ClusterFacts, type MemberFacts, valueOf } from "../facts.ts";
+import { type ClusterFacts, type MemberFacts, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, ofEach } from "../finding.ts";
-import { grouped } from "../grouped.ts";
-import { spaceOf } from "./space.ts";
+import { grouped } from "../group-by.ts";
+import { spaceOf } from "./quota.ts";
 
 const QUOTA = "quota-backend-bytes";
 /** The cluster can only set it together with the retention. */

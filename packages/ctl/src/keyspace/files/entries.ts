@@ -6,7 +6,7 @@ import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
 import type { Shape } from "./shapes/shape.ts";
 import { ASSIGNMENT, variablesOf } from "./syntax/env.ts";
-import { jsonPieces } from "./syntax/json-pieces.ts";
+import { jsonPieces } from "./syntax/json-chunks.ts";
 
 export interface EntryOptions extends ReadOptions {
   /** The file's name ends with ".env", so a malformed first line is not taken for YAML. */
@@ -20,7 +20,7 @@ const SNIFFED_LENGTH = 64 * 1024;
 /** Up to this size, text in brackets that is not JSON may be YAML in flow style, which is parsed as a whole. */
 const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
-const loadYaml = () => import("./syntax/yaml-pieces.ts");
+const loadYaml = () => import("./syntax/yaml-chunks.ts");
 
 function syntaxOf(start: string, { format, isEnvByName }: EntryOptions): Syntax {
   if (format === "env" || format === "yaml") return format;

@@ -1,5 +1,5 @@
 /** Checks the rules that span the entries of a file, and collects what the file as a whole says. */
-import { shown } from "../key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import { InputError } from "./input-error.ts";
 import { KeyIndex } from "./key-index.ts";
 import { countText, KEY_NAME_BYTES_MAX, KEYS_MAX, LEASES_MAX, sizeText } from "./limits.ts";

@@ -29,7 +29,7 @@ export interface OutputFormat {
 
 /** Loads the YAML library only if it is needed. */
 export async function loadFormat(name: FormatName): Promise<OutputFormat> {
-  if (name === "yaml") return { write: (await import("./yaml-writer.ts")).yamlEntry };
+  if (name === "yaml") return { write: (await import("../../printers/yaml-writer.ts")).yamlEntry };
   const { plainJson } = await import("../../plain-json.ts");
   return { write: (fields) => `${plainJson(fields)}\n` };
 }

@@ -3,7 +3,7 @@
  * key. JSON and YAML have the same fields: text as text, other bytes in base64 under another name.
  */
 import { hexId } from "../../printers/rows.ts";
-import { textField } from "../key-text.ts";
+import { textField } from "../../printers/key-text.ts";
 
 export interface KeyRecord {
   readonly key: Uint8Array;

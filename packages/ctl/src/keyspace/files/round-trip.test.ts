@@ -10,7 +10,7 @@ import { FORMAT_NAMES, type FormatName, loadFormat } from "./formats.ts";
 import { type KeyRecord, prefixFields, recordFields } from "./record.ts";
 import { awkwardBytes, awkwardText } from "./testing/arbitraries.ts";
 import { assertKeys, readInput, recordsOf } from "./testing/read-input.ts";
-import { exactScalar, yamlDocument } from "./yaml-writer.ts";
+import { exactScalar, yamlDocument } from "../../printers/yaml-writer.ts";
 
 const RUNS = { seed: 7, numRuns: 50 };
 const NONE = Buffer.alloc(0);

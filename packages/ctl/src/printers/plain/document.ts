@@ -1,5 +1,5 @@
 /** An answer as plain data, from which all formats of `--output` are made. */
-import { textField } from "../../keyspace/key-text.ts";
+import { textField } from "../key-text.ts";
 import { kubernetesObject } from "./kubernetes.ts";
 import { JsonText, jsonText } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";

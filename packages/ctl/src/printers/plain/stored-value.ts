@@ -1,6 +1,6 @@
 /** The value of a key, which a format shows as what it holds: JSON, text, an object of Kubernetes, or bytes. */
 import { isUtf8 } from "node:buffer";
-import { textField } from "../../keyspace/key-text.ts";
+import { textField } from "../key-text.ts";
 import { JsonText } from "./json-text.ts";
 
 const [BRACE, BRACKET] = [0x7b, 0x5b];

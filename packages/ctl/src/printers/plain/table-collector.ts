@@ -1,5 +1,5 @@
 /** `--output=table`: one table for all that a command finds, also where `--write-out` has none. */
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../key-text.ts";
 import type { Report } from "../../report.ts";
 import { cut } from "../display-width.ts";
 import type { Output } from "../output.ts";

@@ -1,6 +1,6 @@
 /** Plain data as YAML for people: the lines of a text are lines. */
 import { parseDocument, visit } from "yaml";
-import { exactScalar, yamlDocument } from "../../keyspace/files/yaml-writer.ts";
+import { exactScalar, yamlDocument } from "../yaml-writer.ts";
 import { JsonText } from "./json-text.ts";
 
 /** JSON is YAML, too. Read as such, its long numbers keep all digits, and it takes the same shape as the rest. */

@@ -1,5 +1,5 @@
 /** The members, what needs attention, and the load of the cluster. */
-import { type ClusterFacts, valueOf } from "../../diagnosis/facts.ts";
+import { type ClusterFacts, valueOf } from "../../diagnosis/observations.ts";
 import { diagnosisLines, plain } from "../../diagnosis/findings-text.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberFacts } from "../../diagnosis/facts.ts";
+import type { MemberFacts } from "../../diagnosis/observations.ts";
 import { Metrics } from "../../diagnosis/metrics.ts";
-import { cluster, member, NOW, statusOf } from "../../diagnosis/testing/facts.ts";
+import { cluster, member, NOW, statusOf } from "../../diagnosis/testing/observations.ts";
 import { RequestRate } from "./request-rate.ts";
 
 const SECOND = 1000;

@@ -1,5 +1,10 @@
 /** How many requests a second the cluster answers, now and in the last minutes. */
-import { answering, type ClusterFacts, type MemberFacts, valueOf } from "../../diagnosis/facts.ts";
+import {
+  answering,
+  type ClusterFacts,
+  type MemberFacts,
+  valueOf,
+} from "../../diagnosis/observations.ts";
 
 /** Without metrics, only writes leave traces: each is an entry of the log. */
 export type RateKind = "requests" | "writes";

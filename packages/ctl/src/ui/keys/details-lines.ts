@@ -1,6 +1,6 @@
 /** Shows all that is known about a key, as lines for the right half of the keys page. */
-import { authorOf, kindOf } from "../../past/change-text.ts";
-import { timestampText } from "../../past/wall-time.ts";
+import { authorOf, kindOf } from "../../history/change-text.ts";
+import { timestampText } from "../../printers/wall-time.ts";
 import { leaseId } from "../../printers/rows.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { EMPTY_LINE, facts, type Line, type Look, type Size, textLine } from "../picture.ts";

@@ -2,7 +2,7 @@
  * The right half of the keys page: the value of the chosen key, its changes, or what one of them did. The arrows move
  * here after Enter, and in the list again after Escape.
  */
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import type { Desk } from "../desk.ts";
 import { Latest } from "../latest.ts";
 import { ListCursor } from "../list-cursor.ts";

@@ -5,7 +5,7 @@
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { prefixEnd, withPrefix } from "../../input/key-range.ts";
-import { FolderNames } from "../../keyspace/folders.ts";
+import { FolderNames } from "../../keyspace/directories.ts";
 import { after, type Store } from "../../keyspace/pages.ts";
 import { nearEnd } from "./near-end.ts";
 import { problemText } from "../problem-text.ts";

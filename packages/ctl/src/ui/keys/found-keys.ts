@@ -1,5 +1,5 @@
 /** The keys whose names contain a text, as a flat list. */
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Line, type Size, textLine } from "../picture.ts";
 import type { Key } from "../terminal/keyboard.ts";

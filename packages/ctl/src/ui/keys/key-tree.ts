@@ -1,7 +1,7 @@
 /** The keys as a tree whose folders can be opened. It reads what is on the screen, and nothing else. */
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import type { Desk } from "../desk.ts";
 import { Latest } from "../latest.ts";
 import { ListCursor } from "../list-cursor.ts";

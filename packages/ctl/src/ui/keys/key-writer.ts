@@ -13,11 +13,11 @@ import {
 import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoOrder } from "../../bulk/plan-undo.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
-import { beforeLastChange } from "../../past/last-change.ts";
-import { openPast } from "../../past/past.ts";
-import { summary } from "../../past/value-text.ts";
+import { beforeLastChange } from "../../history/last-change.ts";
+import { openPast } from "../../history/history.ts";
+import { summary } from "../../history/value-text.ts";
 import type { Lend } from "../desk.ts";
 import type { ChosenKey } from "./key-list.ts";
 

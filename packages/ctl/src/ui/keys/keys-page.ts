@@ -2,7 +2,7 @@
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { keyCount } from "../../keyspace/key-count.ts";
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import type { Desk, Hint, Page } from "../desk.ts";
 import { Latest } from "../latest.ts";
 import { type Line, type Pane, type Size, textLine } from "../picture.ts";

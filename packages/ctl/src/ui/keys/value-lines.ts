@@ -1,8 +1,8 @@
 /** Values as lines for a screen: text as text, JSON with one member a line, other bytes in hexadecimal. */
 import { isUtf8 } from "node:buffer";
 import { fromBytes } from "../../go/byte-string.ts";
-import { jsonLines } from "../../past/json-lines.ts";
-import { linesOf } from "../../past/value-text.ts";
+import { jsonLines } from "../../history/pretty-json.ts";
+import { linesOf } from "../../history/value-text.ts";
 
 const BYTES_PER_LINE = 8;
 /** Nobody reads further in hexadecimal. */

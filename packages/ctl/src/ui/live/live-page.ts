@@ -2,7 +2,7 @@
 import type { Watcher } from "@kvorum/client";
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 import { ageText } from "../../views/live-rows.ts";
 import { Choice } from "../choice.ts";
 import type { Desk, Hint, Page } from "../desk.ts";

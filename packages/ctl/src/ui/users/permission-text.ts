@@ -1,7 +1,7 @@
 /** Permissions in words. */
 import { type Permission, Permission_Type } from "@kvorum/proto";
 import { prefixEnd } from "../../input/key-range.ts";
-import { shown } from "../../keyspace/key-text.ts";
+import { shown } from "../../printers/key-text.ts";
 
 const KINDS: Readonly<Record<number, string>> = {
   [Permission_Type.READ]: "read",

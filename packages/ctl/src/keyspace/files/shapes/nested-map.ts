@@ -1,5 +1,5 @@
 /** Nested maps: the names on the way to a value, joined with "/", are its key. */
-import { shown } from "../../key-text.ts";
+import { shown } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
 import { ENTRY_BYTES_MAX, sizeText } from "../limits.ts";
 import type { PlacedRecord } from "../record.ts";

@@ -1,5 +1,5 @@
 /** Nested maps and .env files name their keys relative to `--prefix`. */
-import { shown } from "../../key-text.ts";
+import { shown } from "../../../printers/key-text.ts";
 import { InputError } from "../input-error.ts";
 import type { PlacedRecord } from "../record.ts";
 import { utf8Of } from "./entry-fields.ts";

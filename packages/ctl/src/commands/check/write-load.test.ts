@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Client } from "@kvorum/client";
+import { onInterruption } from "../../host/signals.ts";
+import { runWriteLoad } from "./write-load.ts";
+
+test("many waiting clients do not cause a warning of Node", async (t) => {
+  const warnings: Error[] = [];
+  const onWarning = (warning: Error): void => void warnings.push(warning);
+  process.on("warning", onWarning);
+  const interruption = onInterruption();
+  t.after(() => {
+    process.off("warning", onWarning);
+    interruption.release();
+  });
+  const client = { kv: { put: () => Promise.resolve({}) } } as unknown as Client;
+  const { errors } = await runWriteLoad({
+    clients: Array.from({ length: 20 }, () => client),
+    prefix: "p",
+    keyBytes: 16,
+    valueBytes: 1,
+    count: 21,
+    perSecond: 1000,
+    signal: interruption.signal,
+  });
+  assert.equal(errors.size, 0);
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.deepEqual(warnings, []);
+});

@@ -1,0 +1,76 @@
+/**
+ * Members as arguments: by their id, as for etcdctl, or by their name. What can be read as a hexadecimal number is
+ * always an id, so that no script written for etcdctl ever means a name.
+ */
+import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
+import { CtlError, Explanation } from "../../ctl-error.ts";
+import type { Fact } from "../../diagnosis/observations.ts";
+import { plain } from "../../diagnosis/findings-text.ts";
+import { Prober } from "../../diagnosis/prober.ts";
+import { errorText } from "../../error-text.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { parseUint64 } from "../../go/strconv.ts";
+import { hexId } from "../../printers/rows.ts";
+import type { Session } from "../../session/session.ts";
+
+export interface MemberChange<T> {
+  /** etcdctl's error for an argument that is no id. `%s` stands for the reason. */
+  readonly notAnId: string;
+  readonly make: (id: bigint) => Promise<T>;
+}
+
+/** Makes a change of the member that the argument means. */
+export async function changeMember<T>(
+  session: Session,
+  argument: string,
+  { notAnId, make }: MemberChange<T>,
+): Promise<{ readonly id: bigint; readonly response: T }> {
+  const parsed = parseUint64(argument, 16);
+  if (parsed.error !== undefined) {
+    const refusal = notAnId.replace("%s", () => parsed.error);
+    const id = await idOfName(session, argument, refusal);
+    return { id, response: await make(id) };
+  }
+  try {
+    return { id: parsed.value, response: await make(parsed.value) };
+  } catch (error) {
+    throw await remindOfName(session, argument, error);
+  }
+}
+
+/** `refusal` is the last line of the error, because scripts may look for it. */
+async function idOfName(session: Session, name: string, refusal: string): Promise<bigint> {
+  const refused = (why: string): CtlError =>
+    new CtlError(ExitCode.badArgs, refusal, { cause: new Explanation(why) });
+  const list = await listMembers(session);
+  if ("missing" in list) throw refused(list.missing);
+  const [member, ...others] = list.value.filter((each) => each.name === name);
+  if (member === undefined) {
+    const names = list.value.map((each) => plain(each.name) || hexId(each.ID)).toSorted();
+    throw refused(`${plain(name)}: no member has this name; there are ${names.join(", ")}`);
+  }
+  if (others.length === 0) return member.ID;
+  const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
+  const text = `${others.length + 1} members are named ${plain(name)}: say which one by its id, ${ids}`;
+  throw new CtlError(ExitCode.badArgs, text);
+}
+
+/** Explains why the name of a member was not understood, if the argument is one. */
+async function remindOfName(session: Session, argument: string, error: unknown): Promise<unknown> {
+  const isUnknown =
+    error instanceof EtcdError &&
+    (error.is(EtcdErrors.memberNotFound) || error.is(EtcdErrors.badLeaderTransferee));
+  if (!isUnknown) return error;
+  const list = await listMembers(session);
+  const named = "value" in list ? list.value.find(({ name }) => name === argument) : undefined;
+  if (named === undefined) return error;
+  const why = `${argument}: no member has this id, and a name of hexadecimal digits counts as one; the member with this name is ${hexId(named.ID)}`;
+  return new CtlError(ExitCode.error, errorText(error), { cause: new Explanation(why) });
+}
+
+function listMembers(session: Session): Promise<Fact<readonly Member[]>> {
+  return new Prober(session).ask(
+    undefined,
+    async (client, options) => (await client.cluster.memberList(options)).members,
+  );
+}

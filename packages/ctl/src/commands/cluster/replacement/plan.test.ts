@@ -1,0 +1,145 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { beginReplacement } from "./resolve.ts";
+import type { MemberState } from "./cluster-view.ts";
+import { nextStep, type Replacement } from "./next-step.ts";
+import { membersAfter, planReplacement } from "./plan.ts";
+import { startLines } from "./start-command.ts";
+
+const urlOf = (n: number, port = 2380): string => `http://10.0.0.${n}:${port}`;
+
+function voter(n: number, more: Partial<MemberState> = {}): MemberState {
+  return {
+    id: BigInt(n),
+    name: `m${n}`,
+    peerUrls: [urlOf(n)],
+    clientUrls: [urlOf(n, 2379)],
+    isLearner: false,
+    isRunning: true,
+    isLeader: n === 1,
+    ...more,
+  };
+}
+
+const down = { isRunning: false };
+const learner = { isLearner: true };
+const typed = (old: string, name = "", ...peerUrls: string[]): Replacement => ({
+  old,
+  name,
+  peerUrls,
+});
+
+/** The kinds of the steps, each with voters, quorum and running members after it. */
+function steps(members: readonly MemberState[], wish: Replacement): string[] {
+  const plan = planReplacement(members, beginReplacement(members, wish));
+  return plan.steps.map(({ step, voters, quorum, running }) =>
+    [step.kind, voters, quorum, running].join(" "),
+  );
+}
+
+const refused = (members: readonly MemberState[], wish: Replacement, why: RegExp): void =>
+  assert.throws(() => steps(members, wish), { message: why });
+
+test("a member that is down goes before the new one comes", () => {
+  const expected = ["remove 2 2 2", "add 2 2 2", "start 2 2 2", "promote 3 2 3"];
+  const members = [voter(1), voter(2), voter(3, down)];
+  assert.deepEqual(steps(members, typed("m3")), expected);
+  assert.deepEqual(steps(members, typed("3")), expected);
+  assert.deepEqual(steps(members, typed("m3", "m4", urlOf(4))), expected);
+});
+
+test("a member that runs keeps its vote until the new one has its own", () => {
+  const expected = ["add 3 2 3", "start 3 2 3", "promote 4 3 4", "remove 3 2 3"];
+  const members = [voter(1), voter(2), voter(3)];
+  assert.deepEqual(steps(members, typed("m3", "m4", urlOf(4))), expected);
+  const alone = ["add 1 1 1", "start 1 1 1", "promote 2 2 2", "remove 1 1 1"];
+  assert.deepEqual(steps([voter(1)], typed("m1", "m2", urlOf(2))), alone);
+});
+
+test("the same command goes on after an interruption at any step", () => {
+  for (const size of [1, 2, 3, 4, 5]) {
+    for (const isDown of [3, 5].includes(size) ? [false, true] : [false]) {
+      const wish = typed("m1", "new", urlOf(9));
+      let members: readonly MemberState[] = Array.from({ length: size }, (_, i) =>
+        voter(i + 1, { isRunning: i > 0 || !isDown }),
+      );
+      let left = steps(members, wish);
+      assert.equal(left.length, 4);
+      while (left.length > 0) {
+        const replacement = beginReplacement(members, wish);
+        const step = nextStep(members, replacement);
+        assert.ok(step);
+        members = membersAfter(members, step, replacement);
+        const rest = steps(members, wish);
+        assert.deepEqual(rest, left.slice(1), `after ${step.kind} in a cluster of ${size}`);
+        left = rest;
+      }
+      assert.equal(members.length, size);
+    }
+  }
+});
+
+test("without an address, the new one of a begun replacement is found", () => {
+  const begun = voter(9, { ...learner, ...down, name: "", peerUrls: [urlOf(3)], clientUrls: [] });
+  assert.deepEqual(steps([voter(1), voter(2), begun], typed("m3")), [
+    "start 2 2 2",
+    "promote 3 2 3",
+  ]);
+  const started = voter(3, learner);
+  assert.deepEqual(steps([voter(1), voter(2), started], typed("m3")), ["promote 3 2 3"]);
+  assert.deepEqual(steps([voter(1), voter(2), voter(3)], typed("m3")), []);
+  refused([voter(1), voter(2)], typed("m3"), /^m3: no member .* go on .* add --peer-urls/);
+});
+
+test("what could stop the cluster is refused", () => {
+  refused(
+    [voter(1), voter(2, down)],
+    typed("m1", "m3", urlOf(3)),
+    /could stop the cluster, because m2/,
+  );
+});
+
+test("a second replacement beside another one is refused", () => {
+  const other = voter(9, { ...learner, name: "" });
+  refused(
+    [voter(1), voter(2, down), other],
+    typed("m2"),
+    /^another new member is on its way, http/,
+  );
+});
+
+test("mistakes get a sentence", () => {
+  const members = [voter(1), voter(2), voter(3, down)];
+  refused(
+    members,
+    typed("m33", "m4", urlOf(4)),
+    /^m33: no member has this name; there are m1, m2, m3$/,
+  );
+  refused(members, typed("m3", "m4", urlOf(2)), /^http:\/\/10\.0\.0\.2:2380 is the address of m2/);
+  refused(members, typed("m3", "m2", urlOf(4)), /^m2 is another member: .* --name/);
+  refused(members, typed("m2", "", urlOf(4)), /^m2 still runs: .* --name/);
+  const twins = [voter(1), voter(2, { name: "m1" }), voter(3)];
+  refused(twins, typed("m1"), /^several members are named m1/);
+});
+
+test("the line for the new machine has the ports of the others", () => {
+  const lines = (members: readonly MemberState[], url: string): string =>
+    startLines("kvorum", members, typed("m3", "m4", url)).join("\n");
+  const added = (url: string): MemberState => voter(4, { ...learner, name: "", peerUrls: [url] });
+  assert.equal(
+    lines([voter(1), added(urlOf(4))], urlOf(4)),
+    [
+      "kvorum --name m4 --initial-cluster-state existing \\",
+      "  --initial-cluster m1=http://10.0.0.1:2380,m4=http://10.0.0.4:2380 \\",
+      "  --initial-advertise-peer-urls http://10.0.0.4:2380 --listen-peer-urls http://10.0.0.4:2380 \\",
+      "  --advertise-client-urls http://10.0.0.4:2379 --listen-client-urls http://10.0.0.4:2379",
+    ].join("\n"),
+  );
+  const named = "https://m4.example:2380";
+  assert.match(
+    lines([voter(1), added(named)], named),
+    /--listen-peer-urls https:\/\/0\.0\.0\.0:2380/,
+  );
+  const beside = urlOf(1, 42380);
+  assert.match(lines([voter(1), added(beside)], beside), /-client-urls http:\/\/10\.0\.0\.1:42379/);
+});

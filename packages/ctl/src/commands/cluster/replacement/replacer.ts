@@ -1,0 +1,165 @@
+/**
+ * Carries a replacement out, step by step. After each step, and after each failure, it asks the cluster anew how far
+ * it is, so it goes on when a leader is lost, and so does the next run of the same command.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import type { CallOptions } from "@kvorum/client";
+import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
+import { hexId } from "../../../printers/rows.ts";
+import type { Session } from "../../../session/session.ts";
+import { problemText } from "../../../ui/problem-text.ts";
+import type { ClusterView, MemberState } from "./cluster-view.ts";
+import { nameOf, nextStep, type Replacement, type Step } from "./next-step.ts";
+import { quorumProblem } from "./plan.ts";
+import { joinLines, startLines } from "./start-command.ts";
+
+export interface ReplacerOptions {
+  readonly view: ClusterView;
+  readonly call: Session["call"];
+  /** Tells people what has been done, and what they have to do. */
+  readonly tell: (...lines: readonly string[]) => void;
+  /** Tells why nothing happens. */
+  readonly explainWait: (reason: string) => void;
+}
+
+const POLL_MS = 1000;
+
+/** Errors that the same request would meet again. All others may pass, such as those of an election. */
+const LASTING: ReadonlySet<number> = new Set([
+  GrpcCode.InvalidArgument,
+  GrpcCode.PermissionDenied,
+  GrpcCode.Unauthenticated,
+  GrpcCode.Unimplemented,
+]);
+
+export class Replacer {
+  readonly #options: ReplacerOptions;
+  #replacement: Replacement;
+  #lastWait = "";
+  /** The kinds of waiting that have been announced. */
+  readonly #announced = new Set<Step["kind"]>();
+
+  constructor(replacement: Replacement, options: ReplacerOptions) {
+    this.#replacement = replacement;
+    this.#options = options;
+  }
+
+  /** Resolves when the old member is out and the new one has its vote. */
+  async run(): Promise<void> {
+    for (;;) {
+      let members: readonly MemberState[] = [];
+      try {
+        members = await this.#options.view.read();
+        const step = nextStep(members, this.#replacement);
+        if (step === undefined) return;
+        if (await this.#take(step, members)) continue;
+      } catch (error) {
+        if (!(error instanceof EtcdError) || LASTING.has(error.code)) throw error;
+        this.#explainWait(reasonOf(error, members));
+      }
+      await pause(POLL_MS);
+    }
+  }
+
+  /** Resolves to false if the step has to wait. */
+  async #take(step: Step, members: readonly MemberState[]): Promise<boolean> {
+    const problem = quorumProblem(members, step, this.#replacement);
+    if (problem !== undefined) {
+      this.#explainWait(problem);
+      return false;
+    }
+    switch (step.kind) {
+      case "remove":
+        await this.#remove(step.member, members);
+        return true;
+      case "add":
+        await this.#add();
+        return true;
+      case "start":
+        await this.#askForStart(step.member, members);
+        return false;
+      case "promote":
+        await this.#promote(step.member);
+        return true;
+    }
+  }
+
+  async #remove(member: MemberState, members: readonly MemberState[]): Promise<void> {
+    const { view, call, tell } = this.#options;
+    if (member.isLeader) await this.#handOver(member, members);
+    await call((options) => view.client.cluster.memberRemove(member.id, options));
+    tell(`Removed ${nameOf(member)} (${hexId(member.id)}).`);
+  }
+
+  /** Spares the cluster an election without a candidate in sight. */
+  async #handOver({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
+    const { view, call } = this.#options;
+    const endpoint = view.endpointOf(id);
+    const next = members.find((each) => each.id !== id && each.isRunning && !each.isLearner);
+    if (endpoint === undefined || next === undefined) return;
+    await call((options) => view.client.maintenance.moveLeader(endpoint, next.id, options));
+  }
+
+  async #add(): Promise<void> {
+    const { view, call, tell } = this.#options;
+    const request = { peerURLs: [...this.#replacement.peerUrls], isLearner: true };
+    const { member } = await call((options) => view.client.cluster.memberAdd(request, options));
+    const id = member?.ID ?? 0n;
+    this.#replacement = { ...this.#replacement, newId: id };
+    tell(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
+  }
+
+  async #askForStart({ id }: MemberState, members: readonly MemberState[]): Promise<void> {
+    this.#replacement = { ...this.#replacement, newId: id };
+    if (this.#announced.has("start")) return;
+    const lines = await this.#startLines(members);
+    this.#announced.add("start");
+    const how = "Now start it on its machine, with an empty data directory:";
+    this.#options.tell(how, "", ...lines, "");
+    this.#explainWait("until it runs; if this is interrupted, the same command goes on");
+  }
+
+  async #startLines(members: readonly MemberState[]): Promise<readonly string[]> {
+    const { view, call } = this.#options;
+    const { name } = this.#replacement;
+    if (view.program === "kvorum") {
+      try {
+        const invite = (options: CallOptions): Promise<InvitationCreateResponse> =>
+          view.client.cluster.memberInvite({ name }, options);
+        return joinLines(await call(invite), this.#replacement);
+      } catch (error) {
+        // Members of older releases invite nobody.
+        if (!(error instanceof EtcdError)) throw error;
+      }
+    }
+    return startLines(view.program, members, this.#replacement);
+  }
+
+  async #promote(member: MemberState): Promise<void> {
+    const { view, call, tell } = this.#options;
+    this.#replacement = { ...this.#replacement, newId: member.id };
+    if (!this.#announced.has("promote")) tell(`${nameOf(member)} runs, and receives the data.`);
+    this.#announced.add("promote");
+    try {
+      await call((options) => view.client.cluster.memberPromote(member.id, options));
+    } catch (error) {
+      // The cluster promotes a member that came by an invitation, and may have been faster.
+      if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
+    }
+    tell(`${nameOf(member)} has its vote.`);
+  }
+
+  /** Tells each reason once, as long as it stays the same. */
+  #explainWait(reason: string): void {
+    if (reason !== this.#lastWait) this.#options.explainWait(reason);
+    this.#lastWait = reason;
+  }
+}
+
+function reasonOf(error: EtcdError, members: readonly MemberState[]): string {
+  if (!error.is(EtcdErrors.unhealthy)) return problemText(error);
+  const down = members.filter(({ isLearner, isRunning }) => !isLearner && !isRunning).map(nameOf);
+  return down.length === 0
+    ? "the other members have to be connected for some seconds"
+    : `the cluster takes no new member while ${down.join(" and ")} is down: start or remove it`;
+}

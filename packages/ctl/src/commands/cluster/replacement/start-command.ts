@@ -1,0 +1,63 @@
+/** The command that starts a new member on its machine. */
+import type { InvitationCreateResponse } from "@kvorum/proto";
+import { shellWord } from "../../../host/shell-word.ts";
+import type { MemberState } from "./cluster-view.ts";
+import type { Replacement } from "./next-step.ts";
+
+/** The member asks the cluster for all but its address if it has an invitation. */
+export function joinLines(
+  { token, neededFlags }: Pick<InvitationCreateResponse, "token" | "neededFlags">,
+  { peerUrls }: Replacement,
+): readonly string[] {
+  const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
+  const address = shellWord(peerUrls.join(","));
+  const command = `kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`;
+  return files === "" ? [command] : [command, "", "Put the machine's own files in place of FILE."];
+}
+
+/** The flags that etcd has, too. */
+export function startLines(
+  program: string,
+  members: readonly MemberState[],
+  { name, peerUrls }: Replacement,
+): readonly string[] {
+  const isNew = (member: MemberState): boolean =>
+    member.peerUrls.some((url) => peerUrls.includes(url));
+  const cluster = members.flatMap((member) =>
+    member.peerUrls.map((url) => `${isNew(member) ? name : member.name}=${url}`),
+  );
+  const others = members.filter((member) => !isNew(member));
+  const clientUrls = peerUrls.map((url) => clientUrlBeside(url, others));
+  const flags = (all: Readonly<Record<string, string>>): string =>
+    Object.entries(all)
+      .map(([flag, value]) => `--${flag} ${shellWord(value)}`)
+      .join(" ");
+  return [
+    `${program} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
+    `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
+    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": listening(peerUrls) })} \\`,
+    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": listening(clientUrls) })}`,
+  ];
+}
+
+/** The port is that of the other members, or if they share a machine, the one before the peer port. */
+function clientUrlBeside(peerUrl: string, others: readonly MemberState[]): string {
+  const url = new URL(peerUrl);
+  const known = others.flatMap(({ clientUrls }) => clientUrls).map((text) => new URL(text));
+  const [first] = known;
+  const isCommon = known.every(({ port, hostname }) => {
+    return port === first?.port && hostname !== url.hostname;
+  });
+  const port = isCommon && first !== undefined ? first.port : String(Number(url.port) - 1);
+  return `${first?.protocol ?? url.protocol}//${url.hostname}:${port}`;
+}
+
+/** Members listen at addresses, not at names. */
+function listening(urls: readonly string[]): string {
+  const all = urls.map((text) => {
+    const { protocol, hostname, port } = new URL(text);
+    const isAddress = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);
+    return isAddress ? text : `${protocol}//0.0.0.0:${port}`;
+  });
+  return [...new Set(all)].join(",");
+}

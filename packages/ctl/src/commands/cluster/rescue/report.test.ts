@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unstyled } from "../../../host/style.ts";
+import { type LeftMember, remainsReport } from "./report.ts";
+import { nextLines, verdictLines } from "./verdict.ts";
+
+const NOW = Date.UTC(2026, 0, 31, 12);
+const left: readonly LeftMember[] = [
+  {
+    name: "m1",
+    term: 4,
+    lastIndex: 1207,
+    appliedIndex: 1206,
+    revision: 981,
+    writtenMs: NOW - 12 * 60_000,
+    dataDir: "/var/lib/kvorum/m1",
+  },
+  {
+    name: "old\u001b[2Jname",
+    term: 3,
+    lastIndex: 90_190,
+    appliedIndex: 90_190,
+    revision: 70,
+    writtenMs: undefined,
+    dataDir: "/mnt/m2",
+  },
+];
+
+test("the members that are left come as a table, with what may be missing below it", () => {
+  const verdict = { newest: left[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
+  const report = remainsReport(
+    { left, lost: verdict.lost, remarks: verdictLines(verdict), facts: { rescued: false } },
+    NOW,
+  );
+  assert.equal(
+    report.lines(unstyled).join("\n"),
+    `\
+MEMBER            TERM   LAST  APPLIED  REVISION  WRITTEN  PLACE
+m1                   4   1207     1206       981      12m  /var/lib/kvorum/m1
+"old\\x1b[2Jname"     3  90190    90190        70        -  /mnt/m2
+
+m1 has the newest data. Lost: m3, m4 and m5.
+Writes after revision 981 may be missing: those that only lost members had confirmed.`,
+  );
+  const json = JSON.parse(JSON.stringify(report.json())) as { members: unknown[]; lost: unknown };
+  assert.deepEqual(json.lost, ["m3", "m4", "m5"]);
+  assert.deepEqual(json.members[0], {
+    name: "m1",
+    term: 4,
+    lastIndex: 1207,
+    appliedIndex: 1206,
+    revision: 981,
+    dataDir: "/var/lib/kvorum/m1",
+    written: "2026-01-31T11:48:00.000Z",
+  });
+});
+
+test("too few members are lost to have confirmed a write alone", () => {
+  const [newest] = left;
+  const lines = verdictLines({ newest: newest!, lost: ["m2"], mayLackWrites: false });
+  assert.deepEqual(lines, [
+    "m1 has the newest data. Lost: m2.",
+    "No write that the cluster has confirmed is missing.",
+  ]);
+});
+
+test("the next commands can be pasted into a shell", () => {
+  const lines = nextLines({
+    name: "m1",
+    dataDir: "/var/lib/my data",
+    clientUrls: ["http://10.0.0.1:2379"],
+  });
+  assert.deepEqual(lines, [
+    "Start m1 with its flags or its service, as before:",
+    "  kvorum --name m1 --data-dir '/var/lib/my data' …",
+    "Then add new members, one after the other. This prints the line that starts one on its machine:",
+    "  kvorumctl --endpoints=http://10.0.0.1:2379 member invite",
+  ]);
+});

@@ -1,0 +1,70 @@
+import { Barrier, DoubleBarrier } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import type { Listing } from "../../report.ts";
+import { withLease } from "./held-lease.ts";
+import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { LOST, runHeld } from "./run-while-held.ts";
+
+const LOST_TEXT = "the place inside the barrier is lost, and the program has ended";
+
+function barrierName({ args }: CommandContext, command: string): Uint8Array {
+  const [name] = args;
+  if (name === undefined || name === "" || args.length > 1) {
+    throw badArguments(`barrier ${command} takes the name of a barrier`);
+  }
+  return toBytes(name);
+}
+
+function stateIs(state: "held" | "released"): Listing {
+  return { kind: "listing", lines: () => [state], json: () => ({ state }) };
+}
+
+export const barrierHold: Command = async (context) => {
+  const name = barrierName(context, "hold");
+  const { client, call } = await context.session();
+  await call((options) => new Barrier(client, name).hold(options));
+  return stateIs("held");
+};
+
+export const barrierRelease: Command = async (context) => {
+  const name = barrierName(context, "release");
+  const { client, call } = await context.session();
+  await call((options) => new Barrier(client, name).release(options));
+  return stateIs("released");
+};
+
+export const barrierWait: Command = async (context) => {
+  const name = barrierName(context, "wait");
+  const { client, call } = await context.session();
+  // The wait for the barrier has no limit, that for the cluster has the usual one.
+  await call((options) => client.kv.get(name, options));
+  await new Barrier(client, name).wait();
+  return stateIs("released");
+};
+
+/** Waits for the others, runs the program if there is one, and waits for the others again. */
+export const barrierEnter: Command = async ({ args, flags, host, session }) => {
+  const [name, countText = "", ...program] = args;
+  const count = /^[1-9]\d{0,8}$/.test(countText) ? Number(countText) : undefined;
+  if (name === undefined || name === "" || count === undefined) {
+    throw badArguments(
+      "barrier enter takes the name of a barrier, the number of those who enter, and an optional command to execute",
+    );
+  }
+  await withLease(await session(), holderTimes(flags, program), async ({ lease, interruption }) => {
+    const { signal } = interruption;
+    const barrier = new DoubleBarrier(lease, toBytes(name), count);
+    await barrier.enter({ signal });
+    const failure =
+      program.length === 0
+        ? undefined
+        : await runHeld(flags, { held: lease.signal, interruption: signal }, program, host.env);
+    if (failure === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
+    await barrier.leave({ signal });
+    if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+  });
+  return undefined;
+};

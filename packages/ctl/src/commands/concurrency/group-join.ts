@@ -1,0 +1,78 @@
+/** `group join`: is a member of a group while a program runs, or until a signal comes. */
+import { Group, type Membership } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { fromBytes, toBytes } from "../../go/byte-string.ts";
+import { runProgram } from "../../host/run-program.ts";
+import { type Interruption, onInterruption } from "../../host/signals.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+interface Arguments {
+  readonly group: string;
+  readonly member: string;
+  readonly value: string;
+  readonly program: readonly string[];
+}
+
+function argumentsOf({ args, dashAt = args.length }: CommandContext): Arguments {
+  const [path = "", value = "", ...more] = args.slice(0, dashAt);
+  const slash = path.lastIndexOf("/");
+  const member = path.slice(slash + 1);
+  if (slash < 0 || member === "" || more.length > 0) {
+    throw badArguments(
+      "group join takes <group>/<member> and an optional value; a program comes after --",
+    );
+  }
+  return { group: path.slice(0, slash), member, value, program: args.slice(dashAt) };
+}
+
+async function runAs(
+  { host }: CommandContext,
+  member: Membership,
+  program: readonly string[],
+): Promise<void> {
+  const env = {
+    ...host.env,
+    ETCD_MEMBER_KEY: fromBytes(member.key),
+    ETCD_MEMBER_NAME: member.name,
+  };
+  const failure = await runProgram(program, env);
+  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+}
+
+async function stay(
+  context: CommandContext,
+  member: Membership,
+  interruption: Interruption,
+): Promise<void> {
+  const { client, call } = await context.session();
+  const response = await call((options) => client.kv.range({ key: member.key }, options));
+  await context.print({ kind: "get", response, valueOnly: false });
+  const failure = await Promise.race([interruption.happened, member.done]);
+  if (failure !== undefined) throw failure;
+}
+
+export const groupJoin: Command = async (context) => {
+  const { group, member: name, value, program } = argumentsOf(context);
+  const { client, call } = await context.session();
+  // The wait for the name has no limit, that for the cluster has the usual one.
+  await call((options) => client.kv.get(toBytes(`${group}/`), options));
+  const interruption = onInterruption();
+  try {
+    const member = await new Group(client, toBytes(group)).join(name, {
+      value: toBytes(value),
+      sequential: context.flags.bool("sequential"),
+      ttlSeconds: context.flags.number("ttl"),
+      signal: interruption.signal,
+    });
+    try {
+      if (program.length > 0) await runAs(context, member, program);
+      else await stay(context, member, interruption);
+    } finally {
+      await member.leave();
+    }
+  } finally {
+    interruption.release();
+  }
+  return undefined;
+};

@@ -1,0 +1,58 @@
+/** `group members`: who is in a group, and with `--watch` who comes and goes. */
+import { Group, type GroupMember } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { shown, textField } from "../../printers/key-text.ts";
+import { onInterruption } from "../../host/signals.ts";
+import { alignedLines } from "../../printers/columns.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+const nameText = ({ name }: GroupMember): string => shown(toBytes(name));
+
+function memberJson({
+  name,
+  value,
+  createRevision,
+}: GroupMember): Readonly<Record<string, unknown>> {
+  return { name, ...textField("value", value), joinedAt: createRevision };
+}
+
+/** Prints the members, and then everybody who joins, leaves or has a new value, until a signal comes. */
+async function follow({ print }: CommandContext, group: Group): Promise<void> {
+  const interruption = onInterruption();
+  const say = async (event: string, members: readonly GroupMember[]): Promise<void> => {
+    for (const member of members) {
+      const line = `${event} ${nameText(member)}${event === "left" ? "" : ` ${shown(member.value)}`}`;
+      const json = (): unknown => ({ event, ...memberJson(member) });
+      await print({ kind: "listing", lines: () => [line.trimEnd()], json });
+    }
+  };
+  try {
+    for await (const { joined, left, changed } of group.watch({ signal: interruption.signal })) {
+      await say("left", left);
+      await say("joined", joined);
+      await say("changed", changed);
+    }
+  } finally {
+    interruption.release();
+  }
+}
+
+export const groupMembers: Command = async (context) => {
+  const [name, ...more] = context.args;
+  if (name === undefined || more.length > 0) throw badArguments("group members takes one group");
+  const { client, call } = await context.session();
+  const group = new Group(client, toBytes(name.replace(/\/$/, "")));
+  if (context.flags.bool("watch")) {
+    await follow(context, group);
+    return undefined;
+  }
+  const members = await call((options) => group.members(options));
+  const rows = members.map((member) => [nameText(member), shown(member.value)]);
+  return {
+    kind: "listing",
+    lines: () => alignedLines(rows, () => false).map((line) => line.trimEnd()),
+    table: () => ({ header: ["name", "value"], rows }),
+    json: () => ({ members: members.map(memberJson) }),
+  };
+};

@@ -1,0 +1,68 @@
+/** `lead`: runs a program on one machine at a time, and ends it when the lead is lost. */
+import { hostname } from "node:os";
+import type { Election, LeaderWork } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { fromBytes, toBytes } from "../../go/byte-string.ts";
+import type { ProgramFailure } from "../../host/run-program.ts";
+import { onInterruption } from "../../host/signals.ts";
+import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { LOST, runHeld } from "./run-while-held.ts";
+
+const LOST_TEXT = "the lead is lost, and the program has ended";
+
+function environmentOf({ host }: CommandContext, election: Election): NodeJS.ProcessEnv {
+  return {
+    ...host.env,
+    ETCD_LEADER_KEY: fromBytes(election.key),
+    ETCD_LEADER_REV: String(election.createRevision ?? 0),
+  };
+}
+
+/** Runs the program until it ends or must end. */
+function workOf(
+  context: CommandContext,
+  program: readonly string[],
+  interruption: AbortSignal,
+): LeaderWork<ProgramFailure | typeof LOST | undefined> {
+  const { flags, host } = context;
+  return async (held, election) => {
+    const env = environmentOf(context, election);
+    const outcome = await runHeld(flags, { held, interruption }, program, env);
+    if (outcome === LOST && flags.bool("again")) host.err(`${LOST_TEXT}; waiting to lead again\n`);
+    return outcome;
+  };
+}
+
+export const lead: Command = async (context) => {
+  const { args, flags } = context;
+  const [name, ...program] = args;
+  if (name === undefined || program.length === 0) {
+    throw badArguments("lead takes an election name and a program to run");
+  }
+  const times = holderTimes(flags, program);
+  const { client, call } = await context.session();
+  const again = flags.bool("again");
+  // The wait for the lead has no limit. With --again, neither has that for the cluster.
+  if (!again) await call((options) => client.kv.get(toBytes(`${name}/`), options));
+  const interruption = onInterruption();
+  const { signal } = interruption;
+  try {
+    const outcome = await client.withLead(toBytes(name), workOf(context, program, signal), {
+      value: toBytes(flags.changed("value") ? flags.string("value") : hostname()),
+      ...times,
+      again,
+      signal,
+    });
+    if (outcome === LOST) throw new CtlError(ExitCode.error, LOST_TEXT);
+    if (outcome !== undefined) throw new CtlError(outcome.exitCode, outcome.text);
+    return undefined;
+  } catch (error) {
+    // Whoever ends a machine that only waits for its turn has no failure to look after.
+    if (signal.aborted && !(error instanceof CtlError)) return undefined;
+    throw error;
+  } finally {
+    interruption.release();
+  }
+};

@@ -1,0 +1,80 @@
+import { Mutex, type QueueLock, type Session } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { fromBytes, toBytes } from "../../go/byte-string.ts";
+import { runProgram } from "../../host/run-program.ts";
+import { type HeldLease, withLease } from "./held-lease.ts";
+import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { LOST, runHeld } from "./run-while-held.ts";
+
+function failed(message: string): CtlError {
+  return new CtlError(ExitCode.error, message);
+}
+
+/** Only `lock`, which has no default for --grace, leaves its program alone without it, as etcdctl does. */
+function endsProgram({ flags }: CommandContext): boolean {
+  return flags.changed("grace") || flags.number("grace") > 0;
+}
+
+/** Runs the program while the lock is held. The command exits with the program's status. */
+async function holdFor(
+  context: CommandContext,
+  mutex: QueueLock,
+  { lease, interruption }: HeldLease,
+  program: readonly string[],
+): Promise<void> {
+  const { flags, host } = context;
+  const env = {
+    ...host.env,
+    ETCD_LOCK_KEY: fromBytes(mutex.key),
+    ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
+  };
+  const holding = { held: lease.signal, interruption: interruption.signal };
+  const failure = await (endsProgram(context)
+    ? runHeld(flags, holding, program, env)
+    : runProgram(program, env));
+  if (failure === LOST) throw failed("the lock is lost, and the program has ended");
+  if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+}
+
+/** Prints the lock's key, then holds the lock until a signal comes or the session is lost. */
+async function holdUntilSignal(
+  context: CommandContext,
+  mutex: QueueLock,
+  { lease, interruption }: HeldLease,
+): Promise<void> {
+  const { client, call } = await context.session();
+  const response = await call((options) => client.kv.range({ key: mutex.key }, options));
+  if (response.kvs.length === 0) throw failed("lock lost on init");
+  await context.print({ kind: "get", response, valueOnly: false });
+  await Promise.race([interruption.happened, lease.done]);
+  if (!interruption.signal.aborted) throw failed("session expired");
+}
+
+/** Waits for a lock and holds it while the program runs; without a program, until a signal comes. */
+export async function hold(
+  context: CommandContext,
+  lockOf: (lease: Session) => QueueLock,
+  program: readonly string[],
+): Promise<void> {
+  const { flags, session } = context;
+  const times = endsProgram(context)
+    ? holderTimes(flags, program)
+    : { ttlSeconds: flags.number("ttl") };
+  await withLease(await session(), times, async (held) => {
+    const mutex = lockOf(held.lease);
+    await mutex.lock({ signal: held.interruption.signal });
+    if (program.length > 0) await holdFor(context, mutex, held, program);
+    else await holdUntilSignal(context, mutex, held);
+  });
+}
+
+export const lock: Command = async (context) => {
+  const [name, ...program] = context.args;
+  if (name === undefined) {
+    throw badArguments("lock takes a lock name argument and an optional command to execute");
+  }
+  await hold(context, (lease) => new Mutex(lease, toBytes(name)), program);
+  return undefined;
+};

@@ -1,0 +1,97 @@
+import { Queue, type WaitOptions } from "@kvorum/client";
+import { type KeyValue, RangeResponse } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { runUntil } from "../../host/run-until.ts";
+import { withLease } from "./held-lease.ts";
+import { badArguments, holderTimes } from "../shared/arguments.ts";
+
+const PRIORITY_MAX = 65_535;
+const LOST_TEXT =
+  "the cluster was out of reach for too long: the program has ended, and the next taker gets the item";
+
+/** The value of the arguments, or else of standard input. */
+async function valueOf({ args, host }: CommandContext): Promise<Uint8Array> {
+  const [, argument] = args;
+  if (argument !== undefined) return toBytes(argument);
+  const { readAll } = await import("../../host/stdin-lines.ts");
+  const input = await readAll(host.stdin);
+  if (input.length === 0) throw badArguments("queue add needs a value, or one on standard input");
+  return input;
+}
+
+function priorityOf({ flags }: CommandContext): number | undefined {
+  if (!flags.changed("priority")) return undefined;
+  const priority = flags.number("priority");
+  if (priority >= 0 && priority <= PRIORITY_MAX) return priority;
+  throw badArguments(`--priority takes a number from 0 to ${PRIORITY_MAX}`);
+}
+
+export const queueAdd: Command = async (context) => {
+  const { args, session } = context;
+  const [name] = args;
+  if (name === undefined || name === "" || args.length > 2) {
+    throw badArguments("queue add takes the name of a queue and a value");
+  }
+  const priority = priorityOf(context);
+  const value = await valueOf(context);
+  const open = await session();
+  await withLease(open, {}, async ({ lease, interruption: { signal } }) => {
+    const queue = new Queue(lease, toBytes(name));
+    await open.call((limits) => queue.add(value, { ...limits, priority, signal }));
+  });
+  return { kind: "listing", lines: () => ["OK"], json: () => ({ added: true }) };
+};
+
+/** Prints the value of the next item. Resolves to false when there is none. */
+async function printNext(context: CommandContext, queue: Queue, options: WaitOptions) {
+  const isPatient = !context.flags.bool("no-wait");
+  const item = await (isPatient ? queue.take(options) : queue.tryTake(options));
+  if (item === undefined) return false;
+  const response = RangeResponse.create({ kvs: [item], count: 1 });
+  await context.print({ kind: "get", response, valueOnly: true });
+  return true;
+}
+
+/**
+ * Runs the program with the value of the next item as its input. Ends it when the item may go to another taker, or a
+ * signal comes. Resolves to false when there is no item.
+ */
+async function workOff(
+  { flags, host }: CommandContext,
+  queue: Queue,
+  options: { readonly signal: AbortSignal },
+  program: readonly string[],
+): Promise<boolean> {
+  const work = async ({ value }: KeyValue, lost: AbortSignal): Promise<void> => {
+    const signal = AbortSignal.any([lost, options.signal]);
+    const ending = { signal, graceMs: flags.number("grace") * 1000 };
+    const failure = await runUntil(ending, program, { env: host.env, input: value });
+    if (lost.aborted) throw new CtlError(ExitCode.error, LOST_TEXT);
+    if (failure !== undefined) throw new CtlError(failure.exitCode, failure.text);
+  };
+  if (flags.bool("no-wait")) return queue.tryProcess(work, options);
+  await queue.process(work, options);
+  return true;
+}
+
+export const queueTake: Command = async (context) => {
+  const { args, flags, session } = context;
+  const [name, ...program] = args;
+  if (name === undefined || name === "") {
+    throw badArguments("queue take takes the name of a queue and an optional command to execute");
+  }
+  const times = holderTimes(flags, program);
+  await withLease(await session(), times, async ({ lease, interruption }) => {
+    const queue = new Queue(lease, toBytes(name));
+    const options = { signal: interruption.signal };
+    const isDone =
+      program.length === 0
+        ? await printNext(context, queue, options)
+        : await workOff(context, queue, options, program);
+    if (!isDone) throw new CtlError(ExitCode.error, `the queue ${name} is empty`);
+  });
+  return undefined;
+};

@@ -1,0 +1,34 @@
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import type { ProgramFailure } from "../../host/run-program.ts";
+import { runUntil } from "../../host/run-until.ts";
+
+/** The outcome of a program that had to end, because what it needs is lost. */
+export const LOST: unique symbol = Symbol("lost");
+
+/** The exit status that shells have for a program ended by SIGTERM. */
+const SIGTERM_STATUS = 143;
+
+interface Holding {
+  /** Aborts when what the program needs is lost. */
+  readonly held: AbortSignal;
+  /** Aborts when this command gets a signal, which ends the program, too. */
+  readonly interruption: AbortSignal;
+}
+
+/** Runs a program until it ends by itself, or must end; `--grace` says how long it may take to. */
+export async function runHeld(
+  flags: FlagValues,
+  { held, interruption }: Holding,
+  program: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<ProgramFailure | typeof LOST | undefined> {
+  const signal = AbortSignal.any([held, interruption]);
+  const ending = { signal, graceMs: flags.number("grace") * 1000 };
+  const failure = await runUntil(ending, program, { env });
+  if (interruption.aborted) return hasObeyed(failure) ? undefined : failure;
+  return held.aborted ? LOST : failure;
+}
+
+function hasObeyed(failure: ProgramFailure | undefined): boolean {
+  return failure?.signal === "SIGTERM" || failure?.exitCode === SIGTERM_STATUS;
+}

@@ -1,0 +1,197 @@
+/** `context`: keeps how to reach clusters. */
+import { resolve } from "node:path";
+import { withScheme } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import {
+  type Context,
+  CONTEXT_NAME,
+  type Contexts,
+  contextNamed,
+  contextsPath,
+  readContexts,
+  SECRETS,
+  writeContexts,
+} from "../../contexts/context-file.ts";
+import { chooseContexts } from "../../contexts/choose-context.ts";
+import { keepIdsOf } from "../../contexts/known-ids.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { MILLISECOND } from "../../go/duration.ts";
+import { quote } from "../../go/quote.ts";
+import type { FlagValue } from "../../grammar/command-spec.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
+import { alignedLines } from "../../printers/columns.ts";
+import type { Report } from "../../report.ts";
+import { withEnvironment } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+const NO_PLACE = "there is no place for contexts: set HOME, or KVORUMCTL_CONTEXTS to a file";
+const FILES: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
+
+function open({ host }: CommandContext): { path: string; contexts: Contexts } {
+  const path = contextsPath(host.env);
+  if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_PLACE);
+  return { path, contexts: readContexts(path) ?? { current: undefined, all: new Map() } };
+}
+
+function nameArgument({ args }: CommandContext, command: string): string {
+  const [name] = args;
+  if (name !== undefined && args.length === 1) return name;
+  throw badArguments(`context ${command} takes one name`);
+}
+
+const done = (text: string, facts: Readonly<Record<string, unknown>>): Report => ({
+  kind: "listing",
+  lines: () => [text],
+  json: () => facts,
+});
+
+/** The settings that flags and variables give. Files keep their place when the working folder changes. */
+function settings(flags: FlagValues): ReadonlyMap<string, FlagValue> {
+  const found = new Map<string, FlagValue>();
+  for (const { name, kind } of CONTEXT_FLAGS) {
+    if (!flags.changed(name)) continue;
+    if (kind === "bool") found.set(name, flags.bool(name));
+    else if (kind === "strings") found.set(name, flags.strings(name));
+    else found.set(name, FILES.has(name) ? resolve(flags.string(name)) : flags.string(name));
+  }
+  // A password behind the name would win over one that a command gives.
+  const [, user, password] = /^([^:]*):(.*)$/s.exec(String(found.get("user") ?? "")) ?? [];
+  if (user === undefined || password === undefined || found.has("password")) return found;
+  return found.set("user", user).set("password", password);
+}
+
+/** Notes the id by which a read-only cluster is recognised. If the cluster is down, a later command does. */
+async function learnId({ flags, host }: CommandContext, context: Context): Promise<void> {
+  if (!context.isReadOnly) return;
+  const { ContextCluster } = await import("../../contexts/context-cluster.ts");
+  const cluster = new ContextCluster(context, flags, host);
+  await cluster.liveId(flags.number("dial-timeout") / MILLISECOND);
+  cluster.close();
+}
+
+function addedText(name: string, earlier: Context | undefined, flags: FlagValues): string {
+  if (earlier === undefined) return `context ${name} added`;
+  const replaced = `context ${name} replaced`;
+  if (!earlier.isReadOnly || flags.bool("read-only")) return replaced;
+  if (flags.changed("read-only")) return `${replaced}; it is no longer read-only`;
+  return `${replaced}; it stays read-only, unless you add it with --read-only=false`;
+}
+
+export const contextAdd: Command = async (command) => {
+  const name = nameArgument(command, "add");
+  if (!CONTEXT_NAME.test(name)) {
+    throw badArguments("a context's name has letters, digits and . _ @ - only, no - in front");
+  }
+  const flags = await withEnvironment(command.path, command.flags, command.host);
+  if (!flags.changed("endpoints") && !flags.changed("discovery-srv")) {
+    throw badArguments("context add needs --endpoints, or --discovery-srv");
+  }
+  for (const endpoint of flags.strings("endpoints")) {
+    if (URL.canParse(withScheme(endpoint.trim(), "http"))) continue;
+    throw badArguments(`an endpoint has the form host:port, unlike ${quote(endpoint)}`);
+  }
+  const { checkConnectionFlags, tlsOptions } = await import("../../connection/client-options.ts");
+  checkConnectionFlags(flags);
+  await tlsOptions(flags); // Reports wrong files now rather than at the first use.
+  const { path, contexts } = open(command);
+  const earlier = contexts.all.get(name);
+  const isKept = earlier?.isReadOnly === true && !flags.changed("read-only");
+  const isReadOnly = isKept || flags.bool("read-only");
+  const context = { name, flags: settings(flags), isReadOnly };
+  const all = new Map(contexts.all).set(name, context);
+  await writeContexts(path, { ...contexts, all });
+  keepIdsOf(command.host.env, all.values());
+  await learnId(command, context);
+  const text = addedText(name, earlier, flags);
+  return done(text, { context: name, file: path, ...(isKept && { staysReadOnly: true }) });
+};
+
+export const contextUse: Command = async (command) => {
+  const isNone = command.flags.bool("none");
+  if (isNone && command.args.length > 0) throw badArguments("--none takes no name");
+  const current = isNone ? undefined : nameArgument(command, "use");
+  const { path, contexts } = open(command);
+  const context = current === undefined ? undefined : contextNamed(contexts, current);
+  await writeContexts(path, { ...contexts, current });
+  if (context !== undefined) await learnId(command, context);
+  const text = current === undefined ? "no context is in use" : `context ${current} is in use`;
+  return done(text, { context: current ?? null });
+};
+
+export const contextRemove: Command = async (command) => {
+  const name = nameArgument(command, "remove");
+  const { path, contexts } = open(command);
+  contextNamed(contexts, name);
+  const all = new Map(contexts.all);
+  all.delete(name);
+  const wasInUse = contexts.current === name;
+  await writeContexts(path, { current: wasInUse ? undefined : contexts.current, all });
+  keepIdsOf(command.host.env, all.values());
+  const text = `context ${name} removed${wasInUse ? "; no context is in use" : ""}`;
+  return done(text, { context: name, wasInUse });
+};
+
+/** Everything but secrets, which are only said to be there. */
+function openFields({ flags, isReadOnly }: Context): Readonly<Record<string, FlagValue>> {
+  const fields = [...flags].map(([name, value]) => [name, SECRETS.has(name) ? "(kept)" : value]);
+  return { ...Object.fromEntries(fields), ...(isReadOnly && { "read-only": true }) };
+}
+
+const text = (value: FlagValue | undefined): string => String(value ?? "");
+const placeOf = ({ flags }: Context): string =>
+  text(flags.get("endpoints") ?? flags.get("discovery-srv"));
+
+export const contextList: Command = (command) => {
+  if (command.args.length > 0) throw badArguments("context list takes no arguments");
+  const { current, all } = open(command).contexts;
+  const contexts = [...all.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const line = (context: Context): readonly string[] => {
+    const { name, flags, isReadOnly } = context;
+    const user = flags.has("user") ? `  user ${text(flags.get("user"))}` : "";
+    const about = `${placeOf(context)}${user}${isReadOnly ? "  read-only" : ""}`;
+    return [`${name === current ? "*" : " "} ${name}`, about];
+  };
+  return Promise.resolve({
+    kind: "listing",
+    lines: () =>
+      contexts.length === 0
+        ? ["no contexts yet; context add makes one"]
+        : alignedLines(contexts.map(line), () => false),
+    table: () => ({
+      header: ["in use", "name", "endpoints", "user", "read-only"],
+      rows: contexts.map((context) => [
+        context.name === current ? "*" : "",
+        context.name,
+        placeOf(context),
+        text(context.flags.get("user")),
+        String(context.isReadOnly),
+      ]),
+    }),
+    json: () => ({
+      current: current ?? null,
+      contexts: contexts.map((context) => ({ name: context.name, ...openFields(context) })),
+    }),
+  });
+};
+
+export const contextShow: Command = (command) => {
+  const { args, flags, host } = command;
+  if (args.length > 1) throw badArguments("context show takes one name");
+  const [name] = args;
+  const context =
+    name === undefined
+      ? chooseContexts(flags, host.env).applied
+      : contextNamed(open(command).contexts, name);
+  if (context === undefined) throw badArguments("no context is in use");
+  const fields = openFields(context);
+  return Promise.resolve({
+    kind: "listing",
+    lines: () => [
+      `name: ${context.name}`,
+      ...Object.entries(fields).map(([field, value]) => `${field}: ${text(value)}`),
+    ],
+    json: () => ({ name: context.name, ...fields }),
+  });
+};

@@ -1,0 +1,157 @@
+/** `diff`: what differs between two states of the keys: two moments, two clusters or two snapshot files. */
+import type { Command, CommandContext } from "../../command.ts";
+import { onlyContext } from "../../contexts/choose-context.ts";
+import { contextInPlaceOf } from "./context-or-host.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { withPrefix } from "../../input/key-range.ts";
+import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { textField } from "../../printers/key-text.ts";
+import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { withOffline } from "../../offline.ts";
+import { type Difference, differences } from "../../history/range-diff.ts";
+import { openPast } from "../../history/history.ts";
+import { UnknownKeys } from "../../history/incomplete-ranges.ts";
+import { loadValueDiff, patchOf } from "../../history/value-diff.ts";
+import type { When } from "../../history/time-spec.ts";
+import { StoredValue } from "../../printers/plain/stored-value.ts";
+import { choosePrinter } from "../../session/choose-printer.ts";
+import { openClient } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { withExitCode } from "./exit-code-flag.ts";
+import { optionalWhen, whenFlag } from "../shared/time-flag.ts";
+
+/** The sign of a difference in summaries. */
+type Kind = "added" | "removed" | "changed";
+
+function kindOf({ before, after }: Difference): Kind {
+  if (before === undefined) return "added";
+  return after === undefined ? "removed" : "changed";
+}
+
+function json(difference: Difference): unknown {
+  const { key, before, after } = difference;
+  return {
+    change: kindOf(difference),
+    ...textField("key", key),
+    before: before && new StoredValue(before.value),
+    after: after && new StoredValue(after.value),
+  };
+}
+
+/** Prints differences as they are found, and resolves to true if there are any. People also get their number. */
+async function show(
+  { host, print }: CommandContext,
+  found: AsyncIterable<Difference> | Iterable<Difference>,
+): Promise<boolean> {
+  const compare = await loadValueDiff();
+  const counts = { added: 0, removed: 0, changed: 0 };
+  for await (const difference of found) {
+    counts[kindOf(difference)]++;
+    await print({
+      kind: "listing",
+      lines: (style) => patchOf(difference, compare, style),
+      json: () => json(difference),
+    });
+  }
+  const parts = Object.entries(counts).filter(([, count]) => count > 0);
+  const text = parts.map(([kind, count]) => `${count} ${kind}`).join(", ");
+  if (host.stderrHasAudience) host.err(`${text === "" ? "no difference" : text}\n`);
+  return parts.length > 0;
+}
+
+async function files(context: CommandContext, before: string, after: string): Promise<boolean> {
+  await choosePrinter(context.path, context.flags); // Reports an unknown format before a bad file.
+  if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
+  const input = { host: context.host, operation: "open" } as const;
+  const found = await withSnapshotFile({ ...input, path: before }, (first) =>
+    withSnapshotFile({ ...input, path: after }, (second) =>
+      withOffline((offline) => offline.compareSnapshots(first, second)),
+    ),
+  );
+  return show(context, found);
+}
+
+async function moments(context: CommandContext, prefix: string): Promise<boolean> {
+  const { flags, host, session } = context;
+  const [from, to] = [whenFlag("from", flags.string("from")), optionalWhen(flags, "to")];
+  const store = await session();
+  const range = withPrefix(prefix);
+  const past = await openPast(store, range);
+  const stateAt = async (when: When | undefined) => {
+    const revision = when && (await past.moment(when)).revision;
+    const unknown = new UnknownKeys(revision ?? Infinity);
+    const pages = revision === undefined ? pagesOf(store, range) : past.pages(range, { revision });
+    return { unknown, pages: unknown.noting(pages) };
+  };
+  const [then, later] = [await stateAt(from), await stateAt(to)];
+  async function* known(): AsyncGenerator<Difference> {
+    for await (const difference of differences(then.pages, later.pages)) {
+      const { key, before, after } = difference;
+      const isUnknown =
+        (!before && then.unknown.covers(key)) || (!after && later.unknown.covers(key));
+      if (!isUnknown) yield difference;
+    }
+  }
+  const differs = await show(context, known());
+  const gap = then.unknown.text ?? later.unknown.text;
+  if (gap === undefined) return differs;
+  if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are the same`);
+  host.err(`Warning: ${gap}, so differences may be missing\n`);
+  return true;
+}
+
+/** A context has its own user and certificates. Endpoints take those of the first cluster. */
+function otherFlags(here: FlagValues, env: NodeJS.ProcessEnv): FlagValues {
+  const against = here.strings("against");
+  const context = contextInPlaceOf(against, env);
+  if (context !== undefined) return onlyContext(here, context);
+  return here.with(
+    new Map<string, string | readonly string[]>([
+      ["endpoints", against],
+      ["discovery-srv", ""],
+    ]),
+  );
+}
+
+async function clusters(context: CommandContext, prefix: string): Promise<boolean> {
+  const { flags, host, session } = context;
+  if (flags.strings("against").length === 0) {
+    throw badArguments("--against is empty; give the name of a context, or endpoints");
+  }
+  const here = await session();
+  const question = "Password of the other cluster: ";
+  const other = await openClient(otherFlags(here.flags, host.env), host, question);
+  try {
+    const there: Store = { client: other, call: here.call };
+    const range = withPrefix(prefix);
+    return await show(context, differences(pagesOf(here, range), pagesOf(there, range)));
+  } finally {
+    other.close();
+  }
+}
+
+const HOW =
+  "diff takes a prefix with --from or --against, or two snapshot files: diff /app/ --from '10 min ago'";
+
+function compareStates(context: CommandContext): Promise<boolean> {
+  const { args, flags } = context;
+  const [first, second] = args;
+  const [isMoments, isClusters] = [flags.string("from") !== "", flags.changed("against")];
+  if (flags.string("to") !== "" && !isMoments) throw badArguments("--to needs --from");
+  if (isMoments && isClusters) throw badArguments("--from and --against exclude each other");
+  if (isMoments || isClusters) {
+    if (first === undefined || args.length > 1) throw badArguments(HOW);
+    return (isMoments ? moments : clusters)(context, first);
+  }
+  if (first === undefined || second === undefined || args.length > 2) throw badArguments(HOW);
+  return files(context, first, second);
+}
+
+export const diff: Command = async (context) => {
+  await (context.flags.bool("exit-code")
+    ? withExitCode(context, compareStates)
+    : compareStates(context));
+  return undefined;
+};

@@ -1,0 +1,12 @@
+/** The keys whose past a command is about: one key, or with `--prefix` all that begin with it. */
+import type { CommandContext } from "../../command.ts";
+import { type KeyRange, oneKey, withPrefix } from "../../input/key-range.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+export function pastRange(command: string, { args, flags }: CommandContext): KeyRange {
+  const [key] = args;
+  if (args.length > 1) throw badArguments(`${command} takes one key, or one prefix with --prefix`);
+  if (flags.bool("prefix")) return withPrefix(key ?? "");
+  if (key === undefined || key === "") throw badArguments(`${command} needs a key, or --prefix`);
+  return oneKey(key);
+}

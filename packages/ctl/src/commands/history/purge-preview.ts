@@ -1,0 +1,57 @@
+/** `history purge --dry-run`: the keys that have old versions. */
+import { Event_EventType } from "@kvorum/proto";
+import type { Client } from "@kvorum/client";
+import { shown, textField } from "../../printers/key-text.ts";
+import type { Listing } from "../../report.ts";
+import type { PurgeScope } from "./purge-scope.ts";
+
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+const ABOUT_ERASURE =
+  "--erase would compact the store for all keys, unless no purged value is left in it, and rewrite every member's files";
+
+export async function previewPurge(
+  client: Client,
+  scope: PurgeScope,
+  erase: boolean,
+): Promise<Listing> {
+  const keys = await oldVersions(client, scope);
+  const versions = keys.reduce((sum, key) => sum + key.versions, 0);
+  const total = `${counted(versions, "old version")} of ${counted(keys.length, "key")}`;
+  return {
+    kind: "listing",
+    lines: () => [
+      ...keys.map((one) => `${shown(one.key)}  ${counted(one.versions, "old version")}`),
+      `${total} would be removed; nothing was changed`,
+      ...(erase ? [ABOUT_ERASURE] : []),
+    ],
+    json: () => ({
+      dryRun: true,
+      exact: scope.isExact,
+      erase,
+      versions,
+      keys: keys.map((one) => ({ ...textField("key", one.key), versions: one.versions })),
+    }),
+  };
+}
+
+/** Every change but a key's current value is an old version, and so is a deletion. */
+async function oldVersions(
+  client: Client,
+  { range }: PurgeScope,
+): Promise<{ readonly key: Uint8Array; readonly versions: number }[]> {
+  const counts = new Map<string, number>();
+  const parts = client.history.changes({ ...range, keysOnly: true, newestFirst: true });
+  for await (const { changes } of parts) {
+    for (const { type, kv } of changes.flatMap(({ event }) => event ?? [])) {
+      const key = Buffer.from(kv!.key).toString("latin1");
+      const newer = counts.get(key);
+      counts.set(key, newer === undefined ? Number(type === Event_EventType.DELETE) : newer + 1);
+    }
+  }
+  return [...counts.keys()]
+    .filter((key) => counts.get(key)! > 0)
+    .sort()
+    .map((key) => ({ key: Buffer.from(key, "latin1"), versions: counts.get(key)! }));
+}

@@ -1,0 +1,139 @@
+/** `history purge`: removes the past of a key or a prefix for good. */
+import type { PurgeResponse } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { isAgreed } from "../../host/confirm.ts";
+import { type Erasure, eraseFiles, isComplete, obstacles } from "./purge-erase.ts";
+import { counted, previewPurge } from "./purge-preview.ts";
+import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
+import type { Listing } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
+
+const NOT_HERE =
+  "etcd cannot remove the past of some keys: a compaction removes that of all; Kvorum can";
+const REMAINS =
+  "what remains: the current values, exports, backups made before the compaction, key names (the purged name too), " +
+  "and freed disk blocks until the file system reuses them";
+
+interface Outcome {
+  readonly scope: PurgeScope;
+  readonly response: PurgeResponse;
+  /** Undefined if none was attempted, because etcd's API still serves the values. */
+  readonly erasure: Erasure | undefined;
+  /** True with `--erase`. */
+  readonly mustErase: boolean;
+}
+
+export const historyPurge: Command = async (context) => {
+  const { flags, host, session, print } = context;
+  const scope = await answerOfKvorum(scopeOf(context), NOT_HERE);
+  const { client, call, checkWritable } = await session();
+  const mustErase = flags.bool("erase");
+  if (flags.bool("dry-run")) {
+    return answerOfKvorum(previewPurge(client, scope, mustErase), NOT_HERE);
+  }
+  await checkWritable();
+  if (!flags.bool("yes") && !(await isAgreed(host, questionOf(scope, mustErase)))) {
+    throw new CtlError(ExitCode.interrupted, "nothing was removed");
+  }
+  const response = await answerOfKvorum(
+    call((options) => client.history.purge(scope.range, options)),
+    NOT_HERE,
+  );
+  const isServed = response.uncompacted > 0;
+  const request = { compactRevision: isServed ? revisionOf(response) : 0, force: mustErase };
+  const erasure = mustErase || !isServed ? await eraseFiles(client, request) : undefined;
+  const report = reportOf({ scope, response, erasure, mustErase });
+  if (!mustErase || isComplete(erasure!)) return report;
+  await print(report);
+  // A member of an earlier release does not remember that the name was a key.
+  const how = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
+  const text = `${obstacles(erasure!).join("; ")}; run this command again${how} when that is resolved`;
+  throw new CtlError(ExitCode.error, text);
+};
+
+async function scopeOf({ args, flags, host, session }: CommandContext): Promise<PurgeScope> {
+  const [name] = args;
+  const [isExact, isPrefix] = [flags.bool("exact"), flags.bool("prefix")];
+  if (name === undefined || args.length > 1) {
+    throw badArguments("history purge takes one key or prefix");
+  }
+  if (isExact && isPrefix) throw badArguments("--exact and --prefix exclude each other; give one");
+  // An empty name is usually an unset variable, and a purge cannot be undone.
+  if (!isPrefix && name === "") {
+    throw badArguments("the name is empty; to purge all keys, give --prefix ''");
+  }
+  if (isExact) return knownKeyScope(name, await session());
+  return isPrefix ? prefixScope(name) : inferScope(name, await session(), host);
+}
+
+function questionOf({ text, isExact }: PurgeScope, mustErase: boolean): string {
+  const compaction = mustErase ? " It may compact the store, for all keys." : "";
+  const present = `${isExact ? "Its" : "Their"} present stays.`;
+  return `This removes the past of ${text} for good. ${present}${compaction} Go on?`;
+}
+
+const revisionOf = ({ header }: PurgeResponse): number => header?.revision ?? 0;
+
+function reportOf(outcome: Outcome): Listing {
+  const { scope, response, erasure } = outcome;
+  const { removed, hidden, compactRevision, uncompacted } = response;
+  return {
+    kind: "listing",
+    lines: () => [
+      `${counted(removed + hidden, "old version")} removed`,
+      `scope: ${scope.text}`,
+      ...aboutFiles(outcome),
+      REMAINS,
+    ],
+    json: () => ({
+      removed,
+      compactRevision,
+      exact: scope.isExact,
+      versions: removed + hidden,
+      revision: revisionOf(response),
+      uncompacted,
+      erased: erasure !== undefined && isComplete(erasure),
+      members: erasure?.members ?? [],
+    }),
+  };
+}
+
+function aboutFiles({ response, erasure, mustErase }: Outcome): string[] {
+  const revision = revisionOf(response);
+  const compaction = `  kvorumctl compaction ${revision}`;
+  if (erasure === undefined) {
+    return [
+      `${counted(response.uncompacted, "old value")} can still be read through etcd's API (get --rev, watch) until a compaction:`,
+      compaction,
+      "the members' files hold them even then; --erase compacts, and removes them from the files",
+    ];
+  }
+  const erased = erasure.members.filter(({ error }) => error === "").length;
+  const lines =
+    response.uncompacted > 0 && erasure.members.length > 0
+      ? [`compacted the store to revision ${revision}`]
+      : [];
+  if (isComplete(erasure)) {
+    const members = erased === 1 ? "the only member" : `all ${erased} members`;
+    return [...lines, `the old values are gone from the files of ${members}`];
+  }
+  if (erased > 0) {
+    lines.push(`the old values are gone from the files of ${counted(erased, "member")}`);
+  }
+  // A member of release 0.2.0 does not tell whether the store still has any.
+  if (erasure.isTooOld === true && revision > response.compactRevision) {
+    lines.push(
+      "those that no compaction has dropped yet can still be read until the next one:",
+      compaction,
+    );
+  }
+  if (mustErase) return lines;
+  return [
+    ...lines,
+    ...obstacles(erasure),
+    "run this command again with --erase when that is resolved",
+  ];
+}

@@ -1,0 +1,50 @@
+/** `cp` and `mv`. */
+import { planCopy } from "./plan-copy.ts";
+import { checkPreviewFlags, runChange } from "../../bulk/run-change.ts";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
+import { shown } from "../../printers/key-text.ts";
+import { refuseFolder } from "../../history/prefix-hint.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefined> {
+  const { args, flags } = context;
+  const [source, destination] = args;
+  if (source === undefined || destination === undefined || args.length > 2) {
+    throw badArguments(`${name} takes a source and a destination`);
+  }
+  const isPrefix = flags.bool("prefix");
+  if (source === destination) throw badArguments("source and destination are the same");
+  const isNameless = !isPrefix && (source === "" || destination === "");
+  if (isNameless) throw badArguments("a key must not be empty");
+  checkPreviewFlags(context);
+  const isMove = name === "mv";
+  // `/app` would take `/app2/` along, and an unset variable would strip the prefix.
+  const isUneven = isPrefix && source !== "" && source.endsWith("/") !== destination.endsWith("/");
+  if (isMove && isUneven && !flags.bool("yes")) {
+    throw badArguments("only one of the two prefixes ends with /; if that is meant, add --yes");
+  }
+  const order = { source, destination, isPrefix, isMove, force: flags.bool("force") };
+  let readAt = 0;
+  await runChange(context, {
+    isMove,
+    plan: async (plan, store, bar) => {
+      readAt = await planCopy(plan, store, order, bar);
+      if (isPrefix || plan.length + plan.unchanged > 0) return;
+      await refuseFolder(store, source);
+      throw new CtlError(ExitCode.error, `there is no key ${shown(toBytes(source))}`);
+    },
+    summary: ({ changes, unchanged, revision }) => ({
+      kind: "listing",
+      lines: () => [`${keyCount(changes + unchanged)} ${isMove ? "moved" : "copied"}`],
+      json: () => ({ revision: Math.max(revision, readAt), keys: changes + unchanged }),
+    }),
+  });
+  return undefined;
+}
+
+export const cp: Command = (context) => copy(context, "cp");
+export const mv: Command = (context) => copy(context, "mv");

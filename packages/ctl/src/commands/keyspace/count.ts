@@ -1,0 +1,16 @@
+/** `count`: the number of keys with a prefix. */
+import type { Command } from "../../command.ts";
+import { withPrefix } from "../../input/key-range.ts";
+import { PinnedReader } from "../../keyspace/pages.ts";
+import { optionalPrefix } from "../shared/arguments.ts";
+
+export const count: Command = async ({ args, session }) => {
+  const range = withPrefix(optionalPrefix("count", args));
+  const reader = new PinnedReader(await session());
+  const keys = await reader.count(range);
+  return {
+    kind: "listing",
+    lines: () => [String(keys)],
+    json: () => ({ revision: reader.revision, keys }),
+  };
+};

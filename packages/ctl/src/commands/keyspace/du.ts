@@ -1,0 +1,68 @@
+/** `du`: the sizes of folders. */
+import type { Command } from "../../command.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
+import { openSpinner } from "../../host/progress.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
+import { shown, textField } from "../../printers/key-text.ts";
+import { despiteCompactions } from "../../keyspace/pages.ts";
+import { readUsage, type Usage, type Usages } from "./usage.ts";
+import { alignedLines } from "../../printers/columns.ts";
+import type { Report } from "../../report.ts";
+import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+
+function usageJson({ name, isFolder, keys, bytes, modRevision }: Usage): object {
+  const own = isFolder ? { ...textField("folder", name), keys } : textField("key", name);
+  return { ...own, bytes, modRevision };
+}
+
+function report({ revision, total, parts }: Usages): Report {
+  const all = [
+    ...parts.map((usage) => ({ ...usage, title: shown(usage.name) })),
+    { ...total, title: "total" },
+  ];
+  return {
+    kind: "listing",
+    lines: () =>
+      alignedLines(
+        all.map(({ title, keys, bytes, modRevision }) => [
+          humanizeBytes(bytes),
+          keyCount(keys),
+          `revision ${modRevision}`,
+          title,
+        ]),
+        (column) => column < 3,
+      ),
+    table: () => ({
+      header: ["name", "keys", "size", "revision"],
+      rows: all.map(({ title, keys, bytes, modRevision }) => [
+        title,
+        String(keys),
+        humanizeBytes(bytes),
+        String(modRevision),
+      ]),
+    }),
+    json: () => ({
+      revision,
+      keys: total.keys,
+      bytes: total.bytes,
+      modRevision: total.modRevision,
+      entries: parts.map(usageJson),
+    }),
+  };
+}
+
+export const du: Command = async ({ args, flags, host, session }) => {
+  const prefix = optionalPrefix("du", args);
+  const [depth, top] = [flags.number("depth"), flags.number("top")];
+  if (depth < 0 || top < 0) throw badArguments("--depth and --top must not be negative");
+  const separator = flags.string("separator");
+  const query = { prefix, separator, depth, top: top === 0 ? undefined : top };
+  const store = await session();
+  const spinner = await openSpinner(host, "reading");
+  const onProgress = (keys: number): void => spinner.show(keyCount(keys));
+  try {
+    return report(await despiteCompactions(() => readUsage(store, query, onProgress)));
+  } finally {
+    spinner.end();
+  }
+};

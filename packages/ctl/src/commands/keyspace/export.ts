@@ -1,0 +1,127 @@
+/** `export`: writes keys as text that people can read, compare and keep in git. */
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { quote } from "../../go/quote.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { type KeyRange, withPrefix } from "../../input/key-range.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
+import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";
+import { prefixFields, recordFields } from "../../keyspace/files/record.ts";
+import { type Destination, openOutputStream } from "../../host/output-stream.ts";
+import { WholeFile } from "../../host/atomic-file.ts";
+import { despiteCompactions, type Page, pagesOf } from "../../keyspace/pages.ts";
+import { openPast } from "../../history/history.ts";
+import { UnknownKeys } from "../../history/incomplete-ranges.ts";
+import { noForm } from "../../printers/printer.ts";
+import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import { optionalWhen } from "../shared/time-flag.ts";
+
+function formatName(text: string): FormatName {
+  const name = FORMAT_NAMES.find((known) => known === text);
+  if (name !== undefined) return name;
+  throw new CtlError(ExitCode.badFeature, `unknown format ${quote(text)}, expected jsonl or yaml`);
+}
+
+const INCOMPLETE = { error: "the export is incomplete" };
+
+interface Written {
+  readonly keys: number;
+  readonly revision: number;
+}
+
+/** The keys as they are, or with `--at` as they were. */
+async function* pagesToExport(
+  { flags, session }: CommandContext,
+  range: KeyRange,
+): AsyncGenerator<Page, void, void> {
+  const store = await session();
+  const at = optionalWhen(flags, "at");
+  if (at === undefined) return yield* pagesOf(store, range);
+  const past = await openPast(store, range);
+  const { revision } = await past.moment(at);
+  const unknown = new UnknownKeys(revision);
+  for await (const page of unknown.noting(past.pages(range, { revision }))) {
+    // The export would claim to cover its prefix, and `apply --prune` would delete what it lacks.
+    if (unknown.text !== undefined) {
+      throw new CtlError(ExitCode.error, `${unknown.text}; get --prefix --at shows the other keys`);
+    }
+    yield page;
+  }
+}
+
+/** Writes the file piece by piece. */
+async function write(
+  context: CommandContext,
+  take: (text: string) => Promise<void>,
+): Promise<Written> {
+  const prefix = optionalPrefix("export", context.args);
+  const format = await loadFormat(formatName(context.flags.string("format")));
+  const written = { keys: 0, revision: 0 };
+  let text = format.write(prefixFields(toBytes(prefix)));
+  try {
+    for await (const { kvs, revision } of pagesToExport(context, withPrefix(prefix))) {
+      for (const kv of kvs) text += format.write(recordFields(kv));
+      await take(text);
+      text = "";
+      written.keys += kvs.length;
+      written.revision = revision;
+    }
+  } catch (error) {
+    // The reader of a pipe does not see the exit status, and must not take what it has for all.
+    if (written.revision !== 0) await take(format.write(INCOMPLETE)).catch(() => undefined);
+    throw error;
+  }
+  return written;
+}
+
+async function writeStream(context: CommandContext, stream: Destination): Promise<Written> {
+  try {
+    const written = await write(context, (text) => stream.append(text));
+    await stream.commit();
+    return written;
+  } finally {
+    await stream.close();
+  }
+}
+
+const OUTPUTS: ReadonlySet<string> = new Set(["json", "jsonl", "yaml", "table", "raw"]);
+
+/** The file to write. For other commands -o names a format, which here would become a file called "yaml". */
+function fileOf(flags: FlagValues): string {
+  const path = flags.string("output");
+  if (!OUTPUTS.has(path)) return path;
+  const text = `-o names the file of an export: give --format jsonl or yaml, or -o ./${path} for the file`;
+  throw badArguments(text);
+}
+
+/** Named differently because `export` is a word of the language. */
+export const exportKeys: Command = async (context) => {
+  const { flags, host, session } = context;
+  const path = fileOf(flags);
+  formatName(flags.string("format"));
+  optionalPrefix("export", context.args);
+  optionalWhen(flags, "at");
+  const { format } = (await session()).printer;
+  if (format !== "simple" && format !== "json") throw noForm(format);
+  if (path === "") {
+    await write(context, (text) => {
+      host.out(Buffer.from(text));
+      return host.flush();
+    });
+    return undefined;
+  }
+  const stream = await openOutputStream(path);
+  const writeFile = () =>
+    WholeFile.write(path, (file) => write(context, (text) => file.append(text)));
+  const { keys, revision } = await (stream
+    ? writeStream(context, stream)
+    : despiteCompactions(writeFile));
+  if (stream?.isStdout === true) return undefined;
+  return {
+    kind: "listing",
+    lines: () => [`${keyCount(keys)} exported to ${path}`],
+    json: () => ({ revision, keys, file: path }),
+  };
+};

@@ -1,0 +1,96 @@
+/** `import` and `apply`: write the keys of a file. */
+import { planFile } from "./plan-file.ts";
+import { pruneScope } from "./prune-scope.ts";
+import { checkPreviewFlags, runChange, type Totals } from "../../bulk/run-change.ts";
+import type { Command, CommandContext } from "../../command.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { quote } from "../../go/quote.ts";
+import { withProgressBar } from "../../host/progress.ts";
+import { startsWith } from "../../input/key-range.ts";
+import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
+import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
+import { shown } from "../../printers/key-text.ts";
+import type { Report } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+const prefixFlag = ({ flags }: CommandContext): Uint8Array | undefined =>
+  flags.changed("prefix") ? toBytes(flags.string("prefix")) : undefined;
+
+async function withFile(
+  context: CommandContext,
+  name: string,
+  use: (file: KeyFile) => Promise<void>,
+): Promise<undefined> {
+  const { args, flags, host } = context;
+  const [path] = args;
+  if (path === undefined || args.length > 1) throw badArguments(`${name} takes one file, or -`);
+  checkPreviewFlags(context);
+  const format = INPUT_FORMATS.find((known) => known === flags.string("format"));
+  if (format === undefined && flags.changed("format")) {
+    throw badArguments(
+      `unknown format ${quote(flags.string("format"))}, expected ${INPUT_FORMATS.join(", ")}`,
+    );
+  }
+  // A bar would disturb somebody who types the input.
+  const isTyped = path === "-" && host.stdinIsTerminal;
+  const audience = { stderrHasAudience: host.stderrHasAudience && !isTyped };
+  const file = await withProgressBar(audience, { title: "Reading", unit: "bytes" }, (bar) =>
+    readKeyFile(path, host, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
+  );
+  try {
+    await use(file);
+  } finally {
+    await file.close();
+  }
+  return undefined;
+}
+
+/** Refuses a file with keys outside `--prefix`, because the flag suggests that nothing else is written. */
+async function refuseKeysOutside(file: KeyFile, prefix: Uint8Array | undefined): Promise<void> {
+  if (prefix === undefined) return;
+  for await (const records of file.records()) {
+    const outside = records.find(({ key }) => !startsWith(key, prefix));
+    if (outside === undefined) continue;
+    const problem = `${shown(outside.key)} is not below --prefix ${shown(prefix)}`;
+    throw badArguments(
+      `${file.name}:${outside.line}: ${problem}; this file has full key names, so leave the flag out`,
+    );
+  }
+}
+
+function imported({ changes: written, unchanged, revision }: Totals): Report {
+  const text = `${keyCount(written)} imported`;
+  return {
+    kind: "listing",
+    lines: () => [unchanged === 0 ? text : `${text}, ${unchanged} unchanged`],
+    json: () => ({ ...(written === 0 ? {} : { revision }), written, unchanged }),
+  };
+}
+
+/** Named differently because `import` is a word of the language. */
+export const importKeys: Command = (context) =>
+  withFile(context, "import", async (file) => {
+    const { flags } = context;
+    await refuseKeysOutside(file, prefixFlag(context));
+    const order = {
+      file,
+      ignoresLeases: flags.bool("ignore-leases"),
+      overwrites: flags.bool("force"),
+    };
+    await runChange(context, {
+      plan: (plan, store, bar) => planFile(plan, store, order, bar),
+      summary: imported,
+    });
+  });
+
+export const apply: Command = (context) =>
+  withFile(context, "apply", async (file) => {
+    const { flags } = context;
+    const prune = flags.bool("prune")
+      ? await pruneScope(file, prefixFlag(context), flags.bool("force"))
+      : undefined;
+    if (prune === undefined) await refuseKeysOutside(file, prefixFlag(context));
+    const order = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };
+    await runChange(context, { plan: (plan, store, bar) => planFile(plan, store, order, bar) });
+  });

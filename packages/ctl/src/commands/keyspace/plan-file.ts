@@ -1,0 +1,85 @@
+/** Plans to make keys as a file has them. Keys that are right already are left alone. */
+import type { KeyValue } from "@kvorum/proto";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { fromBytes } from "../../go/byte-string.ts";
+import type { ProgressBar } from "../../host/progress.ts";
+import { withPrefix } from "../../input/key-range.ts";
+import type { KeyFile } from "../../keyspace/files/key-file.ts";
+import type { KeyRecord } from "../../keyspace/files/record.ts";
+import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { hexId } from "../../printers/rows.ts";
+import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
+import type { PruneScope } from "./prune-scope.ts";
+import { isEmpty, readKeysToPlan } from "../../bulk/read-keys.ts";
+
+export interface FileOrder {
+  readonly file: KeyFile;
+  /** Compares and writes values only: keys keep their leases, and new ones have none. */
+  readonly ignoresLeases: boolean;
+  readonly overwrites: boolean;
+  /** Where keys that the file lacks are deleted. */
+  readonly prune?: PruneScope | undefined;
+}
+
+export async function planFile(
+  plan: Plan,
+  store: Store,
+  order: FileOrder,
+  bar: ProgressBar,
+): Promise<void> {
+  const { file, overwrites, prune } = order;
+  // Nested maps and .env files cannot name a lease, so they do not remove one either.
+  const ignoresLeases = order.ignoresLeases || file.isRelative;
+  if (!ignoresLeases) await refuseLostLeases(store, file.leases);
+  const isFresh =
+    file.prefix !== undefined && (await isEmpty(store, withPrefix(fromBytes(file.prefix))));
+  const isSame = (wanted: KeyRecord, there: KeyValue): boolean =>
+    Buffer.compare(wanted.value, there.value) === 0 &&
+    (ignoresLeases || wanted.lease === there.lease);
+  for await (const records of file.records()) {
+    const keys = records.map(({ key }) => key);
+    const present = isFresh ? [] : await readKeysToPlan(store, keys);
+    for (const [i, wanted] of records.entries()) {
+      const there = present[i];
+      if (there !== undefined && isSame(wanted, there)) {
+        plan.unchanged++;
+        continue;
+      }
+      if (there !== undefined && !overwrites) throw overwriteError(wanted.key);
+      const lease = ignoresLeases ? (there?.lease ?? 0n) : wanted.lease;
+      await plan.add(putEdit({ ...wanted, lease }, there));
+    }
+    bar.advance(plan.length + plan.unchanged, file.keys);
+  }
+  if (prune !== undefined) await planPrune(plan, store, file, prune);
+}
+
+async function planPrune(
+  plan: Plan,
+  store: Store,
+  file: KeyFile,
+  scope: PruneScope,
+): Promise<void> {
+  const range = withPrefix(fromBytes(scope.prefix));
+  for await (const { kvs } of pagesOf(store, range, { keysOnly: !plan.keepsPrevious })) {
+    for (const { key, modRevision, value: previous } of kvs) {
+      if (file.has(key)) continue;
+      scope.check(key, plan.counts.create < file.keys);
+      await plan.add({ action: "delete", key, modRevision, previous });
+    }
+  }
+}
+
+/** Throws an error that names a lease of the file that has expired, or belongs to another cluster. */
+async function refuseLostLeases(
+  { client, call }: Store,
+  leases: ReadonlySet<bigint>,
+): Promise<void> {
+  for (const ID of leases) {
+    const { TTL } = await call((limits) => client.lease.timeToLive({ ID }, limits));
+    if (TTL > 0) continue;
+    const text = `there is no lease ${hexId(ID)}, which the file names; write the keys without leases by --ignore-leases`;
+    throw new CtlError(ExitCode.error, text);
+  }
+}

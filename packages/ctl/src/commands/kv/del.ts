@@ -1,0 +1,78 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { DeleteRangeRequest } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { quote } from "../../go/quote.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import type { Host } from "../../host/host.ts";
+import { fromKey, type KeyRange, oneKey, rangeOf, withPrefix } from "../../input/key-range.ts";
+import { badArguments, ONE_ARGUMENT, ONE_OR_OTHER } from "../shared/arguments.ts";
+
+/** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
+const SECOND_THOUGHTS_MS = 2_000;
+
+async function warn(host: Host, from: string, to: string): Promise<void> {
+  host.err(
+    `Warning: Keys between ${quote(from)} and ${quote(to)} will be deleted. ` +
+      "Please interrupt the command within next 2 seconds to cancel. " +
+      "You can provide `--range` flag to avoid the delay.\n",
+  );
+  await pause(SECOND_THOUGHTS_MS);
+}
+
+function keyRange(args: readonly string[], flags: FlagValues): KeyRange {
+  const [key = "", end] = args;
+  if (flags.bool("prefix")) return withPrefix(key);
+  if (flags.bool("from-key")) return fromKey(key);
+  return end === undefined ? oneKey(key) : rangeOf(key, end);
+}
+
+/**
+ * The request of `del`, on the command line or in a transaction. `onRange` is called for a range without
+ * `--range`; by default it warns, and waits for second thoughts.
+ */
+export async function deleteRequest(
+  args: readonly string[],
+  flags: FlagValues,
+  host: Host,
+  onRange: typeof warn = warn,
+): Promise<DeleteRangeRequest> {
+  const [key, end] = args;
+  if (key === undefined || args.length > 2) {
+    throw badArguments(
+      "del command needs one argument as key and an optional argument as range_end",
+    );
+  }
+  const [prefix, from] = [flags.bool("prefix"), flags.bool("from-key")];
+  if (prefix && from) throw badArguments(ONE_OR_OTHER);
+  if (end !== undefined) {
+    if (prefix || from) throw badArguments(ONE_ARGUMENT);
+    if (!flags.bool("range")) await onRange(host, key, end);
+  }
+  return DeleteRangeRequest.create({ ...keyRange(args, flags), prevKv: flags.bool("prev-kv") });
+}
+
+/** Prints the keys of the range. Nothing is written, so the revision stays. */
+async function dryRun(context: CommandContext, range: KeyRange): Promise<undefined> {
+  const { runChange } = await import("../../bulk/run-change.ts");
+  const { planDeletion } = await import("./delete-range.ts");
+  await runChange(context, { plan: (plan, store) => planDeletion(plan, store, range) });
+  return undefined;
+}
+
+/** A range is deleted in one request, as by etcdctl: atomically, and in scripts without a question or a read. */
+export const del: Command = async (context) => {
+  const { args, flags, host, session } = context;
+  const isDryRun = flags.bool("dry-run");
+  const isSure = isDryRun || flags.bool("yes");
+  const atOnce = (): Promise<void> => Promise.resolve();
+  if (flags.bool("diff")) (await import("../../bulk/run-change.ts")).checkPreviewFlags(context);
+  const request = await deleteRequest(args, flags, host, isSure ? atOnce : warn);
+  if (isDryRun) return dryRun(context, request);
+  const store = await session();
+  if (request.rangeEnd.length > 0 && host.stdinIsTerminal && !isSure) {
+    const { deleteIfConfirmed } = await import("./delete-range.ts");
+    return { kind: "del", response: await deleteIfConfirmed(host, store, request) };
+  }
+  const response = await store.call((options) => store.client.kv.deleteRange(request, options));
+  return { kind: "del", response };
+};

@@ -1,0 +1,58 @@
+/** The preview and the confirmation of `del`. */
+import { compare } from "@kvorum/client";
+import { type DeleteRangeRequest, type DeleteRangeResponse, RequestOp } from "@kvorum/proto";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import type { Host } from "../../host/host.ts";
+import type { KeyRange } from "../../input/key-range.ts";
+import { confirmDeletion, hasPerson, UNASKED_MAX } from "../../host/confirm.ts";
+import { pagesOf, PinnedReader, type Store } from "../../keyspace/pages.ts";
+import type { Session } from "../../session/session.ts";
+import type { Plan } from "../../bulk/plan.ts";
+
+export async function planDeletion(
+  plan: Plan,
+  store: Store,
+  { key, rangeEnd }: KeyRange,
+): Promise<void> {
+  for await (const { kvs } of pagesOf(
+    store,
+    { key, rangeEnd },
+    { keysOnly: !plan.keepsPrevious },
+  )) {
+    for (const kv of kvs) {
+      await plan.add({
+        action: "delete",
+        key: kv.key,
+        modRevision: kv.modRevision,
+        previous: kv.value,
+      });
+    }
+  }
+}
+
+/** Asks a person before many keys are deleted. The answer does not cover keys that are created meanwhile. */
+export async function deleteIfConfirmed(
+  host: Host,
+  store: Session,
+  request: DeleteRangeRequest,
+): Promise<DeleteRangeResponse> {
+  const { client, call } = store;
+  const { key, rangeEnd } = request;
+  const reader = new PinnedReader(store);
+  const count = hasPerson(host) ? await reader.count({ key, rangeEnd }) : 0;
+  if (count <= UNASKED_MAX) return call((limits) => client.kv.deleteRange(request, limits));
+  await store.checkWritable();
+  await confirmDeletion(host, count);
+  const noneIsNew = { ...compare(key, "createRevision", "<", reader.revision + 1), rangeEnd };
+  const txn = {
+    compare: [noneIsNew],
+    success: [RequestOp.create({ requestDeleteRange: request })],
+  };
+  const { header, responses } = await call((limits) => client.kv.txn(txn, limits));
+  const deletion = responses[0]?.responseDeleteRange;
+  if (deletion !== undefined) return { ...deletion, header };
+  const text =
+    "keys were created in the range after the question; nothing was deleted; run the command again, or with --yes";
+  throw new CtlError(ExitCode.error, text);
+}

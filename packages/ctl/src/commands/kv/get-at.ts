@@ -1,0 +1,45 @@
+/** `get --at`: the answer that `get` would have given at a time or a revision in the past. */
+import {
+  EtcdError,
+  EtcdErrors,
+  type KeyValue,
+  type RangeRequest,
+  type RangeResponse,
+} from "@kvorum/proto";
+import type { CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { openPast } from "../../history/history.ts";
+import { selectKeys } from "./select-keys.ts";
+import { UnknownKeys } from "../../history/incomplete-ranges.ts";
+import { whenFlag } from "../shared/time-flag.ts";
+
+/** Calls `read` with the revision. Answers from history if that revision is compacted, or versions are purged. */
+export async function readAt(
+  { flags, host, session }: CommandContext,
+  request: RangeRequest,
+  read: (request: RangeRequest) => Promise<RangeResponse>,
+): Promise<RangeResponse> {
+  const store = await session();
+  const past = await openPast(store, request);
+  const { revision } = await past.moment(whenFlag("at", flags.string("at")));
+  try {
+    if (await past.isComplete(request, revision)) return await read({ ...request, revision });
+  } catch (error) {
+    if (!(error instanceof EtcdError) || !error.is(EtcdErrors.compacted)) throw error;
+  }
+  const kvs: KeyValue[] = [];
+  const unknown = new UnknownKeys(revision);
+  for await (const page of unknown.noting(past.pages(request, { revision }))) {
+    for (const kv of page.kvs) kvs.push(kv);
+  }
+  if (unknown.text !== undefined) {
+    if (kvs.length === 0) throw new CtlError(ExitCode.error, unknown.text);
+    if (request.rangeEnd.length > 0) host.err(`Warning: ${unknown.text}, so keys may be missing\n`);
+  }
+  const { key } = request;
+  const { header } = await store.call((limits) =>
+    store.client.kv.range({ key, keysOnly: true }, limits),
+  );
+  return { ...selectKeys(kvs, request), header };
+}

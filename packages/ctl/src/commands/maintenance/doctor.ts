@@ -1,0 +1,50 @@
+/** `doctor`: all checks that can be made from here. */
+import type { Command } from "../../command.ts";
+import { SilentExit } from "../../ctl-error.ts";
+import type { ClusterFacts } from "../../diagnosis/observations.ts";
+import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
+import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { openSpinner } from "../../host/progress.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { openCollector } from "./status.ts";
+
+/** Members that are down are findings, and all other checks of them are missing. */
+function withSilent(diagnosis: Diagnosis, { members }: ClusterFacts): Diagnosis {
+  const silent = members.flatMap(({ name, status }) =>
+    "missing" in status ? [{ where: name, reason: status.missing, check: "everything else" }] : [],
+  );
+  return { ...diagnosis, gaps: [...diagnosis.gaps, ...silent] };
+}
+
+export const doctor: Command = async (context) => {
+  const { args, flags, host } = context;
+  if (args.length > 0) throw badArguments("doctor takes no arguments");
+  const skipped = flags.strings("skip");
+  const unknown = skipped.find((name) => CHECKS.every((check) => check.name !== name));
+  if (unknown !== undefined) {
+    const names = CHECKS.map(({ name }) => name).join(", ");
+    throw badArguments(`--skip: there is no check ${JSON.stringify(unknown)}, only ${names}`);
+  }
+  const collector = await openCollector(context);
+  const spinner = await openSpinner(host, "examining the members");
+  let facts: ClusterFacts;
+  try {
+    facts = await collector.examine();
+  } finally {
+    spinner.end();
+  }
+  const checks = CHECKS.filter(({ name }) => !skipped.includes(name));
+  const diagnosis = withSilent(diagnose(facts, checks), facts);
+  await context.print({
+    kind: "listing",
+    lines: (style) => diagnosisLines(diagnosis, style),
+    table: () => ({
+      header: ["where", "severity", "check", "problem"],
+      rows: diagnosis.findings.map((one) => [one.where, one.severity, one.check, one.problem]),
+    }),
+    json: () => diagnosisJson(diagnosis),
+  });
+  if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);
+  return undefined;
+};

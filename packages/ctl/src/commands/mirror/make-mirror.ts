@@ -1,0 +1,190 @@
+/**
+ * `make-mirror`: copies keys to another cluster and keeps the copy up to date. It first copies all keys as
+ * of one revision, then repeats every later change. The changes of one revision form one transaction, or
+ * several when they exceed `--max-txn-ops`.
+ */
+import {
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+  type WatchResponse,
+} from "@kvorum/proto";
+import { type Client, putOp } from "@kvorum/client";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { watchErrorText } from "../../error-text.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { withPrefix } from "../../input/key-range.ts";
+import { keyCount } from "../../keyspace/key-count.ts";
+import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
+import { despiteCompactions, pagesOf, type Store } from "../../keyspace/pages.ts";
+import type { Report } from "../../report.ts";
+import { withDestination } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { refuseLoop } from "./mirror-loop.ts";
+
+const PAGE_KEYS = 1000;
+const TELL_EVERY_MS = 30_000;
+const AFTER_KEY: Uint8Array = Buffer.of(0);
+
+interface Clusters {
+  readonly source: Client;
+  readonly destination: Client;
+}
+
+class Mirror {
+  readonly #clusters: Clusters;
+  readonly #prefix: string;
+  readonly #destinationPrefix: Uint8Array;
+  readonly #operationsMax: number;
+  /** Keys written and deleted so far. */
+  total = 0;
+
+  constructor(clusters: Clusters, flags: FlagValues) {
+    this.#clusters = clusters;
+    this.#prefix = flags.string("prefix");
+    this.#operationsMax = Number(flags.bigint("max-txn-ops"));
+    const given = flags.string("dest-prefix");
+    // Like etcdctl: with `--rev` above 1, keys lose their prefix unless `--dest-prefix` gives one.
+    const keeps = given === "" && !flags.bool("no-dest-prefix") && flags.number("rev") <= 1;
+    this.#destinationPrefix = toBytes(keeps ? this.#prefix : given);
+  }
+
+  #keyThere(key: Uint8Array): Uint8Array {
+    return Buffer.concat([this.#destinationPrefix, key.subarray(toBytes(this.#prefix).length)]);
+  }
+
+  /** Throws if the copies would be copied again. */
+  async check(): Promise<void> {
+    const [prefix, destinationPrefix] = [toBytes(this.#prefix), this.#destinationPrefix];
+    await refuseLoop({ ...this.#clusters, prefix, destinationPrefix });
+  }
+
+  /** Copies all keys. Returns the revision at which they were read. */
+  async copy(): Promise<number> {
+    const { source, destination } = this.#clusters;
+    const { header } = await source.kv.range({ key: toBytes(this.#prefix || "foo") });
+    const revision = header?.revision ?? 0;
+    let range = withPrefix(this.#prefix);
+    for (;;) {
+      const request = RangeRequest.create({ ...range, revision, limit: PAGE_KEYS });
+      const { kvs, more } = await source.kv.range(request);
+      for (const { key, value } of kvs) {
+        await destination.kv.put(PutRequest.create({ key: this.#keyThere(key), value }));
+        this.total++;
+      }
+      const last = kvs.at(-1);
+      if (!more || last === undefined) return revision;
+      range = { ...range, key: Buffer.concat([last.key, AFTER_KEY]) };
+    }
+  }
+
+  /** Copies all keys in few transactions. Repeating it does no harm. */
+  async copyOnce(call: Store["call"]): Promise<Report> {
+    const { source, destination } = this.#clusters;
+    const writer = new GuardedWriter<Step>({ client: destination, call });
+    let [keys, revision] = [0, 0];
+    for await (const page of pagesOf({ client: source, call }, withPrefix(this.#prefix))) {
+      for (const { key, value } of page.kvs) {
+        await writer.add({ guards: [], operations: [putOp(this.#keyThere(key), value)] });
+        this.total++;
+      }
+      keys += page.kvs.length;
+      ({ revision } = page);
+    }
+    await writer.end();
+    const lines = (): readonly string[] => [`${keyCount(keys)} copied`];
+    return { kind: "listing", lines, json: () => ({ revision, keys }) };
+  }
+
+  /** Follows the changes from a revision on; ends only with an error. */
+  async follow(startRevision: number): Promise<void> {
+    const watcher = this.#clusters.source.watch({ ...withPrefix(this.#prefix), startRevision });
+    for await (const response of watcher) await this.#repeat(response);
+  }
+
+  async #repeat({ events }: WatchResponse): Promise<void> {
+    let operations: RequestOp[] = [];
+    let revision = 0;
+    for (const { type, kv } of events) {
+      if (kv === undefined) continue;
+      const isNew = revision !== 0 && kv.modRevision > revision;
+      if (isNew || operations.length === this.#operationsMax) {
+        await this.#commit(operations);
+        operations = [];
+      }
+      revision = kv.modRevision;
+      const key = this.#keyThere(kv.key);
+      const operation =
+        type === 0
+          ? { requestPut: PutRequest.create({ key, value: kv.value }) }
+          : { requestDeleteRange: DeleteRangeRequest.create({ key }) };
+      operations.push(RequestOp.create(operation));
+      this.total++;
+    }
+    await this.#commit(operations);
+  }
+
+  async #commit(success: RequestOp[]): Promise<void> {
+    if (success.length === 0) return;
+    await this.#clusters.destination.kv.txn(TxnRequest.create({ success }));
+  }
+}
+
+/** Flags for the client of the destination cluster. */
+function destinationFlags(flags: FlagValues, endpoint: string): FlagValues {
+  const same = ["cert", "key", "cacert", "user", "password"] as const;
+  return flags.with(
+    new Map<string, string | boolean | readonly string[]>([
+      ...same.map((name) => [name, flags.string(`dest-${name}`)] as const),
+      ["endpoints", [endpoint]],
+      ["insecure-transport", flags.bool("dest-insecure-transport")],
+      ["insecure-skip-tls-verify", false],
+      ["auth-jwt-token", ""],
+      ["discovery-srv", ""],
+    ]),
+  );
+}
+
+async function run(context: CommandContext, destination: Client): Promise<Report | undefined> {
+  const { flags, host, session } = context;
+  const { client: source, call } = await session();
+  if (flags.bool("no-dest-prefix") && flags.string("dest-prefix") !== "") {
+    throw badArguments(
+      "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
+    );
+  }
+  const mirror = new Mirror({ source, destination }, flags);
+  if (flags.bool("once")) {
+    if (flags.changed("rev")) throw badArguments("--once and --rev exclude each other");
+    return despiteCompactions(() => mirror.copyOnce(call));
+  }
+  const timer = setInterval(() => host.out(`${mirror.total}\n`), TELL_EVERY_MS);
+  try {
+    await mirror.check();
+    const rev = flags.number("rev");
+    await mirror.follow(rev > 1 ? rev : (await mirror.copy()) + 1);
+    return undefined;
+  } catch (error) {
+    if (error instanceof CtlError) throw error;
+    throw new CtlError(ExitCode.error, watchErrorText(error), { cause: error });
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+export const makeMirror: Command = async (context) => {
+  const { args, flags, host } = context;
+  const [endpoint] = args;
+  if (endpoint === undefined || args.length !== 1) {
+    throw badArguments("make-mirror takes one destination argument");
+  }
+  const question = "Destination Password: ";
+  return withDestination(destinationFlags(flags, endpoint), host, question, (destination) =>
+    run(context, destination),
+  );
+};

@@ -1,0 +1,59 @@
+/** Argument checks and parsers that several commands share. */
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { type Parsed, parseInt64 } from "../../go/strconv.ts";
+import { quote } from "../../go/quote.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+
+const MARGIN_SECONDS = 1;
+
+export function badArguments(message: string): CtlError {
+  return new CtlError(ExitCode.badArgs, message);
+}
+
+/** Returns the parsed value. Otherwise throws a "bad arguments" error, with the reason in place of `%s`. */
+export function parsedOr<T>(parsed: Parsed<T>, message: string): T {
+  if (parsed.error === undefined) return parsed.value;
+  throw badArguments(message.replace("%s", parsed.error));
+}
+
+/** A lease's id, in hexadecimal. */
+export function leaseIdArgument(text: string): bigint {
+  return parsedOr(parseInt64(text, 16), "bad lease ID arg (%s), expecting ID in Hex");
+}
+
+/**
+ * True when one member may answer the read alone, without the cluster. `shown` is the value that the error
+ * names.
+ */
+export function isSerializable(consistency: string, shown: string = consistency): boolean {
+  if (consistency === "s") return true;
+  if (consistency === "l") return false;
+  throw new CtlError(ExitCode.badFeature, `unknown consistency flag ${quote(shown)}`);
+}
+
+export const ONE_OR_OTHER =
+  "`--prefix` and `--from-key` cannot be set at the same time, choose one";
+export const ONE_ARGUMENT =
+  "too many arguments, only accept one argument when `--prefix` or `--from-key` is set";
+
+/** The only argument, a prefix of keys; all keys without it. */
+export function optionalPrefix(command: string, args: readonly string[]): string {
+  if (args.length > 1) throw badArguments(`${command} takes one prefix`);
+  return args[0] ?? "";
+}
+
+/**
+ * The times of a session for `--ttl` and `--grace`. The program gets the grace period to end before others can take over,
+ * and a margin makes up for late timers.
+ */
+export function holderTimes(
+  flags: FlagValues,
+  program: readonly string[],
+): { readonly ttlSeconds: number; readonly graceSeconds: number } {
+  const [ttlSeconds, graceSeconds] = [flags.number("ttl"), flags.number("grace")];
+  if (ttlSeconds < 1 || graceSeconds < 0) {
+    throw badArguments("--ttl takes a second at least, and --grace no negative number");
+  }
+  return { ttlSeconds, graceSeconds: program.length === 0 ? 0 : graceSeconds + MARGIN_SECONDS };
+}

@@ -1,0 +1,15 @@
+/** Flags whose value is a time or a revision in the past. */
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { parseWhen, type When } from "../../history/time-spec.ts";
+import { badArguments } from "./arguments.ts";
+
+export function whenFlag(name: string, text: string): When {
+  const { value, error } = parseWhen(text);
+  if (value === undefined) throw badArguments(`--${name}: ${error}`);
+  return value;
+}
+
+/** Undefined if the flag is not given. An empty value is refused, because it is usually an unset variable. */
+export function optionalWhen(flags: FlagValues, name: string): When | undefined {
+  return flags.changed(name) ? whenFlag(name, flags.string(name)) : undefined;
+}

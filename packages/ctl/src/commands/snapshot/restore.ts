@@ -1,0 +1,61 @@
+import { existsSync } from "node:fs";
+import { readdir, realpath, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { RestoreOptions } from "@kvorum/server/offline";
+import type { Command } from "../../command.ts";
+import { logLine } from "../../host/log.ts";
+import { hasDigest } from "./digest.ts";
+import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { withOffline } from "../../offline.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+/** The warning for a database that lies in a data directory. etcd acknowledges a write before its database has it. */
+async function dataDirectoryWarning(path: string): Promise<string | undefined> {
+  const snapDir = dirname(await realpath(path).catch(() => path));
+  if (basename(snapDir) !== "snap") return undefined;
+  const memberDir = dirname(snapDir);
+  if (existsSync(join(memberDir, "STORE"))) {
+    return 'etcd left this file in a Kvorum data directory, and all writes to Kvorum are missing from it; start Kvorum there and use "snapshot save"';
+  }
+  const walDir = join(memberDir, "wal");
+  const hasWal = (await readdir(walDir).catch(() => [])).some((name) => name.endsWith(".wal"));
+  if (!hasWal && basename(memberDir) !== "member") return undefined;
+  return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
+}
+
+export const snapshotRestore: Command = async ({ args, flags, host }) => {
+  const [path] = args;
+  if (path === undefined || args.length !== 1) {
+    throw badArguments("snapshot restore requires exactly one argument");
+  }
+  const bumpRevision = flags.bigint("bump-revision");
+  const markCompacted = flags.bool("mark-compacted");
+  if (bumpRevision > 0n !== markCompacted) {
+    throw badArguments("--mark-compacted required if --revision-bump > 0");
+  }
+  const name = flags.string("name");
+  const dataDir = flags.string("data-dir") || `${name}.etcd`;
+  const options: Omit<RestoreOptions, "snapshotPath"> = {
+    name,
+    dataDir,
+    walDir: flags.string("wal-dir"),
+    initialCluster: flags.string("initial-cluster"),
+    initialClusterToken: flags.string("initial-cluster-token"),
+    initialAdvertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
+    skipHashCheck: flags.bool("skip-hash-check"),
+    bumpRevision,
+    markCompacted,
+    // The log names the argument instead of its temporary copy.
+    log: (message, fields) =>
+      logLine(host, "info", message, "path" in fields ? { ...fields, path } : fields),
+  };
+  const spoolFallbacks = [dirname(dataDir), dataDir];
+  await withSnapshotFile({ host, path, operation: "open", spoolFallbacks }, async (file) => {
+    const warning = hasDigest((await stat(file)).size)
+      ? undefined
+      : await dataDirectoryWarning(path);
+    if (warning !== undefined) logLine(host, "warn", warning, { path });
+    await withOffline((offline) => offline.restoreSnapshot({ ...options, snapshotPath: file }));
+  });
+  return undefined;
+};

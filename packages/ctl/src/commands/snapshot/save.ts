@@ -1,0 +1,153 @@
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { errorText } from "../../error-text.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { MILLISECOND } from "../../go/duration.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
+import { LINE_BREAK } from "../../host/escape.ts";
+import type { Host } from "../../host/host.ts";
+import { type Destination, openOutputStream, type OutputStream } from "../../host/output-stream.ts";
+import { openProgress, type Progress } from "../../host/progress.ts";
+import { WholeFile } from "../../host/atomic-file.ts";
+import { DigestCheck } from "./digest.ts";
+import { openSession, type Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { tookSince } from "../maintenance/endpoint.ts";
+import { say } from "../shared/print-result.ts";
+
+interface Download {
+  readonly session: Session;
+  readonly endpoint: string;
+  readonly path: string;
+  readonly progress: Progress;
+}
+
+/** The server's remarks about its snapshot. */
+interface Received {
+  version: string;
+  /** The damaged records that the snapshot lacks; empty when it is complete. */
+  leftOut: string;
+}
+
+/** Copies the server's snapshot to the destination, verifies it and commits it. */
+async function receive(
+  { session, endpoint, path, progress }: Download,
+  to: Destination,
+): Promise<Received> {
+  const { client, flags } = session;
+  // A big database takes longer than the default timeout, so only an explicit --command-timeout counts.
+  const isLimited = flags.changed("command-timeout");
+  const timeoutMs = isLimited ? flags.number("command-timeout") / MILLISECOND : 0;
+  const received: Received = { version: "", leftOut: "" };
+  const onLeftOut = (names: string): void => void (received.leftOut = names);
+  const partial = flags.bool("skip-damaged") ? { onLeftOut } : {};
+  const start = process.hrtime.bigint();
+  const digest = new DigestCheck();
+  for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...partial })) {
+    if (digest.size === 0) {
+      received.version = part.version;
+      progress.log("opened snapshot stream; downloading", {});
+      progress.log("fetching snapshot", { endpoint });
+    }
+    digest.add(part.blob);
+    await to.append(part.blob);
+    progress.advance(digest.size, digest.size + part.remainingBytes);
+  }
+  progress.log("completed snapshot read; closing", {});
+  digest.verify();
+  progress.log("fetched snapshot", {
+    endpoint,
+    size: humanizeBytes(digest.size),
+    took: tookSince(start),
+    "etcd-version": received.version,
+  });
+  await to.commit();
+  progress.log("saved", { path });
+  return received;
+}
+
+async function receiveFile(download: Download): Promise<Received> {
+  const { path, progress } = download;
+  const file = await WholeFile.create(path).catch((error: unknown) => {
+    throw new Error(`could not open ${path}.part (${errorText(error)})`, { cause: error });
+  });
+  progress.log("created temporary db file", { path: file.partPath });
+  try {
+    return await receive(download, file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function save(context: CommandContext, path: string, stream?: OutputStream): Promise<void> {
+  const { host, session } = context;
+  const open = await session();
+  const [endpoint, ...others] = open.endpoints;
+  if (endpoint === undefined || others.length > 0) {
+    const all = open.endpoints.join(" ");
+    throw new CtlError(
+      ExitCode.interrupted,
+      `snapshot must be requested to one selected node, not multiple [${all}]`,
+    );
+  }
+  const progress = await openProgress(host, `saving snapshot of ${endpoint}`);
+  let received: Received;
+  try {
+    const download = { session: open, endpoint, path, progress };
+    received = await (stream === undefined ? receiveFile(download) : receive(download, stream));
+  } catch (error) {
+    const isDamaged = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
+    const hint = isDamaged ? "; --skip-damaged saves all the rest" : "";
+    throw new CtlError(ExitCode.interrupted, `${errorText(error)}${hint}`, { cause: error });
+  } finally {
+    progress.end();
+  }
+  const { version, leftOut } = received;
+  const about = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
+  if (stream?.isStdout !== true) {
+    await say(context, `Snapshot saved at ${path}${about}`, { file: path, version });
+  }
+  if (leftOut !== "") host.err(`Left out, being damaged: ${leftOut}\n`);
+}
+
+/** A host whose messages, including the password prompt, cannot end up inside the snapshot. */
+function hostBeside(host: Host, stream: OutputStream): Host {
+  const err = (text: string): void => (stream.isStderr ? undefined : host.err(text));
+  const out: Host["out"] = (data) =>
+    stream.isStdout ? err(Buffer.from(data).toString()) : host.out(data);
+  // Inheritance keeps the getter of stdin lazy, where a spread would open it.
+  return Object.assign(Object.create(host) as Host, { out, err });
+}
+
+async function saveToStream(
+  context: CommandContext,
+  path: string,
+  stream: OutputStream,
+): Promise<void> {
+  if (stream.isTerminal) {
+    throw badArguments("a snapshot cannot be written to a terminal; redirect it or name a file");
+  }
+  const host = hostBeside(context.host, stream);
+  const session = await openSession(context.path, context.flags, host);
+  try {
+    await save({ ...context, host, session: () => Promise.resolve(session) }, path, stream);
+  } finally {
+    session.close();
+  }
+}
+
+export const snapshotSave: Command = async (context) => {
+  const [path] = context.args;
+  if (path === undefined || context.args.length !== 1) {
+    throw badArguments("snapshot save expects one argument <filename>");
+  }
+  // A FIFO is opened before the connection, so that its reader sees the end after any failure.
+  const stream = await openOutputStream(path);
+  try {
+    await (stream === undefined ? save(context, path) : saveToStream(context, path, stream));
+  } finally {
+    await stream?.close();
+  }
+  return undefined;
+};

@@ -1,0 +1,25 @@
+import { stat } from "node:fs/promises";
+import type { Command } from "../../command.ts";
+import { logLine } from "../../host/log.ts";
+import { hasDigest } from "./digest.ts";
+import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { withOffline } from "../../offline.ts";
+import { choosePrinter } from "../../session/choose-printer.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+const NO_DIGEST =
+  "snapshot has no digest, so its values cannot be verified: it is truncated, or a copy of etcd's database file; restoring it requires --skip-hash-check";
+
+export const snapshotStatus: Command = async ({ args, flags, host, path: command, print }) => {
+  const [path] = args;
+  if (path === undefined || args.length !== 1) {
+    throw badArguments("snapshot status requires exactly one argument");
+  }
+  await withSnapshotFile({ host, path, operation: "stat" }, async (file) => {
+    await choosePrinter(command, flags); // Reports an unknown format before the file is read.
+    const status = await withOffline((offline) => offline.snapshotStatus(file));
+    if (!hasDigest((await stat(file)).size)) logLine(host, "warn", NO_DIGEST, { path });
+    await print({ kind: "snapshotStatus", status });
+  });
+  return undefined;
+};

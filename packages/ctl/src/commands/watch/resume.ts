@@ -1,0 +1,124 @@
+/**
+ * A watch that goes on where an earlier run has stopped. Its position is saved after the consumer has asked for the next
+ * response, so an event may come again after a crash, but none is lost.
+ */
+import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
+import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
+import type { KeyRange } from "../../input/key-range.ts";
+import { pagesOf, type Store } from "../../keyspace/pages.ts";
+import { type Change, openPast } from "../../history/history.ts";
+import { PositionFile } from "./position-file.ts";
+
+export interface ResumedWatchOptions {
+  readonly store: Store;
+  readonly watch: WatchOptions & KeyRange;
+  readonly path: string;
+  /** Tells people about events that cannot be had any more. */
+  readonly warn: (text: string) => void;
+}
+
+type Responses = AsyncGenerator<WatchResponse, void, void>;
+/** Yields what happened since a revision. Returns the revision that it has reached. */
+type CatchUp = AsyncGenerator<WatchResponse, number, void>;
+
+function eventOf({ key, revision, before, after }: Change): Event {
+  return Event.create({
+    type: after === undefined ? Event_EventType.DELETE : Event_EventType.PUT,
+    kv: after ?? KeyValue.create({ key, modRevision: revision }),
+    prevKv: before,
+  });
+}
+
+class ResumedWatch {
+  readonly #options: ResumedWatchOptions;
+  readonly #file: PositionFile;
+  #position: number | undefined;
+
+  constructor(options: ResumedWatchOptions, file: PositionFile, position: number | undefined) {
+    this.#options = options;
+    this.#file = file;
+    this.#position = position;
+  }
+
+  async *run(): Responses {
+    for (;;) {
+      try {
+        yield* this.#watch();
+        return;
+      } catch (error) {
+        const position = this.#position;
+        if (!(error instanceof WatchCompactedError) || position === undefined) throw error;
+        await this.#reach(yield* this.#catchUp(position, error.compactRevision));
+      }
+    }
+  }
+
+  async #reach(revision: number): Promise<void> {
+    if (revision <= (this.#position ?? 0)) return;
+    this.#position = revision;
+    await this.#file.write(revision);
+  }
+
+  async *#watch(): Responses {
+    const { store, watch } = this.#options;
+    const first = this.#position === undefined ? watch.startRevision : this.#position + 1;
+    // The server reports its progress now and then, so that a quiet watch does not fall behind compactions.
+    const options = { ...watch, startRevision: first ?? 0, progressNotify: true };
+    const watcher = store.client.watch(options);
+    try {
+      for await (const response of watcher) {
+        const { created, events, header } = response;
+        if (created || events.length > 0 || watch.progressNotify === true) yield response;
+        const isCurrent = !created || options.startRevision === 0;
+        const reached =
+          events.at(-1)?.kv?.modRevision ?? (isCurrent ? header?.revision : undefined);
+        await this.#reach(reached ?? 0);
+      }
+    } finally {
+      watcher.cancel();
+    }
+  }
+
+  async *#catchUp(position: number, compactRevision: number): CatchUp {
+    const { store, watch, warn } = this.#options;
+    const past = await openPast(store, watch);
+    if (past.isKept && (await past.beginning(watch)).revision <= position) {
+      const changes: Change[] = [];
+      for await (const change of past.changes(watch, { from: position + 1 })) changes.push(change);
+      const [newest] = changes;
+      const revision = Math.max(newest?.revision ?? 0, compactRevision);
+      const header = ResponseHeader.create({ revision });
+      yield WatchResponse.create({ header, events: changes.toReversed().map(eventOf) });
+      return revision;
+    }
+    warn(
+      `Changes after revision ${position} are compacted: all keys are listed anew, without those deleted meanwhile.`,
+    );
+    return yield* this.#list(compactRevision);
+  }
+
+  /** All keys as they are now, as if they had just been written. */
+  async *#list(compactRevision: number): CatchUp {
+    const { store, watch } = this.#options;
+    let reached = 0;
+    for await (const { kvs, revision } of pagesOf(store, watch)) {
+      reached = revision;
+      if (kvs.length === 0) continue;
+      const header = ResponseHeader.create({ revision });
+      const events = kvs.map((kv) => Event.create({ kv }));
+      yield WatchResponse.create({ header, events, compactRevision });
+    }
+    return reached;
+  }
+}
+
+/** Reads the file before the watch begins, so that a wrong one ends the command. */
+export async function resumedWatch(options: ResumedWatchOptions): Promise<Responses> {
+  const { store, watch, path } = options;
+  const { key } = watch;
+  const { header } = await store.call((limits) =>
+    store.client.kv.range({ key, keysOnly: true }, limits),
+  );
+  const file = new PositionFile(path, { range: watch, clusterId: header?.clusterId ?? 0n });
+  return new ResumedWatch(options, file, await file.read()).run();
+}

@@ -1,0 +1,89 @@
+/** Reads a page that members serve by HTTP beside gRPC, such as /metrics. */
+import type { IncomingMessage, RequestOptions } from "node:http";
+import { request as requestPlain } from "node:http";
+import { request as requestSecure } from "node:https";
+import { isIP } from "node:net";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
+import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
+import type { Fact } from "./observations.ts";
+import { Metrics } from "./metrics.ts";
+
+export interface Page {
+  readonly text: string;
+  /** The member's clock, in milliseconds since 1970, with whole seconds. */
+  readonly clock: number | undefined;
+  /** The clock here when the question left and when the answer came. */
+  readonly asked: number;
+  readonly answered: number;
+  /** The end of the certificate that the member showed. */
+  readonly certificateEnd: number | undefined;
+}
+
+/** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
+function expectName(name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
+  if (isIP(name) === 0) return { servername: name };
+  return { servername: "", checkServerIdentity: (_host, cert) => verifyHost(name, cert) };
+}
+
+function optionsFor(
+  endpoint: string,
+  tls: TlsOptions | undefined,
+): RequestOptions & { isSecure: boolean } {
+  const { target, isSecure, serverName } = parseEndpoint(endpoint, tls !== undefined);
+  const { cert, key, ca, insecureSkipVerify = false, serverName: name = serverName } = tls ?? {};
+  const trust = {
+    cert,
+    key,
+    ca,
+    rejectUnauthorized: !insecureSkipVerify,
+    ...(name === undefined ? { checkServerIdentity: verifyHost } : expectName(name)),
+  };
+  const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
+  if (path !== undefined) return { socketPath: path, isSecure, ...trust };
+  const { hostname, port } = new URL(`http://${target.replace(/^dns:/, "")}`);
+  return { host: hostname.replaceAll(/[[\]]/g, ""), port: port || 443, isSecure, ...trust };
+}
+
+function certificateEnd({ socket }: IncomingMessage): number | undefined {
+  const certificate = (socket as Partial<TLSSocket>).getPeerCertificate?.();
+  const end = Date.parse(certificate?.valid_to ?? "");
+  return Number.isNaN(end) ? undefined : end;
+}
+
+export async function readPage(
+  endpoint: string,
+  path: string,
+  { tls, timeoutMs }: { readonly tls: TlsOptions | undefined; readonly timeoutMs: number },
+): Promise<Fact<Page>> {
+  const { isSecure, ...options } = optionsFor(endpoint, tls);
+  const request = isSecure ? requestSecure : requestPlain;
+  const asked = Date.now();
+  try {
+    return await new Promise((resolve, reject) => {
+      const signal = AbortSignal.timeout(timeoutMs);
+      const call = request({ ...options, path, signal, agent: false }, (response) => {
+        const end = certificateEnd(response);
+        const clock = Date.parse(response.headers.date ?? "");
+        const answered = Date.now();
+        let text = "";
+        response.setEncoding("utf8");
+        response.on("data", (chunk: string) => (text += chunk));
+        response.on("error", reject);
+        response.on("end", () => {
+          const { statusCode } = response;
+          if (statusCode !== 200) resolve({ missing: `${path} answers with ${statusCode}` });
+          const known = Number.isNaN(clock) ? undefined : clock;
+          resolve({ value: { text, clock: known, asked, answered, certificateEnd: end } });
+        });
+      });
+      call.on("error", reject);
+      call.end();
+    });
+  } catch {
+    return { missing: `${path} cannot be read` };
+  }
+}
+
+export function metricsIn(page: Fact<Page>): Fact<Metrics> {
+  return "value" in page ? { value: new Metrics(page.value.text) } : page;
+}

@@ -1,0 +1,86 @@
+/** Facts of a healthy cluster of three, with changes. */
+import { ResponseHeader, StatusResponse } from "@kvorum/proto";
+import type { ClusterFacts, DeepFacts, Fact, MemberFacts } from "../observations.ts";
+import { Metrics } from "../metrics.ts";
+
+export const NOW: number = Date.parse("2026-12-21T12:00:00Z");
+const [MIB, GIB] = [1 << 20, 2 ** 30];
+
+export function statusOf(id: number, more: Partial<StatusResponse> = {}): StatusResponse {
+  return StatusResponse.create({
+    header: ResponseHeader.create({ memberId: BigInt(id), revision: 1000 }),
+    version: "3.7.1",
+    dbSize: 2 * MIB,
+    dbSizeInUse: 2 * MIB,
+    dbSizeQuota: 2 * GIB,
+    leader: 1n,
+    raftTerm: 2,
+    raftIndex: 1100,
+    raftAppliedIndex: 1100,
+    ...more,
+  });
+}
+
+/** The metrics of a healthy member that began two hours ago, with changes. */
+export function metrics(more: Readonly<Record<string, number | undefined>> = {}): Fact<Metrics> {
+  const all = {
+    process_start_time_seconds: NOW / 1000 - 7200,
+    process_open_fds: 50,
+    process_max_fds: 65_536,
+    kvorum_damaged_records: 0,
+    kvorum_db_hourly_growth_in_bytes: 0,
+    kvorum_memory_used_ratio: 0.1,
+    ...more,
+  };
+  const lines = Object.entries(all).flatMap(([name, value]) =>
+    value === undefined ? [] : [`${name} ${value}`],
+  );
+  return { value: new Metrics(lines.join("\n")) };
+}
+
+export function deep(more: Partial<DeepFacts> = {}): DeepFacts {
+  return {
+    settings: { value: new Map([["auto-compaction-retention", "0"]]) },
+    hash: { value: { hash: 7, compactRevision: 900 } },
+    afterHash: metrics(),
+    lagging: { value: 0 },
+    clock: { value: { aheadMs: 0, errorMs: 500 } },
+    ...more,
+  };
+}
+
+/** Members are m1, m2 and so on. */
+export function member(id: number, more: Partial<MemberFacts> = {}): MemberFacts {
+  return {
+    id: BigInt(id),
+    name: `m${id}`,
+    isLearner: false,
+    hasStarted: true,
+    clientUrls: [`http://127.0.0.1:${id}`],
+    endpoint: `127.0.0.1:${id}`,
+    status: { value: statusOf(id) },
+    about: { version: "0.2.0", clusterVersion: "0.2.0", certificates: [] },
+    metrics: metrics(),
+    certificateEnd: undefined,
+    deep: deep(),
+    ...more,
+  };
+}
+
+export const down = (id: number, missing = "connection refused"): MemberFacts =>
+  member(id, { status: { missing }, metrics: { missing }, about: undefined });
+
+export function cluster(
+  members: readonly MemberFacts[] = [member(1), member(2), member(3)],
+  more: Partial<ClusterFacts> = {},
+): ClusterFacts {
+  return {
+    now: NOW,
+    members,
+    strangers: [],
+    hasUsers: { value: false },
+    keys: { value: 100 },
+    leases: { value: { count: 0, keys: [] } },
+    ...more,
+  };
+}

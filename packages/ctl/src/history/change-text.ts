@@ -1,0 +1,73 @@
+/** Changes of keys as people and programs read them. */
+import type { Style } from "../host/style.ts";
+import { shown, textField } from "../printers/key-text.ts";
+import type { Change } from "./history.ts";
+import { StoredValue } from "../printers/plain/stored-value.ts";
+import { patchOf, type ValueDiff } from "./value-diff.ts";
+import { summary } from "./value-text.ts";
+import { timestampText } from "../printers/wall-time.ts";
+
+export type Kind = "created" | "changed" | "deleted" | "expired";
+
+export function kindOf({ before, after, origin }: Change): Kind {
+  if (after === undefined) return origin?.leaseExpired === true ? "expired" : "deleted";
+  return before === undefined && after.version === 1 ? "created" : "changed";
+}
+
+/** `alice, 10.0.0.3`; empty if nothing is known. */
+export function authorOf({ origin }: Change): string {
+  return [origin?.user, origin?.address]
+    .filter((part) => part !== undefined && part !== "")
+    .map((part = "") => shown(Buffer.from(part)))
+    .join(", ");
+}
+
+function whenText({ revision, origin }: Change, width: number): string {
+  const time = origin?.time ?? 0;
+  return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${timestampText(time)}`}`;
+}
+
+function values({ before, after }: Change): string {
+  const [old, now] = [before, after].map((kv) => kv && summary(kv.value));
+  return old === undefined || now === undefined ? (now ?? old ?? "") : `${old} → ${now}`;
+}
+
+/** One line about a change. */
+export function changeLine(change: Change, width: number, style: Style): string {
+  const kind = kindOf(change);
+  const colour = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
+  const author = authorOf(change);
+  const parts = [
+    whenText(change, width),
+    colour[kind](kind),
+    shown(change.key),
+    values(change),
+    ...(author === "" ? [] : [style.dim(`(${author})`)]),
+  ];
+  return parts.join("  ").trimEnd();
+}
+
+/** A change with its patch, as `git log` shows one. */
+export function changePatch(change: Change, compare: ValueDiff, style: Style): readonly string[] {
+  const author = authorOf(change);
+  const about = author === "" ? kindOf(change) : `${kindOf(change)}  (${author})`;
+  const isBeforeUnknown = change.before === undefined && kindOf(change) !== "created";
+  const patch = patchOf(change, compare, style, isBeforeUnknown);
+  return [`revision ${whenText(change, 0)}  ${about}`, ...patch, ""];
+}
+
+/** A change as programs read it, one on each line. */
+export function changeJson(change: Change): unknown {
+  const { revision, key, before, after, origin } = change;
+  const { time = 0, user = "", address = "" } = origin ?? {};
+  return {
+    revision,
+    time: time === 0 ? undefined : new Date(time).toISOString(),
+    user: user === "" ? undefined : user,
+    address: address === "" ? undefined : address,
+    change: kindOf(change),
+    ...textField("key", key),
+    before: before && new StoredValue(before.value),
+    after: after && new StoredValue(after.value),
+  };
+}

@@ -1,0 +1,41 @@
+/** The events of a range between two revisions. A watch has no end, so the server is asked how far it has got. */
+import type { Event } from "@kvorum/proto";
+import type { KeyRange } from "../input/key-range.ts";
+import type { Store } from "../keyspace/pages.ts";
+import { claimsTooEarly, endWhenQuiet } from "./premature-progress.ts";
+
+const ASK_AGAIN_MS = 100;
+
+/** Throws WatchCompactedError if `from` is compacted. */
+export async function* eventsBetween(
+  store: Store,
+  range: KeyRange,
+  [from, to]: readonly [from: number, to: number],
+): AsyncGenerator<Event, void, void> {
+  if (from > to) return;
+  const watcher = store.client.watch({ ...range, startRevision: from, prevKv: true });
+  const progress = { revision: from - 1, isOver: false };
+  const isHasty = await claimsTooEarly(store);
+  const ending = isHasty ? endWhenQuiet({ store, range, to, watcher, progress }) : undefined;
+  ending?.catch(() => undefined); // It is awaited below, unless the watch fails first.
+  const ask = (): void => void (isHasty || watcher.requestProgress());
+  ask();
+  const timer = setInterval(ask, ASK_AGAIN_MS);
+  try {
+    for await (const { created, events, header } of watcher) {
+      for (const event of events) {
+        const revision = event.kv?.modRevision ?? 0;
+        if (revision > to) return;
+        yield event;
+        progress.revision = revision;
+      }
+      const isProgress = !created && events.length === 0 && !isHasty;
+      if (isProgress && (header?.revision ?? 0) >= to) return;
+    }
+    await ending;
+  } finally {
+    progress.isOver = true;
+    clearInterval(timer);
+    watcher.cancel();
+  }
+}

@@ -1,0 +1,120 @@
+/** The past that Kvorum's members keep, also after compactions, with times and authors. */
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import type { KeyRange } from "../input/key-range.ts";
+import type { PageOptions, Store } from "../keyspace/pages.ts";
+import { ForgottenError, UntimedError } from "./errors.ts";
+import type { HistorySource } from "./history-source.ts";
+import {
+  type Change,
+  changeOf,
+  type ChangeQuery,
+  type Moment,
+  type Past,
+  type PastPage,
+} from "./history.ts";
+import type { When } from "./time-spec.ts";
+import { zonedTimeText } from "../printers/wall-time.ts";
+
+const known = (time: number): number | undefined => (time === 0 ? undefined : time);
+
+export class KvorumPast implements Past {
+  readonly isKept = true;
+  readonly #store: Store;
+  readonly #beginning: Moment;
+  readonly #member: { readonly endpoint?: string };
+
+  constructor(store: Store, { reach, endpoint }: HistorySource) {
+    this.#store = store;
+    this.#beginning = { revision: reach.revision, time: known(reach.time) };
+    this.#member = endpoint === undefined ? {} : { endpoint };
+  }
+
+  async moment(when: When): Promise<Moment> {
+    const { client, call } = this.#store;
+    if ((when.revision ?? Infinity) < this.#beginning.revision) throw this.#forgotten(when);
+    try {
+      const { revision = 0, time = 0 } = when;
+      const found = await call((options) =>
+        client.history.revisionAt({ revision, time }, { ...options, ...this.#member }),
+      );
+      return { revision: found.revision, time: known(found.time) };
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      if (error.is(EtcdErrors.compacted)) throw this.#forgotten(when);
+      const isAmbiguous = error.code === GrpcCode.FailedPrecondition && error.status === undefined;
+      throw isAmbiguous ? new CtlError(ExitCode.error, error.message) : error;
+    }
+  }
+
+  beginning(): Promise<Moment> {
+    return Promise.resolve(this.#beginning);
+  }
+
+  async *changes(range: KeyRange, query: ChangeQuery = {}): AsyncGenerator<Change, void, void> {
+    const { from = 0, to = 0, limit = 0 } = query;
+    if (from !== 0 && from < this.#beginning.revision) throw this.#forgotten({ revision: from });
+    const parts = this.#store.client.history.changes(
+      {
+        ...range,
+        fromRevision: from,
+        toRevision: to,
+        limit,
+        newestFirst: true,
+        prevKv: true,
+      },
+      this.#member,
+    );
+    for await (const { changes } of parts) {
+      for (const { event, origin } of changes) {
+        if (event !== undefined) yield { ...changeOf(event), origin };
+      }
+    }
+  }
+
+  async *pages(
+    range: KeyRange,
+    { revision, keysOnly = false }: PageOptions & { readonly revision: number },
+  ): AsyncGenerator<PastPage, void, void> {
+    if (revision < this.#beginning.revision) throw this.#forgotten({ revision });
+    const parts = this.#store.client.history.rangeAtStream(
+      { ...range, revision, keysOnly },
+      this.#member,
+    );
+    // The caller of a page learns from `more` whether to wait for another one.
+    let last: PastPage = { revision, kvs: [], more: false };
+    for await (const { kvs, unknown } of parts) {
+      if (unknown.length > 0) last = { ...last, unknown };
+      if (kvs.length === 0) continue;
+      if (last.kvs.length > 0) yield { ...last, more: true };
+      last = { ...last, kvs };
+    }
+    yield last;
+  }
+
+  async isComplete(range: KeyRange, revision: number): Promise<boolean> {
+    const request = {
+      key: range.key,
+      rangeEnd: range.rangeEnd,
+      revision,
+      keysOnly: true,
+      limit: 1,
+    };
+    for await (const { unknown } of this.#store.client.history.rangeAtStream(
+      request,
+      this.#member,
+    )) {
+      return unknown.length === 0;
+    }
+    return true;
+  }
+
+  #forgotten({ revision, time }: When): CtlError {
+    if (revision === undefined && this.#beginning.time === undefined) {
+      return new UntimedError(zonedTimeText(time));
+    }
+    const wanted = revision === undefined ? zonedTimeText(time) : `revision ${revision}`;
+    return new ForgottenError(wanted, this.#beginning);
+  }
+}

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { jsonLines } from "./pretty-json.ts";
+
+test("each member gets a line, and numbers and strings stay as they are written", () => {
+  const text = '{"id":12345678901234567890,"a":[1.50,{}, []],"b":"{x, \\"y\\"}"}';
+  assert.equal(
+    jsonLines(text)?.join("\n"),
+    `{
+  "id": 12345678901234567890,
+  "a": [
+    1.50,
+    {},
+    []
+  ],
+  "b": "{x, \\"y\\"}"
+}`,
+  );
+});
+
+test("text that is no object and no array stays whole", () => {
+  const texts = ["", "12", '"{}"', "{x}", "[1,]", "null"];
+  assert.deepEqual(
+    texts.map(jsonLines),
+    texts.map(() => undefined),
+  );
+});
+
+test("the lines are the same value, with the indentation that everybody uses", () => {
+  fc.assert(
+    fc.property(
+      fc.oneof(fc.object(), fc.array(fc.json().map((text) => JSON.parse(text)))),
+      (value) => {
+        const text = JSON.stringify(value);
+        assert.equal(jsonLines(text)?.join("\n"), JSON.stringify(JSON.parse(text), null, 2));
+      },
+    ),
+    { seed: 7, numRuns: 300 },
+  );
+});

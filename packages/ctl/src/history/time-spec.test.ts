@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { timeText, wallTimeAt, type Zone, zonedTimeText } from "../printers/wall-time.ts";
+import { parseWhen } from "./time-spec.ts";
+
+const utc: Zone = () => 0;
+/** Clocks an hour ahead of UTC, and in summer, from 29 March to 25 October 2026, two hours. */
+const SUMMER = [Date.UTC(2026, 2, 29, 1), Date.UTC(2026, 9, 25, 1)] as const;
+const middleEurope: Zone = (moment) => (moment >= SUMMER[0] && moment < SUMMER[1] ? 120 : 60);
+const NOW = Date.UTC(2026, 11, 21, 13, 0, 3);
+
+function read(text: string, zone: Zone = middleEurope): string | number {
+  const { value, error } = parseWhen(text, { now: NOW, zone });
+  if (value === undefined) return `! ${error}`;
+  return value.revision ?? new Date(value.time ?? 0).toISOString();
+}
+
+test("a time or a revision is read as people write it", () => {
+  const cases: readonly (readonly [text: string, meaning: string | number])[] = [
+    ["1234", 1234],
+    ["now", "2026-12-21T13:00:03.000Z"],
+    ["10 min ago", "2026-12-21T12:50:03.000Z"],
+    ["2h", "2026-12-21T11:00:03.000Z"],
+    ["1h30m", "2026-12-21T11:30:03.000Z"],
+    ["1 hour, 30 minutes ago", "2026-12-21T11:30:03.000Z"],
+    ["1.5 Hours ago", "2026-12-21T11:30:03.000Z"],
+    ["  2   days ago ", "2026-12-19T13:00:03.000Z"],
+    ["1w", "2026-12-14T13:00:03.000Z"],
+    ["yesterday 14:00", "2026-12-20T13:00:00.000Z"],
+    ["yesterday at 9:05", "2026-12-20T08:05:00.000Z"],
+    ["yesterday", "2026-12-19T23:00:00.000Z"],
+    ["today", "2026-12-20T23:00:00.000Z"],
+    ["13:59", "2026-12-21T12:59:00.000Z"],
+    ["2026-07-01", "2026-06-30T22:00:00.000Z"],
+    ["2026-07-01 14:00", "2026-07-01T12:00:00.000Z"],
+    ["2026-07-01T14:00:05.25Z", "2026-07-01T14:00:05.250Z"],
+    ["2026-07-01T14:00+0530", "2026-07-01T08:30:00.000Z"],
+    ["2026-07-01 14:00 -03", "2026-07-01T17:00:00.000Z"],
+    ["13/02/2026", "2026-02-12T23:00:00.000Z"],
+    ["05.05.2026 12:00", "2026-05-05T10:00:00.000Z"],
+  ];
+  for (const [text, meaning] of cases) assert.equal(read(text), meaning, text);
+});
+
+test("a text with two meanings is refused with both", () => {
+  assert.equal(
+    read("01/02/2026"),
+    '! "01/02/2026" can mean "2026-01-02 00:00:00 +01:00" or "2026-02-01 00:00:00 +01:00"; write the one that you mean',
+  );
+  // Clocks were put back at 03:00.
+  assert.equal(
+    read("2026-10-25 02:30"),
+    '! "2026-10-25 02:30" can mean "2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00"; write the one that you mean',
+  );
+  assert.equal(read("2026-10-25 02:30:00 +02:00"), "2026-10-25T00:30:00.000Z");
+});
+
+test("anything else is refused with a reason", () => {
+  for (const text of ["", "soon", "5M", "5 parsecs", "-2h", "1e3", "monday"]) {
+    assert.match(String(read(text)), /^! ".*" is neither a revision/, text);
+  }
+  assert.match(String(read("0")), /is no revision/);
+  for (const text of ["2026-02-30", "2026-13-01", "25:00", "2026-03-29 02:30", "32/13/2026"]) {
+    assert.match(String(read(text)), /does not exist/, text);
+  }
+  for (const text of ["2027-01-01", "15:00", "2026-12-21T14:01:03.001+01:00"]) {
+    assert.match(
+      String(read(text)),
+      /is in the future: it is 2026-12-21 14:00:03 \+01:00 now/,
+      text,
+    );
+  }
+});
+
+const SEED = { seed: 20_261_221, numRuns: 300 };
+const past = fc.integer({ min: Date.UTC(1970, 0, 3), max: NOW });
+
+test("every moment that is shown with its offset is read as the same moment", () => {
+  const zones = fc.constantFrom(
+    utc,
+    middleEurope,
+    () => -570,
+    () => 345,
+  );
+  fc.assert(
+    fc.property(past, zones, (moment, zone) => {
+      const second = Math.floor(moment / 1000) * 1000;
+      const read = parseWhen(zonedTimeText(second, zone), { now: NOW, zone: utc });
+      assert.equal(read.value?.time, second);
+    }),
+    SEED,
+  );
+});
+
+test("a local time is read as a moment at which clocks show it, or refused because there are two", () => {
+  fc.assert(
+    fc.property(past, (moment) => {
+      const shown = timeText(moment, middleEurope);
+      const { value, error } = parseWhen(shown, { now: NOW, zone: middleEurope });
+      if (value?.time === undefined) assert.match(error ?? "", /can mean/);
+      else assert.equal(timeText(value.time, middleEurope), shown);
+    }),
+    SEED,
+  );
+});
+
+test("no text makes it fail, and no text leads into the future", () => {
+  const word = fc.constantFrom(
+    "1",
+    "02",
+    "2026",
+    "/",
+    "-",
+    ":",
+    " ",
+    "ago",
+    "h",
+    "min",
+    "today",
+    "T",
+    "Z",
+    "+",
+  );
+  fc.assert(
+    fc.property(
+      fc.oneof(
+        fc.string(),
+        fc.array(word).map((words) => words.join("")),
+      ),
+      (text) => {
+        const { value, error } = parseWhen(text, { now: NOW, zone: middleEurope });
+        assert.ok(value === undefined ? error !== "" : (value.time ?? 0) <= NOW);
+      },
+    ),
+    SEED,
+  );
+});
+
+test("times of day agree with the wall", () => {
+  const { hour, minute, day } = wallTimeAt(NOW, () => 345);
+  assert.deepEqual([day, hour, minute], [21, 18, 45]);
+});

@@ -1,0 +1,146 @@
+/**
+ * Points in the past as people write them: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision. Text
+ * with two meanings is refused with both of them, because a wrong guess would show, or restore, the wrong data.
+ */
+import { quote } from "../go/quote.ts";
+import type { Parsed } from "../go/strconv.ts";
+import {
+  localZone,
+  momentsOf,
+  wallTimeAt,
+  type WallTime,
+  type Zone,
+  zonedTimeText,
+} from "../printers/wall-time.ts";
+
+/** A revision, or a time in milliseconds since the Unix epoch. */
+export type When =
+  | { readonly revision: number; readonly time?: undefined }
+  | { readonly time: number; readonly revision?: undefined };
+
+export interface Clock {
+  readonly now: number;
+  readonly zone: Zone;
+}
+
+const DAY_MS = 86_400_000;
+const MINUTE_MS = 60_000;
+const UNITS: readonly (readonly [name: RegExp, milliseconds: number])[] = [
+  [/^(?:s|secs?|seconds?)$/, 1000],
+  [/^(?:m|mins?|minutes?)$/, MINUTE_MS],
+  [/^(?:h|hrs?|hours?)$/, 60 * MINUTE_MS],
+  [/^(?:d|days?)$/, DAY_MS],
+  [/^(?:w|weeks?)$/, 7 * DAY_MS],
+];
+const AMOUNT = String.raw`(\d+(?:\.\d+)?) ?([A-Za-z]+)`;
+const SPAN = new RegExp(`^(?:${AMOUNT},? ?)+?(?: ?ago)?$`);
+const CLOCK_TIME = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d{1,9}))?)?`;
+const OFFSET = String.raw` ?(?<offset>[Zz]|[+-]\d\d(?::?\d\d)?)`;
+const DAY = new RegExp(`^(?:(?<word>today|yesterday)(?:(?: at)? ${CLOCK_TIME})?)$`, "i");
+const CLOCK_ALONE = new RegExp(`^${CLOCK_TIME}$`);
+const ISO = new RegExp(
+  String.raw`^(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)(?:[Tt ]${CLOCK_TIME}(?:${OFFSET})?)?$`,
+);
+/** Day and month come in either order, depending on where the writer lives. */
+const NUMBERS = new RegExp(
+  String.raw`^(?<one>\d\d?)([/.-])(?<two>\d\d?)\2(?<year>\d{4})(?: ${CLOCK_TIME})?$`,
+);
+
+type Groups = Readonly<Record<string, string | undefined>>;
+
+/** The length of a span such as `1h 30 min`; undefined if it has an unknown unit. */
+function spanMs(text: string): number | undefined {
+  let total = 0;
+  for (const [, amount, name = ""] of text
+    .replace(/ ?ago$/, "")
+    .matchAll(new RegExp(AMOUNT, "g"))) {
+    // One letter counts as written: M could mean months.
+    const unit = name.length === 1 ? name : name.toLowerCase();
+    const milliseconds = UNITS.find(([pattern]) => pattern.test(unit))?.[1];
+    if (milliseconds === undefined) return undefined;
+    total += Number(amount) * milliseconds;
+  }
+  return total;
+}
+
+function clockOf({
+  hour,
+  minute,
+  second,
+  fraction = "",
+}: Groups): Omit<WallTime, "year" | "month" | "day"> {
+  return {
+    hour: Number(hour ?? 0),
+    minute: Number(minute ?? 0),
+    second: Number(second ?? 0),
+    millisecond: Number(fraction.padEnd(3, "0").slice(0, 3)),
+  };
+}
+
+/** A zone whose clocks are always ahead of UTC by `offset`, such as `+05:30`. */
+function fixedZone(offset: string): Zone {
+  const [, sign = "+", hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? [];
+  const ahead = (Number(hours) * 60 + Number(minutes)) * (sign === "-" ? -1 : 1);
+  return () => ahead;
+}
+
+/** Everything that a date or a time of day can mean; undefined if the text is neither. */
+function readings(text: string, { now, zone }: Clock): readonly number[] | undefined {
+  const day = (DAY.exec(text) ?? CLOCK_ALONE.exec(text))?.groups;
+  if (day !== undefined) {
+    const isYesterday = day["word"]?.toLowerCase() === "yesterday";
+    const { year, month, day: date } = wallTimeAt(now, zone);
+    const noon = Date.UTC(year, month - 1, date, 12) - (isYesterday ? DAY_MS : 0);
+    return momentsOf({ ...wallTimeAt(noon, () => 0), ...clockOf(day) }, zone);
+  }
+  const iso = ISO.exec(text)?.groups;
+  if (iso !== undefined) {
+    const [year, month, date] = [Number(iso["year"]), Number(iso["month"]), Number(iso["day"])];
+    const wall = { year, month, day: date, ...clockOf(iso) };
+    return momentsOf(wall, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
+  }
+  const numbers = NUMBERS.exec(text)?.groups;
+  if (numbers === undefined) return undefined;
+  const [one, two] = [Number(numbers["one"]), Number(numbers["two"])];
+  const rest = { year: Number(numbers["year"]), ...clockOf(numbers) };
+  const dates = [
+    { ...rest, month: one, day: two },
+    { ...rest, month: two, day: one },
+  ];
+  return [...new Set(dates.flatMap((wall) => momentsOf(wall, zone)))];
+}
+
+/** Reads a point in the past. The error names the text. */
+export function parseWhen(
+  given: string,
+  clock: Clock = { now: Date.now(), zone: localZone },
+): Parsed<When> {
+  const text = given.trim().replaceAll(/\s+/g, " ");
+  const fail = (why: string): Parsed<When> => ({ error: `${quote(given)} ${why}` });
+  const [, digits] = /^(?:revision )?(\d+)$/.exec(text) ?? [];
+  if (digits !== undefined) {
+    const revision = Number(digits);
+    const isRevision = revision > 0 && Number.isSafeInteger(revision);
+    return isRevision ? { value: { revision } } : fail("is no revision");
+  }
+  if (/^now$/i.test(text)) return { value: { time: clock.now } };
+  const span = SPAN.test(text) ? spanMs(text) : undefined;
+  const moments = span === undefined ? readings(text, clock) : [clock.now - span];
+  if (moments === undefined) {
+    return fail(
+      "is neither a revision nor a time such as '10 min ago', 2h, 'yesterday 14:00' or 2026-12-31T14:00",
+    );
+  }
+  const [time, ...others] = moments;
+  if (time === undefined) return fail("is a date or a time that does not exist");
+  if (others.length > 0) {
+    const all = moments.map((moment) => quote(zonedTimeText(moment, clock.zone)));
+    return fail(`can mean ${all.join(" or ")}; write the one that you mean`);
+  }
+  // A timestamp that was just printed comes from a member's clock, which may be ahead of this one.
+  const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
+  if (time > clock.now + skewMs) {
+    return fail(`is in the future: it is ${zonedTimeText(clock.now, clock.zone)} now`);
+  }
+  return { value: { time } };
+}

@@ -1,0 +1,44 @@
+/** Values as lines that people can read and compare. */
+import { createHash } from "node:crypto";
+import { isUtf8 } from "node:buffer";
+import { quote } from "../go/quote.ts";
+import type { Style } from "../host/style.ts";
+import { shown } from "../printers/key-text.ts";
+
+const ESCAPED_BYTES_MAX = 32;
+const SUMMARY_MAX = 60;
+/** Everything that moves the cursor, changes colours or hides text, but for the tab. */
+const CONTROLS = /[^\P{C}\t]/gu;
+
+const asBuffer = (value: Uint8Array): Buffer =>
+  Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+
+const escaped = (character: string): string => quote(character).slice(1, -1);
+
+/** Bytes that are no text: escaped if they are few, otherwise their size and the start of their hash. */
+function binaryText(value: Uint8Array): string {
+  if (value.length <= ESCAPED_BYTES_MAX) return quote(value);
+  const hash = createHash("sha256").update(value).digest("hex").slice(0, 12);
+  return `${value.length} bytes that are no text, sha256 ${hash}`;
+}
+
+/** The lines of a value, without control characters. The text after a last newline counts, even if empty. */
+export function linesOf(value: Uint8Array): readonly string[] {
+  const buffer = asBuffer(value);
+  if (!isUtf8(buffer)) return [binaryText(value)];
+  const lines = buffer.toString("utf8").split("\n");
+  return lines.map((line) => line.replaceAll(CONTROLS, escaped));
+}
+
+/** A value in a few words, on one line. */
+export function summary(value: Uint8Array): string {
+  if (value.length === 0) return '""';
+  if (value.length > SUMMARY_MAX) return `${value.length} bytes`;
+  return shown(value);
+}
+
+export function colouredDiffLine(line: string, { good, bad, dim }: Style): string {
+  if (line.startsWith("+")) return good(line);
+  if (line.startsWith("-")) return bad(line);
+  return line.startsWith("@@") ? dim(line) : line;
+}
