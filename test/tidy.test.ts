@@ -52,53 +52,89 @@ function importsOf(file: string): string[] {
   return [...codeOf(file).matchAll(pattern)].map((match) => match[1] ?? match[2] ?? "");
 }
 
-function parseImportTable(): Map<string, string[]> {
+type ImportTable = ReadonlyMap<string, readonly string[]>;
+
+/** The tables under "## Import table" in ARCHITECTURE.md, by package name. */
+function parseImportTables(): Map<string, ImportTable> {
   const text = readFileSync(join(root, "ARCHITECTURE.md"), "utf8");
   const section = /^## Import table\n([\s\S]*?)(?=^## |(?![\s\S]))/m.exec(text)?.[1] ?? "";
-  const table = new Map<string, string[]>();
-  for (const line of section.split("\n")) {
-    const [, folders = "", allowed = ""] = line.split("|").map((cell) => cell.trim());
-    if (!/^[\w.`]/.test(folders) || folders === "folder") continue;
-    const names = allowed.split(",").map((name) => name.trim().replaceAll("`", ""));
-    for (const folder of folders.split(",")) table.set(folder.trim().replaceAll("`", ""), names);
+  const tables = new Map<string, ImportTable>();
+  for (const subsection of section.split(/^### packages\//m).slice(1)) {
+    const [name = "", ...lines] = subsection.replaceAll("`", "").split("\n");
+    const table = new Map<string, string[]>();
+    // The first two rows are the header and its rule.
+    for (const line of lines.filter((one) => one.startsWith("|")).slice(2)) {
+      const [, paths = [], allowed = []] = line.split("|").map((cell) => cell.trim().split(/, */));
+      for (const path of paths) table.set(path, allowed);
+    }
+    tables.set(name.trim(), table);
   }
-  return table;
+  return tables;
 }
 
-/** The names that the table may use for `specifier`, the most exact one first. */
-function tableNames(file: string, specifier: string): string[] {
+/** A path and its parent directories, longest first: "a/b.ts", "a". */
+function withParents(path: string): string[] {
+  return path.includes("/") ? [path, ...withParents(dirname(path))] : [path];
+}
+
+/** The names that a table may use for `specifier`, the most specific one first. */
+function tableNames(sourceDir: string, file: string, specifier: string): string[] {
   if (specifier.startsWith("node:")) return [specifier, "node:*"];
   const own = /^@kvorum\/([\w-]+)/.exec(specifier)?.[1];
   if (own !== undefined) return [own];
   if (!specifier.startsWith(".")) return [/^(?:@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier];
-  const target = relative(source("server"), resolve(dirname(file), specifier));
-  return [target, target.split("/")[0] ?? target];
+  return withParents(relative(sourceDir, resolve(dirname(file), specifier)));
 }
 
-test("the server's folders import only what ARCHITECTURE.md allows them", () => {
-  const table = parseImportTable();
-  assert.ok(table.size > 5, 'ARCHITECTURE.md holds no table under "## Import table"');
-  const wrong: string[] = [];
-  for (const file of filesBelow(source("server"), /\.tsx?$/).filter((one) => !isTesting(one))) {
-    const folder = relative(source("server"), file).split("/")[0] ?? "";
-    if (folder === "index.ts") continue;
-    const allowed = table.get(folder);
-    if (allowed === undefined) {
-      wrong.push(`${named(file)}: the import table has no row for ${folder}; write one`);
-      continue;
-    }
-    if (allowed.includes("everything")) continue;
-    for (const specifier of importsOf(file)) {
-      const names = tableNames(file, specifier);
-      if (names.includes(folder) || names.some((name) => allowed.includes(name))) continue;
-      const target = names.at(-1) === "node:*" ? names[0] : names.at(-1);
-      wrong.push(
-        `${named(file)}: ${folder} may not import ${target} (${specifier}); allowed: ${allowed.join(", ")}. ` +
-          "Pass a function or own an interface instead, or change the table and say why.",
-      );
-    }
+function forbiddenImports(sourceDir: string, table: ImportTable, file: string): string[] {
+  const path = relative(sourceDir, file);
+  const rowOf = (one: string): readonly string[] | undefined =>
+    table.get(one) ?? table.get(`${dirname(one)}/*`);
+  const unit = withParents(path).find((one) => rowOf(one) !== undefined);
+  if (unit === undefined) {
+    return path === "index.ts" ? [] : [`${named(file)}: the import table has no row for it`];
   }
+  const allowed = [unit, ...(rowOf(unit) ?? []), ...(table.get("*") ?? [])];
+  if (allowed.includes("everything")) return [];
+  return importsOf(file)
+    .filter((one) => !tableNames(sourceDir, file, one).some((name) => allowed.includes(name)))
+    .map(
+      (specifier) =>
+        `${named(file)}: ${unit} may not import ${specifier}; allowed: ${allowed.join(", ")}. ` +
+        "Pass a function or own an interface instead, or change the table and say why.",
+    );
+}
+
+const productFiles = (name: string): string[] =>
+  filesBelow(source(name), /\.tsx?$/).filter((file) => !isTesting(file));
+
+test("each package imports only what its table in ARCHITECTURE.md allows", () => {
+  const tables = parseImportTables();
+  assert.ok(tables.has("server") && tables.has("ctl"), "ARCHITECTURE.md lacks an import table");
+  const wrong = [...tables].flatMap(([name, table]) => {
+    assert.ok(existsSync(source(name)), `there is no package ${name}`);
+    return productFiles(name).flatMap((file) => forbiddenImports(source(name), table, file));
+  });
   assert.deepEqual(wrong, []);
+});
+
+/** The packages whose files form no import cycle. Type imports and dynamic imports count. */
+const ACYCLIC = ["ctl"];
+
+test("files form no import cycle", () => {
+  const cycles: string[] = [];
+  const visited = new Set<string>();
+  const visit = (file: string, stack: readonly string[]): void => {
+    const start = stack.indexOf(file);
+    if (start >= 0) cycles.push([...stack.slice(start), file].map(named).join(" -> "));
+    if (visited.has(file)) return;
+    visited.add(file);
+    for (const specifier of importsOf(file).filter((one) => one.startsWith("."))) {
+      visit(resolve(dirname(file), specifier), [...stack, file]);
+    }
+  };
+  for (const file of ACYCLIC.flatMap(productFiles)) visit(file, []);
+  assert.deepEqual(cycles, []);
 });
 
 test("packages meet at their public entries, and only downwards", () => {

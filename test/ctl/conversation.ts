@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
-import { OWN_HELP } from "../harness/own-commands.ts";
+import { helpStructure } from "../harness/help-structure.ts";
 import {
   bareEnvironment,
   runCommand,
@@ -55,7 +55,6 @@ const RETRY_LOG = /^\{"level":"warn",.*"retrying of unary invoker failed".*\}\r?
 const STANDARD: readonly (readonly [RegExp, string])[] = [
   [RETRY_LOG, ""],
   [CAUSE_LINES, ""],
-  ...OWN_HELP,
   [/etcdctl/g, "kvorumctl"],
   [/ETCDCTL/g, "ETCDCTL"],
   [/took(:?"?[ :="]*)[\d.hmnµs]+/g, "took$1DURATION"],
@@ -66,7 +65,7 @@ const STANDARD: readonly (readonly [RegExp, string])[] = [
 ];
 
 function normalise(text: string, side: Side, step: Step): string {
-  let normal = text;
+  let normal = helpStructure(text);
   for (const [name, value] of side.known) normal = normal.replaceAll(value, `{${name}}`);
   for (const [pattern, replacement] of [...STANDARD, ...(step.same ?? [])]) {
     normal = normal.replace(pattern, replacement);

@@ -9,7 +9,7 @@ import { planUndo } from "../../packages/ctl/src/bulk/plan-undo.ts";
 import { writePlan } from "../../packages/ctl/src/bulk/write-plan.ts";
 import type { Store } from "../../packages/ctl/src/keyspace/pages.ts";
 import { beforeLastChange } from "../../packages/ctl/src/history/last-change.ts";
-import { openPast } from "../../packages/ctl/src/history/history.ts";
+import { openPast } from "../../packages/ctl/src/history/open-history.ts";
 import { connect, startCluster } from "../client/connect.ts";
 import { runCommand, type RunOptions } from "../harness/run-command.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";

@@ -1,6 +1,5 @@
 /** Removes from an output everything that must differ between two runs, and nothing else. */
 import { CAUSE_LINES } from "../harness/ctl.ts";
-import { OWN_HELP } from "../harness/own-commands.ts";
 import type { Known } from "./known.ts";
 import type { Same } from "./scenario.ts";
 
@@ -24,7 +23,6 @@ function logLine(line: string): string {
 const DURATION = String.raw`(?:\d+h)?(?:\d+m(?!s))?\d+(?:\.\d+)?(?:[mnµ]?s|[hm])`;
 
 const PATTERNS: Same = [
-  ...OWN_HELP,
   [/\b(Member|cluster) +(?=\{)/g, "$1 "], // Shorter ids are padded with blanks.
   [/(?<![a-z])(?:kvorumctl|etcdctl|etcdutl)/g, "<ctl>"],
   [new RegExp(`(took(?:"?[ :="]*))${DURATION}`, "g"), "$1<duration>"],

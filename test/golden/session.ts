@@ -6,6 +6,7 @@ import { temporaryFolder } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
+import { helpStructure } from "../harness/help-structure.ts";
 import { Known } from "./known.ts";
 import { normalise } from "./normalise.ts";
 import { type Outcome, runHere, Running, runProcess } from "./programs.ts";
@@ -135,7 +136,8 @@ class Session {
     const isMessage = isProtobuf(command) && (exit === 0 || typeof exit === "string");
     const raw = isMessage ? `${protoText(stdout)}\n` : stdout.toString();
     const shown = (text: string): string => {
-      const normal = normalise(text, this.#known, same);
+      const comparable = this.#scenario.own === true ? text : helpStructure(text);
+      const normal = normalise(comparable, this.#known, same);
       return isSorted ? normal.split("\n").toSorted().join("\n").replace(/^\n/, "") : normal;
     };
     const end = exit === 0 ? "" : `exit ${exit}\n`;

@@ -10,3 +10,5 @@ export const escapedControl = (character: string): string =>
 export function plainJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(CONTROLS, escapedControl);
 }
+
+export type Fields = Readonly<Record<string, unknown>>;

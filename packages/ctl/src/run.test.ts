@@ -23,8 +23,8 @@ test("help lists the commands in groups", async () => {
   const { code, stdout, stderr } = await ctl("");
   assert.equal(code, 0);
   assert.equal(stderr, "");
-  assert.match(stdout, /^A simple command line client/);
-  assert.match(stdout, /Key-value commands\n(?: {2}.*\n)* {2}compaction +Compacts/);
+  assert.match(stdout, /^Read and write keys/);
+  assert.match(stdout, /Key-value commands\n(?: {2}.*\n)* {2}compaction +Discard/);
   assert.doesNotMatch(stdout, /^ +--endpoints/m);
 });
 

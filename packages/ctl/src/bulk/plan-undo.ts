@@ -2,13 +2,28 @@
 import type { KeyValue } from "@kvorum/proto";
 import type { ProgressBar } from "../host/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
-import { KeySample } from "./key-sample.ts";
 import { pagesOf, type Store } from "../keyspace/pages.ts";
 import { differences, hasSameValue } from "../history/range-diff.ts";
 import type { Past } from "../history/history.ts";
 import { UnknownKeys } from "../history/incomplete-ranges.ts";
 import { ChangedMeanwhileError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
+import { keyCount, shown } from "../printers/key-text.ts";
+
+/** Counts keys and keeps the first, for a message about any number of them. */
+class KeySample {
+  count = 0;
+  #first = "";
+
+  add(key: Uint8Array): void {
+    if (this.count++ === 0) this.#first = shown(key);
+  }
+
+  /** `/app/a`, or `/app/a and 2 keys more`. */
+  get text(): string {
+    return this.count > 1 ? `${this.#first} and ${keyCount(this.count - 1)} more` : this.#first;
+  }
+}
 
 export interface UndoOrder {
   readonly past: Past;

@@ -10,7 +10,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { type ProgressBar, withProgressBar } from "../host/progress.ts";
 import { onInterruption } from "../host/signals.ts";
 import { confirmDeletion } from "../host/confirm.ts";
-import { keyCount } from "../keyspace/key-count.ts";
+import { keyCount } from "../printers/key-text.ts";
 import { despiteCompactions, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";

@@ -1,6 +1,6 @@
 /**
- * Examples for the help of etcdctl's commands, which has hardly any there. Only help loads them. Commands of our own have
- * theirs beside their flags.
+ * Examples for the commands that etcdctl and etcdutl also have. They appear in help but not after a usage error, and
+ * are loaded only for help. Other commands have their examples in their specs.
  */
 import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
 
@@ -10,59 +10,59 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   kvorumctl get greeting
   kvorumctl get --prefix gree
 
-  # How is the cluster?
+  # Check the health of a cluster
   kvorumctl status --endpoints=10.0.0.1:2379`,
 
   get: `  kvorumctl get /app/name
 
-  # All keys that begin with /app/, without their values
+  # List the keys under /app/ without their values
   kvorumctl get --prefix /app/ --keys-only
 
-  # What was there before?
+  # Read the keys as of ten minutes ago
   kvorumctl get --prefix /app/ --at '10 min ago'`,
   put: `  kvorumctl put /app/name shop
 
-  # The content of a file
+  # Store the contents of a file
   kvorumctl put /app/config < config.yaml
 
-  # Until the lease ends
+  # Store a key that expires with a lease
   kvorumctl put /app/host a.example --lease=694d9a3c5b7f0a12`,
   del: `  kvorumctl del /app/name
 
-  # See which keys would go, then delete them
+  # Preview the deletion, then run it
   kvorumctl del --prefix /app/ --dry-run
   kvorumctl del --prefix /app/`,
-  txn: `  # Comparisons, what to do if they hold, and what if not; an empty line ends each part
+  txn: `  # Pass comparisons, success requests and failure requests, each ended by an empty line
   kvorumctl txn <<< $'value("lock") = "free"\\n\\nput lock mine\\n\\nget lock\\n\\n'`,
-  compaction: `  # Forget what was before revision 1000
+  compaction: `  # Discard versions superseded before revision 1000
   kvorumctl compaction 1000`,
   watch: `  kvorumctl watch --prefix /app/
 
-  # What changes, when, line by line
+  # Show timestamps and diffs
   kvorumctl watch --prefix /app/ --time --diff
 
-  # Run a program for each change
+  # Run a program for each event
   kvorumctl watch /app/config -- systemctl reload app`,
 
-  lease: `  # A key that goes after 60 seconds, unless somebody renews its lease
+  lease: `  # Create a key that expires after 60 seconds unless its lease is renewed
   kvorumctl lease grant 60
   kvorumctl put /app/host a.example --lease=694d9a3c5b7f0a12
   kvorumctl lease keep-alive 694d9a3c5b7f0a12`,
-  "lease grant": `  # For 60 seconds
+  "lease grant": `  # Grant a 60-second lease
   kvorumctl lease grant 60`,
-  "lease revoke": `  # Its keys go with it
+  "lease revoke": `  # Revoke a lease, deleting its keys
   kvorumctl lease revoke 694d9a3c5b7f0a12`,
-  "lease timetolive": `  # How long, and for which keys?
+  "lease timetolive": `  # Show the remaining TTL and the attached keys
   kvorumctl lease timetolive 694d9a3c5b7f0a12 --keys`,
   "lease list": `  kvorumctl lease list`,
-  "lease keep-alive": `  # Until Ctrl-C
+  "lease keep-alive": `  # Renew until Ctrl-C
   kvorumctl lease keep-alive 694d9a3c5b7f0a12
 
   kvorumctl lease keep-alive --once 694d9a3c5b7f0a12`,
 
   member: `  kvorumctl member list -w table
 
-  # One more member: a learner first, which becomes a voter when it has all data
+  # Add a learner, then promote it once it has caught up
   kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner
   kvorumctl member promote 8e9e05c52164694d`,
   "member add": `  kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner`,
@@ -73,32 +73,39 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
 
   endpoint: `  kvorumctl endpoint health --cluster
   kvorumctl endpoint status --cluster -w table`,
-  "endpoint health": `  # All members, not only those of --endpoints
+  "endpoint health": `  # Check every member of the cluster
   kvorumctl endpoint health --cluster`,
   "endpoint status": `  kvorumctl endpoint status --cluster -w table`,
-  "endpoint hashkv": `  # Do all members have the same data?
+  "endpoint hashkv": `  # Verify that all members have the same data
   kvorumctl endpoint hashkv --cluster`,
   alarm: `  kvorumctl alarm list`,
   "alarm list": `  kvorumctl alarm list`,
-  "alarm disarm": `  # After there is room again
+  "alarm disarm": `  # Clear a NOSPACE alarm after freeing space
   kvorumctl alarm disarm`,
   defrag: `  kvorumctl defrag --cluster
 
-  # A member that does not run
+  # Defragment a stopped member
   kvorumctl defrag --data-dir=/var/lib/kvorum`,
-  "move-leader": `  # Ask the leader to hand over to another member
+  "move-leader": `  # Send the request to the current leader
   kvorumctl move-leader 8e9e05c52164694d --endpoints=10.0.0.1:2379`,
+  snapshot: `  kvorumctl snapshot save backup.db
+  kvorumctl snapshot status backup.db
+  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum`,
+  "snapshot save": `  kvorumctl snapshot save backup.db
+
+  # Back up a specific member over mTLS
+  kvorumctl snapshot save backup.db --endpoints=https://10.0.0.1:2379 --cacert=ca.pem --cert=ops.pem --key=ops-key.pem`,
   "snapshot status": `  kvorumctl snapshot status backup.db -w table
 
-  # From stdin, with or without gzip
+  # Read from stdin, optionally gzip-compressed
   kvorumctl snapshot status - < backup.db.gz`,
-  "snapshot restore": `  # A cluster of one
+  "snapshot restore": `  # Restore a single-member cluster
   kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum
 
-  # Each member of a larger cluster, with its own name and URL
+  # Restore one member of three; repeat for each with its own name and URL
   kvorumctl snapshot restore backup.db --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
 
-  # From stdin, with or without gzip
+  # Read from stdin, optionally gzip-compressed
   kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz`,
   hashkv: `  kvorumctl hashkv backup.db`,
   downgrade: `  kvorumctl downgrade validate 3.6`,
@@ -106,23 +113,23 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   "downgrade enable": `  kvorumctl downgrade enable 3.6`,
   "downgrade cancel": `  kvorumctl downgrade cancel`,
 
-  "make-mirror": `  # Copy the keys, and follow their changes until Ctrl-C
+  "make-mirror": `  # Copy the keys, then replicate changes until Ctrl-C
   kvorumctl make-mirror --prefix=/app/ 10.0.0.9:2379
 
-  # Copy them once
+  # Copy the keys and exit
   kvorumctl make-mirror --once --prefix=/app/ 10.0.0.9:2379`,
-  lock: `  # Only one machine at a time runs it
+  lock: `  # Run on one host at a time
   kvorumctl lock nightly -- ./nightly.sh
 
-  # End it if the lock is lost, with five seconds to clean up
+  # Terminate the program within five seconds if the lock is lost
   kvorumctl lock nightly --grace=5 -- ./nightly.sh`,
-  elect: `  # Lead until Ctrl-C
+  elect: `  # Campaign, and stay leader until Ctrl-C
   kvorumctl elect primary host-a
 
-  # Who leads?
+  # Follow the current leader
   kvorumctl elect --listen primary`,
 
-  auth: `  # The user root must exist before
+  auth: `  # Create the root user first
   kvorumctl user add root
   kvorumctl auth enable`,
   "auth enable": `  kvorumctl auth enable`,
@@ -131,10 +138,10 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   user: `  kvorumctl user add ops
   kvorumctl user grant-role ops app-writer
   kvorumctl user get ops --detail`,
-  "user add": `  # It asks for the password
+  "user add": `  # Prompt for the password
   kvorumctl user add ops
 
-  # Known by the common name of a certificate
+  # Authenticate by the common name of a client certificate
   kvorumctl user add ops --no-password`,
   "user delete": `  kvorumctl user delete ops`,
   "user get": `  kvorumctl user get ops --detail`,
@@ -148,12 +155,12 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   "role delete": `  kvorumctl role delete app-writer`,
   "role get": `  kvorumctl role get app-writer`,
   "role list": `  kvorumctl role list`,
-  "role grant-permission": `  # read, write or readwrite
+  "role grant-permission": `  # The permission type is read, write or readwrite
   kvorumctl role grant-permission --prefix app-writer readwrite /app/`,
   "role revoke-permission": `  kvorumctl role revoke-permission --prefix app-writer /app/`,
 
   check: `  kvorumctl check perf`,
-  "check perf": `  # A minute of writes, which it deletes again
+  "check perf": `  # Write for one minute, then delete the test keys
   kvorumctl check perf --load=m`,
   "check datascale": `  kvorumctl check datascale --load=s`,
   version: `  kvorumctl version`,

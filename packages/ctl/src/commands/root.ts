@@ -1,31 +1,27 @@
 import type { CommandSpec } from "../grammar/command-spec.ts";
 import { GLOBAL_FLAGS } from "../grammar/global-flags.ts";
-import { AUTHENTICATION_COMMANDS as authentication } from "./auth/specs.ts";
-import { BARRIER } from "./concurrency/barrier-spec.ts";
-import { CHECK_COMMANDS as check } from "./check/specs.ts";
-import { CLUSTER_COMMANDS as cluster } from "./cluster/specs.ts";
-import { CONCURRENCY_COMMANDS as concurrency } from "./concurrency/specs.ts";
-import { CONFIG } from "./config/specs.ts";
-import { CONTEXT } from "./context/specs.ts";
-import { GROUP } from "./concurrency/group-spec.ts";
-import { KEYSPACE_COMMANDS } from "./keyspace/specs.ts";
-import { KV_COMMANDS as kv } from "./kv/specs.ts";
-import { LEAD } from "./concurrency/lead-spec.ts";
-import { PAST_COMMANDS } from "./history/specs.ts";
-import { HEALTH_COMMANDS } from "./maintenance/specs.ts";
-import { QUEUE } from "./concurrency/queue-spec.ts";
-import { RESCUE_COMMANDS } from "./cluster/rescue-spec.ts";
-import { RWLOCK } from "./concurrency/rwlock-spec.ts";
-import { SEMAPHORE } from "./concurrency/semaphore-spec.ts";
-import { HASH_KV } from "./snapshot/specs.ts";
-import { UI } from "./ui/specs.ts";
-import { UTILITY_COMMANDS as utility } from "./utility/specs.ts";
+import * as auth from "./auth/specs.ts";
+import { check } from "./check/specs.ts";
+import * as cluster from "./cluster/specs.ts";
+import * as concurrency from "./concurrency/specs.ts";
+import { config } from "./config/specs.ts";
+import { context } from "./context/specs.ts";
+import * as history from "./history/specs.ts";
+import * as keyspace from "./keyspace/specs.ts";
+import * as kv from "./kv/specs.ts";
+import { lease } from "./lease/specs.ts";
+import * as maintenance from "./maintenance/specs.ts";
+import { makeMirror } from "./mirror/specs.ts";
+import * as snapshot from "./snapshot/specs.ts";
+import { ui } from "./ui/specs.ts";
+import * as utility from "./utility/specs.ts";
+import { watch } from "./watch/specs.ts";
 
 /** All commands, in the order in which etcdctl suggests them for a typo. */
 export const ROOT: CommandSpec = {
   name: "kvorumctl",
   use: "kvorumctl",
-  short: "A simple command line client for etcd3.",
+  short: "Read and write keys, and manage a Kvorum or etcd cluster",
   persistentFlags: GLOBAL_FLAGS,
   commands: [
     kv.get,
@@ -33,38 +29,50 @@ export const ROOT: CommandSpec = {
     kv.del,
     kv.txn,
     kv.compaction,
-    cluster.alarm,
-    cluster.defrag,
-    cluster.endpoint,
+    maintenance.alarm,
+    maintenance.defrag,
+    maintenance.endpoint,
     cluster.moveLeader,
-    kv.watch,
+    watch,
     utility.version,
-    kv.lease,
+    lease,
     cluster.member,
-    cluster.snapshot,
-    check.makeMirror,
+    snapshot.snapshot,
+    makeMirror,
     concurrency.lock,
     concurrency.elect,
-    authentication.auth,
-    authentication.user,
-    authentication.role,
-    check.check,
+    auth.auth,
+    auth.user,
+    auth.role,
+    check,
     utility.completion,
-    cluster.downgrade,
-    HASH_KV,
-    ...KEYSPACE_COMMANDS,
-    ...PAST_COMMANDS,
-    ...HEALTH_COMMANDS,
-    CONFIG,
-    RWLOCK,
-    BARRIER,
-    QUEUE,
-    ...RESCUE_COMMANDS,
-    SEMAPHORE,
-    GROUP,
-    LEAD,
-    UI,
-    CONTEXT,
+    maintenance.downgrade,
+    snapshot.hashKv,
+    keyspace.ls,
+    keyspace.tree,
+    keyspace.du,
+    keyspace.count,
+    keyspace.edit,
+    keyspace.cp,
+    keyspace.mv,
+    keyspace.exportKeys,
+    keyspace.importKeys,
+    keyspace.apply,
+    history.history,
+    history.diff,
+    history.undo,
+    maintenance.status,
+    maintenance.doctor,
+    config,
+    concurrency.rwlock,
+    concurrency.barrier,
+    concurrency.queue,
+    cluster.cluster,
+    concurrency.semaphore,
+    concurrency.groupMembership,
+    concurrency.lead,
+    ui,
+    context,
     utility.options,
     utility.help,
   ],

@@ -14,6 +14,8 @@ import {
 } from "./observations.ts";
 import { metricsIn, type Page, readPage } from "./member-http.ts";
 import { Prober } from "./prober.ts";
+import type { PageReader } from "./deep-observations.ts";
+import { tlsOptions } from "../connection/client-options.ts";
 
 interface Answer {
   readonly endpoint: string;
@@ -104,8 +106,6 @@ export class Collector {
   }
 }
 
-export type PageReader = (endpoint: string, path: string) => Promise<Fact<Page>>;
-
 function clockOf(page: Fact<Page>): Fact<ClockReading> {
   if ("missing" in page) return page;
   const { clock, asked, answered } = page.value;
@@ -141,4 +141,8 @@ function strangersIn(
     const isOurs = ids.has(status.value.header?.memberId ?? 0n);
     return isOurs ? [] : [{ endpoint, problem: "belongs to another cluster" }];
   });
+}
+
+export async function openCollector(session: Session): Promise<Collector> {
+  return new Collector(session, await tlsOptions(session.flags));
 }

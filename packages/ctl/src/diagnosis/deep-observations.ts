@@ -1,6 +1,5 @@
 /** The facts that `doctor` needs beyond those of `status`. They cost the members some work. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { PageReader } from "./collect.ts";
 import { commonFacts } from "./cluster-observations.ts";
 import {
   answering,
@@ -12,10 +11,9 @@ import {
   type Missing,
   valueOf,
 } from "./observations.ts";
-import { metricsIn } from "./member-http.ts";
+import { metricsIn, type Page } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Prober } from "./prober.ts";
-import { settingsIn } from "./member-settings.ts";
 
 /** Watchers that are behind are counted so often, a second apart, because most of them catch up. */
 const COUNTS_MAX = 5;
@@ -23,6 +21,8 @@ const COUNT_EVERY_MS = 1_000;
 
 const NO_ANSWER: Missing = { missing: "no member answers" };
 const NOBODY = { hasUsers: NO_ANSWER, keys: NO_ANSWER, leases: NO_ANSWER };
+
+export type PageReader = (endpoint: string, path: string) => Promise<Fact<Page>>;
 
 export async function deepFacts(
   facts: ClusterFacts,
@@ -85,4 +85,36 @@ async function laggingWatchers(
     least = Math.min(least, countIn(latest));
   }
   return "missing" in latest ? latest : { value: least };
+}
+
+interface Vars {
+  readonly cmdline?: readonly string[];
+  /** The settings in force. Only Kvorum tells them. */
+  readonly "kvorum.settings"?: Readonly<Record<string, string>>;
+}
+
+/** Finds the settings by the names of their flags. etcd tells only those on its command line. */
+function settingsIn(text: string): Fact<ReadonlyMap<string, string>> {
+  let vars: Vars;
+  try {
+    vars = JSON.parse(text) as Vars;
+  } catch {
+    return { missing: "/debug/vars is no JSON" };
+  }
+  const { cmdline = [], "kvorum.settings": all } = vars;
+  if (all !== undefined) return { value: new Map(Object.entries(all)) };
+  const flags = flagsIn(cmdline.slice(1));
+  if (flags.has("config-file")) return { missing: "its settings are in a file" };
+  return flags.size === 0 ? { missing: "its command line has no flags" } : { value: flags };
+}
+
+function flagsIn(words: readonly string[]): ReadonlyMap<string, string> {
+  const flags = new Map<string, string>();
+  for (const [i, word] of words.entries()) {
+    const [, name, value] = /^--?([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    if (name === undefined) continue;
+    const next = words[i + 1];
+    flags.set(name, value ?? (next === undefined || next.startsWith("-") ? "true" : next));
+  }
+  return flags;
 }

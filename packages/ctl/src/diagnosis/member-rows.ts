@@ -5,10 +5,9 @@ import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
 import { cut } from "../printers/display-width.ts";
 import { ageText } from "../views/live-rows.ts";
 import { entriesBehind } from "./checks/apply-lag.ts";
-import { type ClusterFacts, type MemberFacts, valueOf } from "./observations.ts";
+import { type ClusterFacts, type MemberFacts, valueOf, releaseOf } from "./observations.ts";
 import { plain } from "./findings-text.ts";
 import { startOf } from "./metrics.ts";
-import { releaseOf } from "./releases.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
 export interface MemberRow {

@@ -9,44 +9,43 @@ const connection: readonly FlagSpec[] = [
     name: "endpoints",
     kind: "strings",
     default: ["127.0.0.1:2379"],
-    usage: "gRPC endpoints",
+    usage: "client addresses of the members, comma-separated",
   },
   {
     name: "dial-timeout",
     kind: "duration",
     default: 2 * SECOND,
-    usage: "dial timeout for client connections",
+    usage: "time limit for connecting to authenticate or to verify a context",
   },
   {
     name: "command-timeout",
     kind: "duration",
     default: 5 * SECOND,
-    usage: "timeout for short running command (excluding dial timeout)",
+    usage: "time limit for each request; does not apply to streams such as watch",
   },
   {
     name: "keepalive-time",
     kind: "duration",
     default: 2 * SECOND,
-    usage: "keepalive time for client connections",
+    usage: "interval between keepalive pings",
   },
   {
     name: "keepalive-timeout",
     kind: "duration",
     default: 6 * SECOND,
-    usage: "keepalive timeout for client connections",
+    usage: "time to wait for a ping response before closing the connection",
   },
   {
     name: "max-request-bytes",
     kind: "int",
     unit: "bytes",
-    usage:
-      "client-side request send limit in bytes (if 0, it defaults to 2.0 MiB (2 * 1024 * 1024).)",
+    usage: "largest request to send, in bytes (0: 2 MiB)",
   },
   {
     name: "max-recv-bytes",
     kind: "int",
     unit: "bytes",
-    usage: 'client-side response receive limit in bytes (if 0, it defaults to "math.MaxInt32")',
+    usage: "largest response to accept, in bytes (0: 2 GiB)",
   },
 ];
 
@@ -55,78 +54,76 @@ const security: readonly FlagSpec[] = [
     name: "insecure-transport",
     kind: "bool",
     default: true,
-    usage: "disable transport security for client connections",
+    usage: "connect without TLS unless an https endpoint or a TLS flag requires it",
   },
   {
     name: "insecure-discovery",
     kind: "bool",
     default: true,
-    usage: "accept insecure SRV records describing cluster endpoints",
+    usage: "also use plaintext endpoints found by DNS discovery",
   },
   {
     name: "insecure-skip-tls-verify",
     kind: "bool",
-    usage:
-      "skip server certificate verification (CAUTION: this option should be enabled only for testing purposes)",
+    usage: "accept any server certificate; unsafe outside of tests",
   },
   {
     name: "cert",
     kind: "string",
-    usage: "identify secure client using this TLS certificate file",
+    usage: "client certificate file for mTLS",
   },
-  { name: "key", kind: "string", usage: "identify secure client using this TLS key file" },
+  { name: "key", kind: "string", usage: "private key file for --cert" },
   {
     name: "cacert",
     kind: "string",
-    usage: "verify certificates of TLS-enabled secure servers using this CA bundle",
+    usage: "CA bundle for verifying server certificates",
   },
   {
     name: "auth-jwt-token",
     kind: "string",
-    usage:
-      "JWT token used for authentication (if this option is used, --user and --password should not be set)",
+    usage: "authenticate with this JWT instead of --user and --password",
   },
   {
     name: "user",
     kind: "string",
-    usage: "username[:password] for authentication (prompt if password is not supplied)",
+    usage: "user to authenticate as, as name or name:password (prompts for a missing password)",
   },
   {
     name: "password",
     kind: "string",
-    usage:
-      "password for authentication (if this option is used, --user option shouldn't include password)",
+    usage: "password for --user, which must then be only a name",
   },
   {
     name: "discovery-srv",
     shorthand: "d",
     kind: "string",
-    usage: "domain name to query for SRV records describing cluster endpoints",
+    usage: "discover endpoints from the DNS SRV records of this domain",
   },
   {
     name: "discovery-srv-name",
     kind: "string",
-    usage: "service name to query when using DNS discovery",
+    usage: "suffix of the SRV service name for --discovery-srv",
   },
 ];
 
 const output: readonly FlagSpec[] = [
-  { name: "debug", kind: "bool", usage: "enable client-side debug logging" },
+  { name: "debug", kind: "bool", usage: "log debugging details to stderr" },
   {
     name: "write-out",
     shorthand: "w",
     kind: "string",
     default: "simple",
-    usage: "set the output format (fields, json, protobuf, simple, table)",
+    usage: "etcdctl-compatible output format: fields, json, protobuf, simple or table",
     choices: FORMAT_NAMES,
   },
-  { name: "hex", kind: "bool", usage: "print byte strings as hex encoded strings" },
+  { name: "hex", kind: "bool", usage: "print keys and values in hexadecimal" },
   {
     name: "output",
     shorthand: "o",
     own: true,
     kind: "string",
-    usage: "print text as text: json, yaml, table, raw (only values) or template='{{.key}}'",
+    usage:
+      "output format without base64 for text: json, yaml, table, raw (values only) or template='{{.key}}'",
     choices: ["json", "yaml", "table", "raw", "template="],
   },
 ];
@@ -136,14 +133,14 @@ const context: readonly FlagSpec[] = [
     name: "context",
     own: true,
     kind: "string",
-    usage: "the cluster to ask: a name of 'context list' ('': none)",
+    usage: "saved context to use, from 'context list' ('' for none)",
     completes: "context",
   },
   {
     name: "allow-changes",
     own: true,
     kind: "bool",
-    usage: "change the cluster even if its context is read-only",
+    usage: "allow writes even if the context is read-only",
   },
 ];
 

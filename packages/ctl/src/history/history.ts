@@ -4,16 +4,13 @@
  */
 import {
   EMPTY_BYTES,
-  EtcdError,
   type Event,
   Event_EventType,
-  GrpcCode,
   type KeyValue,
   type Origin,
 } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
-import type { Page, PageOptions, Store } from "../keyspace/pages.ts";
-import { longestHistory } from "./history-source.ts";
+import type { Page, PageOptions } from "../keyspace/pages.ts";
 import type { When } from "./time-spec.ts";
 
 /** A revision, and when it was made. */
@@ -77,17 +74,4 @@ export interface Past {
   ): AsyncGenerator<PastPage, void, void>;
   /** False if versions of that revision were purged or damaged. */
   isComplete(range: KeyRange, revision: number): Promise<boolean>;
-}
-
-/** Finds out what kind of history the cluster has, by asking for a key of the range. */
-export async function openPast(store: Store, { key }: Pick<KeyRange, "key">): Promise<Past> {
-  try {
-    const source = await longestHistory(store, key);
-    const { KvorumPast } = await import("./kvorum-history.ts");
-    return new KvorumPast(store, source);
-  } catch (error) {
-    if (!(error instanceof EtcdError) || error.code !== GrpcCode.Unimplemented) throw error;
-    const { EtcdPast } = await import("./etcd-history.ts");
-    return new EtcdPast(store);
-  }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readEntries } from "./directories.ts";
-import { keyTree } from "../commands/keyspace/key-tree.ts";
+import { keyTree } from "../commands/keyspace/tree.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 
 const KEYS = ["/a/b/1", "/a/b/2", "/a/c", "/a//d", "/ab/x", "z", "/", "//e/f"];

@@ -28,3 +28,8 @@ export function textField(name: string, bytes: Uint8Array): Readonly<Record<stri
     ? { [name]: buffer.toString("utf8") }
     : { [`${name}Base64`]: buffer.toString("base64") };
 }
+
+/** "1 key", "12 keys". */
+export function keyCount(count: number): string {
+  return count === 1 ? "1 key" : `${count} keys`;
+}

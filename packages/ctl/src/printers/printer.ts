@@ -46,21 +46,3 @@ export function createPrinter(format: Format, forms: Forms): Printer {
     },
   };
 }
-
-/** Loads the printer of a format and no other. Throws CtlError for an unknown one. */
-export async function loadPrinter(format: string, hex: boolean): Promise<Printer> {
-  switch (format) {
-    case "simple":
-      return (await import("./simple.ts")).createSimplePrinter(hex);
-    case "fields":
-      return (await import("./fields.ts")).createFieldsPrinter(hex);
-    case "json":
-      return (await import("./json.ts")).createJsonPrinter(hex);
-    case "protobuf":
-      return (await import("./protobuf.ts")).createProtobufPrinter();
-    case "table":
-      return (await import("./table.ts")).createTablePrinter();
-    default:
-      throw new CtlError(ExitCode.badFeature, "unsupported output format");
-  }
-}

@@ -14,7 +14,8 @@ import {
 import { CtlError } from "../ctl-error.ts";
 import type { Report, ReportKind } from "../report.ts";
 import { Output } from "./output.ts";
-import { type Format, FORMATS, loadPrinter } from "./printer.ts";
+import { type Format, FORMATS } from "./printer.ts";
+import { loadPrinter } from "../session/choose-printer.ts";
 
 const header = ResponseHeader.create({ clusterId: 11n, memberId: 10n, revision: 5, raftTerm: 2 });
 const pair = KeyValue.create({

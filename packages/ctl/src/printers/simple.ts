@@ -9,12 +9,13 @@ import {
   type ResponseHeader,
   type TxnResponse,
   type WatchResponse,
+  type Permission,
+  Permission_Type,
 } from "@kvorum/proto";
 import { quote } from "../go/quote.ts";
 import type { ReportOf } from "../report.ts";
 import type { Output, Part } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";
-import { printRole } from "./simple-role.ts";
 import {
   endpointHashKvRows,
   endpointStatusRows,
@@ -25,8 +26,45 @@ import {
   type Rows,
   snapshotStatusRows,
 } from "./rows.ts";
+import { prefixEnd } from "../input/key-range.ts";
 
 const memberId = (id: bigint): string => hexId(id).padStart(16, " ");
+
+const ROOT = "root";
+const OPEN_END = "[, <open ended>";
+
+function isOpenEnded(rangeEnd: Uint8Array): boolean {
+  return rangeEnd.length === 1 && rangeEnd[0] === 0;
+}
+
+function permissionLine({ key, rangeEnd }: Permission, output: Output): void {
+  if (rangeEnd.length === 0) {
+    output.line("\t", key);
+    return;
+  }
+  output.write("\t[", key, ", ");
+  if (isOpenEnded(rangeEnd)) output.write("<open ended>");
+  else output.write(rangeEnd, ")");
+  const isPrefix = key.length > 0 && Buffer.compare(prefixEnd(key), rangeEnd) === 0;
+  if (isPrefix) output.write(" (prefix ", key, ")");
+  output.line();
+}
+
+function printRole({ role, response }: ReportOf<"roleGet">, output: Output): void {
+  const { READ, WRITE, READWRITE } = Permission_Type;
+  output.line(`Role ${role}`);
+  for (const [title, type] of [
+    ["KV Read:", READ],
+    ["KV Write:", WRITE],
+  ] as const) {
+    output.line(title);
+    if (role === ROOT && response.perm.length === 0) output.line(`\t${OPEN_END}`);
+    for (const permission of response.perm) {
+      const { permType } = permission;
+      if (permType === type || permType === READWRITE) permissionLine(permission, output);
+    }
+  }
+}
 
 function listLines(names: readonly string[], output: Output): void {
   for (const name of names) output.line(name);

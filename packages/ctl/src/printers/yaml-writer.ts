@@ -1,7 +1,6 @@
 /** Writes YAML for people, with the lines of a value as lines, that every parser reads back exactly. */
 import { parse, Scalar, type ScalarTag, stringify } from "yaml";
-import { CONTROLS, escapedControl } from "../plain-json.ts";
-import type { Fields } from "../keyspace/files/record.ts";
+import { CONTROLS, escapedControl, type Fields } from "../plain-json.ts";
 
 /** A text that is written like a JSON string: on one line, in double quotes. */
 class EscapedText {

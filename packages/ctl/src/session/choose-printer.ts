@@ -3,7 +3,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { commandOf, type CommandPath } from "../grammar/command-spec.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
-import { loadPrinter, type Printer } from "../printers/printer.ts";
+import type { Printer } from "../printers/printer.ts";
 
 /**
  * `given` are the flags of the command line, `flags` also those of the environment. Throws CtlError for an unknown
@@ -22,4 +22,22 @@ export async function choosePrinter(
     throw new CtlError(ExitCode.badArgs, "-w and -o exclude each other: -w is etcdctl's, -o ours");
   }
   return (await import("../printers/plain/plain-printer.ts")).loadPlainPrinter(output);
+}
+
+/** Loads the printer of a format and no other. Throws CtlError for an unknown one. */
+export async function loadPrinter(format: string, hex: boolean): Promise<Printer> {
+  switch (format) {
+    case "simple":
+      return (await import("../printers/simple.ts")).createSimplePrinter(hex);
+    case "fields":
+      return (await import("../printers/fields.ts")).createFieldsPrinter(hex);
+    case "json":
+      return (await import("../printers/json.ts")).createJsonPrinter(hex);
+    case "protobuf":
+      return (await import("../printers/protobuf.ts")).createProtobufPrinter();
+    case "table":
+      return (await import("../printers/table.ts")).createTablePrinter();
+    default:
+      throw new CtlError(ExitCode.badFeature, "unsupported output format");
+  }
 }

@@ -1,63 +1,61 @@
-/** Definitions of the commands for users, roles and authentication. */
+/** The authentication and RBAC commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Authentication commands";
 
-const auth: CommandSpec = {
+export const auth: CommandSpec = {
   name: "auth",
   use: "auth <enable or disable>",
-  short: "Enable or disable authentication. Use `kvorumctl auth --help` to see subcommands",
-  long: "Enable or disable authentication",
+  short: "Turn authentication on or off",
   group,
   commands: [
     {
       name: "enable",
       use: "enable",
-      short: "Enables authentication",
+      short: "Require clients to authenticate, and enforce RBAC",
       load: async () => (await import("./auth.ts")).authEnable,
     },
     {
       name: "disable",
       use: "disable",
-      short: "Disables authentication",
+      short: "Allow all clients full access without credentials",
       load: async () => (await import("./auth.ts")).authDisable,
     },
     {
       name: "status",
       use: "status",
-      short: "Returns authentication status",
+      short: "Show whether authentication is enabled",
       load: async () => (await import("./auth.ts")).authStatus,
     },
   ],
 };
 
-const user: CommandSpec = {
+export const user: CommandSpec = {
   name: "user",
   use: "user <subcommand>",
-  short: "User related commands. Use `kvorumctl user --help` to see subcommands",
-  long: "User related commands",
+  short: "Manage users and their roles",
   group,
   commands: [
     {
       name: "add",
       use: "add <user name or user:password> [options]",
-      short: "Adds a new user",
+      short: "Create a user",
       flags: [
         {
           name: "interactive",
           kind: "bool",
           default: true,
-          usage: "Read password from stdin instead of interactive terminal",
+          usage: "prompt for the password; if false, read it from stdin",
         },
         {
           name: "new-user-password",
           kind: "string",
-          usage: "Supply password from the command line flag",
+          usage: "password of the new user, instead of a prompt",
         },
         {
           name: "no-password",
           kind: "bool",
-          usage: "Create a user without password (CN based auth only)",
+          usage: "set no password; the user authenticates by mTLS certificate common name",
         },
       ],
       load: async () => (await import("./user.ts")).userAdd,
@@ -66,19 +64,19 @@ const user: CommandSpec = {
       name: "delete",
       use: "delete <user name>",
       completes: ["user"],
-      short: "Deletes a user",
+      short: "Remove a user account",
       load: async () => (await import("./user.ts")).userDelete,
     },
     {
       name: "get",
       use: "get <user name> [options]",
       completes: ["user"],
-      short: "Gets detailed information of a user",
+      short: "Show the roles of a user",
       flags: [
         {
           name: "detail",
           kind: "bool",
-          usage: "Show permissions of roles granted to the user",
+          usage: "also show the permissions of each role",
         },
       ],
       load: async () => (await import("./user.ts")).userGet,
@@ -86,20 +84,20 @@ const user: CommandSpec = {
     {
       name: "list",
       use: "list",
-      short: "Lists all users",
+      short: "List user names",
       load: async () => (await import("./user.ts")).userList,
     },
     {
       name: "passwd",
       use: "passwd <user name> [options]",
       completes: ["user"],
-      short: "Changes password of user",
+      short: "Set a new password for a user",
       flags: [
         {
           name: "interactive",
           kind: "bool",
           default: true,
-          usage: "If true, read password from stdin instead of interactive terminal",
+          usage: "prompt for the password; if false, read it from stdin",
         },
       ],
       load: async () => (await import("./user.ts")).userPasswd,
@@ -108,66 +106,69 @@ const user: CommandSpec = {
       name: "grant-role",
       use: "grant-role <user name> <role name>",
       completes: ["user", "role"],
-      short: "Grants a role to a user",
+      short: "Assign a role to a user",
       load: async () => (await import("./user.ts")).userGrantRole,
     },
     {
       name: "revoke-role",
       use: "revoke-role <user name> <role name>",
       completes: ["user", "role"],
-      short: "Revokes a role from a user",
+      short: "Remove a role from a user",
       load: async () => (await import("./user.ts")).userRevokeRole,
     },
   ],
 };
 
 const rangeFlags = (verb: string): FlagSpec[] => [
-  { name: "prefix", kind: "bool", usage: `${verb} a prefix permission` },
+  {
+    name: "prefix",
+    kind: "bool",
+    usage: `${verb} the permission for all keys that start with <key>`,
+  },
   {
     name: "from-key",
     kind: "bool",
-    usage: `${verb} a permission of keys that are greater than or equal to the given key using byte compare`,
+    usage: `${verb} the permission for all keys from <key> onward, in byte order`,
   },
 ];
 
-const role: CommandSpec = {
+export const role: CommandSpec = {
   name: "role",
   use: "role <subcommand>",
-  short: "Role related commands. Use `kvorumctl role --help` to see subcommands",
-  long: "Role related commands",
+  short: "Manage RBAC roles and their permissions",
   group,
   commands: [
     {
       name: "add",
       use: "add <role name>",
-      short: "Adds a new role",
+      short: "Create a role with no permissions",
       load: async () => (await import("./role.ts")).roleAdd,
     },
     {
       name: "delete",
       use: "delete <role name>",
       completes: ["role"],
-      short: "Deletes a role",
+      short: "Remove a role and revoke it from all users",
       load: async () => (await import("./role.ts")).roleDelete,
     },
     {
       name: "get",
       use: "get <role name>",
       completes: ["role"],
-      short: "Gets detailed information of a role",
+      short: "Show the permissions of a role",
       load: async () => (await import("./role.ts")).roleGet,
     },
     {
       name: "list",
       use: "list",
-      short: "Lists all roles",
+      short: "List role names",
       load: async () => (await import("./role.ts")).roleList,
     },
     {
       name: "grant-permission",
       use: "grant-permission [options] <role name> <permission type> <key> [endkey]",
       completes: ["role", "key", "key"],
-      short: "Grants a key to a role",
+      short: "Give a role read, write or readwrite access to a key or range",
       flags: rangeFlags("grant"),
       load: async () => (await import("./role.ts")).roleGrantPermission,
     },
@@ -175,15 +176,9 @@ const role: CommandSpec = {
       name: "revoke-permission",
       use: "revoke-permission <role name> <key> [endkey]",
       completes: ["role", "key", "key"],
-      short: "Revokes a key from a role",
+      short: "Remove a role's access to a key or range",
       flags: rangeFlags("revoke"),
       load: async () => (await import("./role.ts")).roleRevokePermission,
     },
   ],
-};
-
-export const AUTHENTICATION_COMMANDS: Readonly<Record<"auth" | "user" | "role", CommandSpec>> = {
-  auth,
-  user,
-  role,
 };

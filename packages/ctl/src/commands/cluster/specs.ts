@@ -1,97 +1,13 @@
-/** Definitions of the cluster maintenance commands. */
-import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { SNAPSHOT } from "../snapshot/specs.ts";
+/** The membership and quorum recovery commands. */
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { CONSISTENCY } from "../shared/flags.ts";
 
 const group = "Cluster maintenance commands";
-const CLUSTER: FlagSpec = {
-  name: "cluster",
-  kind: "bool",
-  usage: "use all endpoints from the cluster member list",
-};
-
-const alarm: CommandSpec = {
-  name: "alarm",
-  use: "alarm <subcommand>",
-  short: "Alarm related commands. Use `kvorumctl alarm --help` to see subcommands",
-  long: "Alarm related commands",
-  group,
-  commands: [
-    {
-      name: "disarm",
-      use: "disarm",
-      short: "Disarms all alarms",
-      load: async () => (await import("../maintenance/alarm.ts")).alarmDisarm,
-    },
-    {
-      name: "list",
-      use: "list",
-      short: "Lists all alarms",
-      load: async () => (await import("../maintenance/alarm.ts")).alarmList,
-    },
-  ],
-};
-
-const defrag: CommandSpec = {
-  name: "defrag",
-  use: "defrag",
-  short: "Defragments the storage of the etcd members with given endpoints",
-  group,
-  persistentFlags: [CLUSTER],
-  flags: [
-    {
-      name: "data-dir",
-      own: true,
-      kind: "string",
-      usage: "defragment the data directory of a member that does not run",
-    },
-  ],
-  load: async () => (await import("../maintenance/defrag.ts")).defrag,
-};
-
-const endpoint: CommandSpec = {
-  name: "endpoint",
-  use: "endpoint <subcommand>",
-  short: "Endpoint related commands. Use `kvorumctl endpoint --help` to see subcommands",
-  long: "Endpoint related commands",
-  group,
-  persistentFlags: [CLUSTER],
-  commands: [
-    {
-      name: "health",
-      use: "health",
-      short: "Checks the healthiness of endpoints specified in `--endpoints` flag",
-      load: async () => (await import("../maintenance/endpoint.ts")).endpointHealth,
-    },
-    {
-      name: "status",
-      use: "status",
-      short: "Prints out the status of endpoints specified in `--endpoints` flag",
-      long: `When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
-The items in the lists are endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors.
-`,
-      load: async () => (await import("../maintenance/endpoint.ts")).endpointStatus,
-    },
-    {
-      name: "hashkv",
-      use: "hashkv",
-      short: "Prints the KV history hash for each endpoint in --endpoints",
-      persistentFlags: [
-        {
-          name: "rev",
-          kind: "int",
-          usage: "maximum revision to hash (default: latest revision)",
-        },
-      ],
-      load: async () => (await import("../maintenance/endpoint.ts")).endpointHashKv,
-    },
-  ],
-};
-
-const moveLeader: CommandSpec = {
+export const moveLeader: CommandSpec = {
   name: "move-leader",
   use: "move-leader <transferee-member-id>",
   completes: ["member"],
-  short: "Transfers leadership to another etcd cluster member.",
+  short: "Hand leadership to another voting member",
   group,
   load: async () => (await import("./move-leader.ts")).moveLeader,
 };
@@ -100,61 +16,60 @@ const replace: CommandSpec = {
   name: "replace",
   use: "replace <member> [options]",
   completes: ["member"],
-  short: "Puts a new member in the place of another one",
-  long: `Replaces a member that is lost, or moves one to another machine, while the cluster serves. Shows the steps with the
-quorum after each of them, prints the command that starts the new member on its machine, and waits until it has the data
-and its vote. Refuses what could stop the cluster.
+  short: "Replace a member with a new one",
+  long: `Replace a failed member, or move a member to another host, without downtime. The command shows each step
+with the resulting quorum, prints the command that starts the new member, and waits until that member has
+caught up and is a voter. It rejects steps that could cost the cluster its quorum.
 
-The command finds out from the cluster how far it is. If it is interrupted, type it again.`,
-  example: `  # The disk of m3 is lost, and its machine is back with an empty one
+Progress is derived from the cluster's membership, so an interrupted replacement resumes when you rerun it.`,
+  example: `  # Replace m3 on the same host after a disk failure
   kvorumctl member replace m3
 
-  # Another machine takes over, under another name
+  # Replace m3 with m4 on another host
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380`,
   own: true,
   flags: [
     {
       name: "name",
       kind: "string",
-      usage: "name of the new member (default: that of the old one)",
+      usage: "name of the new member (default: the old member's name)",
     },
     {
       name: "peer-urls",
       kind: "string",
-      usage: "comma separated peer URLs of the new member (default: those of the old one)",
+      usage: "comma-separated peer URLs of the new member (default: the old member's URLs)",
     },
-    { name: "dry-run", kind: "bool", usage: "show the steps, and change nothing" },
+    { name: "dry-run", kind: "bool", usage: "show the steps without running them" },
   ],
   load: async () => (await import("./member-replace.ts")).memberReplace,
 };
 
-const member: CommandSpec = {
+export const member: CommandSpec = {
   name: "member",
   use: "member <subcommand>",
-  short: "Membership related commands. Use `kvorumctl member --help` to see subcommands",
-  long: "Membership related commands",
+  short: "Manage cluster membership",
   group,
   commands: [
     {
       name: "add",
       use: "add <memberName> [options]",
-      short: "Adds a member into the cluster",
+      short: "Register a new voter or learner",
       flags: [
         {
           name: "peer-urls",
           kind: "string",
-          usage: "comma separated peer URLs for the new member.",
+          usage: "URLs at which peers reach the new member, comma-separated",
         },
         {
           name: "learner",
           kind: "bool",
-          usage: "indicates if the new member is raft learner",
+          usage: "add the member as a non-voting learner",
         },
         {
           name: "force",
           own: true,
           kind: "bool",
-          usage: "do not ask at a terminal whether the others can do without the new member",
+          usage: "skip the confirmation prompt when the new voter puts quorum at risk",
         },
       ],
       load: async () => (await import("./member.ts")).memberAdd,
@@ -162,24 +77,25 @@ const member: CommandSpec = {
     {
       name: "invite",
       use: "invite [options]",
-      short: "Prints the one line that starts a new member on another machine",
-      long: `Prints the one line that starts a new member on another machine. The cluster promotes the member as soon as it has
-caught up. The line admits one member, so keep it secret. etcd's servers cannot do this.`,
-      example: `  # A third member, which must start within ten minutes
+      short: "Create an invitation for a new member to join",
+      long: `Create an invitation and print the command that starts a new member on another host. The member is promoted
+to voter as soon as it has caught up. The invitation admits one member, so keep it secret. Not supported by
+etcd servers.`,
+      example: `  # Invite a third member, which must start within ten minutes
   kvorumctl member invite --name m3 --ttl 10m`,
       own: true,
       flags: [
         {
           name: "name",
           kind: "string",
-          usage: "name of the new member (default: the next free one of m1, m2, …)",
+          usage: "name of the new member (default: the first unused of m1, m2, …)",
         },
         {
           name: "ttl",
           kind: "duration",
           unit: "seconds",
           default: 3600e9,
-          usage: "how long the line is valid",
+          usage: "time until the invitation expires",
         },
       ],
       load: async () => (await import("./member-invite.ts")).memberInvite,
@@ -188,19 +104,19 @@ caught up. The line admits one member, so keep it secret. etcd's servers cannot 
       name: "remove",
       use: "remove <memberID>",
       completes: ["member"],
-      short: "Removes a member from the cluster",
+      short: "Remove a member permanently",
       load: async () => (await import("./member.ts")).memberRemove,
     },
     {
       name: "update",
       use: "update <memberID> [options]",
       completes: ["member"],
-      short: "Updates a member in the cluster",
+      short: "Change the peer URLs of a member",
       flags: [
         {
           name: "peer-urls",
           kind: "string",
-          usage: "comma separated peer URLs for the updated member.",
+          usage: "new peer URLs of the member, comma-separated",
         },
       ],
       load: async () => (await import("./member.ts")).memberUpdate,
@@ -208,72 +124,68 @@ caught up. The line admits one member, so keep it secret. etcd's servers cannot 
     {
       name: "list",
       use: "list",
-      short: "Lists all members in the cluster",
-      long: `When --write-out is set to simple, this command prints out comma-separated member lists for each endpoint.
-The items in the lists are ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.
-`,
-      flags: [
-        {
-          name: "consistency",
-          kind: "string",
-          default: "l",
-          usage: "Linearizable(l) or Serializable(s)",
-          choices: ["l", "s"],
-        },
-      ],
+      short: "List members with their IDs and URLs",
+      long: `List members with their IDs and URLs.
+
+The default output is one comma-separated line per member: ID, status, name, peer URLs, client URLs, and
+whether the member is a learner.`,
+      flags: [CONSISTENCY],
       load: async () => (await import("./member.ts")).memberList,
     },
     {
       name: "promote",
       use: "promote <memberID>",
       completes: ["member"],
-      short: "Promotes a non-voting member in the cluster",
-      long: "Promotes a non-voting learner member to a voting one in the cluster.\n",
+      short: "Promote a learner to voter",
+      long: "Promote a learner to voter. The request fails until the learner has caught up with the leader.",
       load: async () => (await import("./member.ts")).memberPromote,
     },
     replace,
   ],
 };
 
-const downgrade: CommandSpec = {
-  name: "downgrade",
-  use: "downgrade <TARGET_VERSION>",
-  short: "Downgrade related commands. Use `kvorumctl downgrade --help` to see subcommands",
-  long: "Downgrade related commands",
-  group,
-  commands: [
+const rescue: CommandSpec = {
+  name: "rescue",
+  use: "rescue [options] <data directory>... | <endpoint>...",
+  short: "Recover from permanent quorum loss",
+  long: `Recover a cluster that has permanently lost its quorum. The command compares the surviving members and turns
+the most up-to-date one into a single-member cluster. That member keeps all its data, and you can then add
+new members.
+
+Stop all surviving members and pass their data directories. Nothing is written until you confirm. If members
+are still running, pass their endpoints instead: the command then shows which one is most up to date and what
+to run on its host.
+
+An interrupted recovery is safe to rerun.`,
+  example: `  # Compare the data directories, then recover from the most up-to-date one
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
+  kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
+
+  # Find the most up-to-date of the running members
+  kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
+  own: true,
+  flags: [
+    { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
     {
-      name: "validate",
-      use: "validate <TARGET_VERSION>",
-      short: "Validate downgrade capability before starting downgrade",
-      load: async () => (await import("../maintenance/downgrade.ts")).downgradeValidate,
+      name: "dry-run",
+      kind: "bool",
+      usage: "compare the surviving members without changing anything",
     },
     {
-      name: "enable",
-      use: "enable <TARGET_VERSION>",
-      short: "Start a downgrade action to cluster",
-      load: async () => (await import("../maintenance/downgrade.ts")).downgradeEnable,
-    },
-    {
-      name: "cancel",
-      use: "cancel",
-      short: "Cancel the ongoing downgrade action to cluster",
-      load: async () => (await import("../maintenance/downgrade.ts")).downgradeCancel,
+      name: "wal-dir",
+      kind: "string",
+      usage: "the member's --wal-dir, if it used one (only with a single data directory)",
     },
   ],
+  load: async () => (await import("./rescue/rescue.ts")).clusterRescue,
 };
 
-export const CLUSTER_COMMANDS: Readonly<
-  Record<
-    "alarm" | "defrag" | "endpoint" | "moveLeader" | "member" | "snapshot" | "downgrade",
-    CommandSpec
-  >
-> = {
-  alarm,
-  defrag,
-  endpoint,
-  moveLeader,
-  member,
-  snapshot: SNAPSHOT,
-  downgrade,
+export const cluster: CommandSpec = {
+  name: "cluster",
+  use: "cluster <subcommand>",
+  short: "Recover a cluster that has lost its quorum",
+  example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
+  group,
+  own: true,
+  commands: [rescue],
 };

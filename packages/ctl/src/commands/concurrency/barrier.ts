@@ -4,8 +4,8 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Listing } from "../../report.ts";
-import { withLease } from "./held-lease.ts";
-import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { withLease, holderTimes } from "./held-lease.ts";
+import { badArguments } from "../shared/arguments.ts";
 import { LOST, runHeld } from "./run-while-held.ts";
 
 const LOST_TEXT = "the place inside the barrier is lost, and the program has ended";

@@ -2,6 +2,8 @@
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import { type Interruption, onInterruption } from "../../host/signals.ts";
 import type { Session } from "../../session/session.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { badArguments } from "../shared/arguments.ts";
 
 export interface HeldLease {
   readonly lease: LeaseSession;
@@ -31,4 +33,21 @@ export async function withLease(
     // A lost lease ends by itself, and the reason is worth more than a failure to revoke it.
     if (lease?.isAlive) await lease.close();
   }
+}
+
+const MARGIN_SECONDS = 1;
+
+/**
+ * The times of a session for `--ttl` and `--grace`. The program gets the grace period to end before others can take over,
+ * and a margin makes up for late timers.
+ */
+export function holderTimes(
+  flags: FlagValues,
+  program: readonly string[],
+): { readonly ttlSeconds: number; readonly graceSeconds: number } {
+  const [ttlSeconds, graceSeconds] = [flags.number("ttl"), flags.number("grace")];
+  if (ttlSeconds < 1 || graceSeconds < 0) {
+    throw badArguments("--ttl takes a second at least, and --grace no negative number");
+  }
+  return { ttlSeconds, graceSeconds: program.length === 0 ? 0 : graceSeconds + MARGIN_SECONDS };
 }

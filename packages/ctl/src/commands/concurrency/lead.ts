@@ -7,7 +7,8 @@ import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import type { ProgramFailure } from "../../host/run-program.ts";
 import { onInterruption } from "../../host/signals.ts";
-import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { holderTimes } from "./held-lease.ts";
 import { LOST, runHeld } from "./run-while-held.ts";
 
 const LOST_TEXT = "the lead is lost, and the program has ended";

@@ -1,11 +1,11 @@
-import { Mutex, type QueueLock, type Session } from "@kvorum/client";
+import { Mutex, type QueueLock, type Session, RwLock, Semaphore } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../host/run-program.ts";
-import { type HeldLease, withLease } from "./held-lease.ts";
-import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { type HeldLease, withLease, holderTimes } from "./held-lease.ts";
+import { badArguments } from "../shared/arguments.ts";
 import { LOST, runHeld } from "./run-while-held.ts";
 
 function failed(message: string): CtlError {
@@ -76,5 +76,30 @@ export const lock: Command = async (context) => {
     throw badArguments("lock takes a lock name argument and an optional command to execute");
   }
   await hold(context, (lease) => new Mutex(lease, toBytes(name)), program);
+  return undefined;
+};
+
+function rwlock(mode: "read" | "write"): Command {
+  return async (context) => {
+    const [name, ...program] = context.args;
+    if (name === undefined) {
+      throw badArguments(`rwlock ${mode} takes a lock name and an optional command to execute`);
+    }
+    await hold(context, (lease) => new RwLock(lease, toBytes(name))[mode], program);
+    return undefined;
+  };
+}
+
+export const rwlockRead: Command = rwlock("read");
+export const rwlockWrite: Command = rwlock("write");
+
+export const semaphore: Command = async (context) => {
+  const [name, limit, ...program] = context.args;
+  if (name === undefined || limit === undefined) {
+    throw badArguments("semaphore takes a name, a limit and an optional program to run");
+  }
+  const holders = /^\d{1,9}$/.test(limit) ? Number(limit) : 0;
+  if (holders === 0) throw badArguments(`the limit is a whole number from 1 on, not ${limit}`);
+  await hold(context, (lease) => new Semaphore(lease, toBytes(name), holders), program);
   return undefined;
 };

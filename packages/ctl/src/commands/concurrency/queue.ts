@@ -5,8 +5,8 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { runUntil } from "../../host/run-until.ts";
-import { withLease } from "./held-lease.ts";
-import { badArguments, holderTimes } from "../shared/arguments.ts";
+import { withLease, holderTimes } from "./held-lease.ts";
+import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
 const LOST_TEXT =

@@ -1,4 +1,4 @@
-/** Definitions of `lock` and `elect`. */
+/** The lock, election, barrier, queue and group commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Concurrency commands";
@@ -6,36 +6,43 @@ const TTL_SECONDS = 10;
 const GRACE_SECONDS = 5;
 
 /** For commands of our own that hold something. */
-export const HOLDER_TTL: FlagSpec = {
+const HOLDER_TTL: FlagSpec = {
   name: "ttl",
   kind: "int",
   unit: "seconds",
   default: TTL_SECONDS,
-  usage: "seconds that others wait if this process dies",
+  usage: "lease TTL in seconds: how long others wait if this process dies",
 };
 
 /** For commands of our own that end a program when they no longer hold what it needs. */
-export const HOLDER_GRACE: FlagSpec = {
+const HOLDER_GRACE: FlagSpec = {
   name: "grace",
   kind: "int",
   unit: "seconds",
   default: GRACE_SECONDS,
-  usage: "seconds that the program may take to end; others wait so much longer",
+  usage: "seconds between SIGTERM and SIGKILL for the program; extends the lease TTL",
 };
 
-const elect: CommandSpec = {
+export const elect: CommandSpec = {
   name: "elect",
   use: "elect <election-name> [proposal]",
-  short: "Observes and participates in leader election",
+  short: "Campaign in an election, or follow its leader",
   group,
-  flags: [{ name: "listen", shorthand: "l", kind: "bool", usage: "observation mode" }],
+  flags: [
+    {
+      name: "listen",
+      shorthand: "l",
+      kind: "bool",
+      usage: "print each new leader instead of campaigning",
+    },
+  ],
   load: async () => (await import("./elect.ts")).elect,
 };
 
-const lock: CommandSpec = {
+export const lock: CommandSpec = {
   name: "lock",
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
-  short: "Acquires a named lock",
+  short: "Hold a distributed mutex, optionally while a program runs",
   group,
   flags: [
     {
@@ -43,21 +50,278 @@ const lock: CommandSpec = {
       kind: "int",
       unit: "seconds",
       default: TTL_SECONDS,
-      usage: "timeout for session",
+      usage: "lease TTL in seconds: how long others wait if this process dies",
     },
     {
       name: "grace",
       kind: "int",
       unit: "seconds",
       usage:
-        "end the program within so many seconds when the lock is lost; others wait so much longer",
+        "terminate the program within this many seconds if the lock is lost; extends the lease TTL",
       own: true,
     },
   ],
   load: async () => (await import("./lock.ts")).lock,
 };
 
-export const CONCURRENCY_COMMANDS: Readonly<Record<"elect" | "lock", CommandSpec>> = {
-  elect,
-  lock,
+const read: CommandSpec = {
+  name: "read",
+  use: "read <lockname> [exec-command arg1 arg2 ...]",
+  short: "Hold a shared (read) lock",
+  long: `Acquire a shared lock and hold it while the program runs, or until Ctrl-C if there is no program. Readers wait
+for writers, but not for each other.`,
+  example: `  kvorumctl rwlock read config -- ./backup.sh`,
+  own: true,
+  flags: [HOLDER_TTL, HOLDER_GRACE],
+  load: async () => (await import("./lock.ts")).rwlockRead,
+};
+
+const write: CommandSpec = {
+  name: "write",
+  use: "write <lockname> [exec-command arg1 arg2 ...]",
+  short: "Hold an exclusive (write) lock",
+  long: `Acquire an exclusive lock and hold it while the program runs, or until Ctrl-C if there is no program. A writer
+waits for both readers and writers.`,
+  example: `  kvorumctl rwlock write config -- ./migrate.sh`,
+  own: true,
+  flags: [HOLDER_TTL, HOLDER_GRACE],
+  load: async () => (await import("./lock.ts")).rwlockWrite,
+};
+
+export const rwlock: CommandSpec = {
+  name: "rwlock",
+  use: "rwlock <subcommand>",
+  short: "Hold a distributed read-write lock",
+  long: `Hold a distributed lock that admits many readers or one writer, in FIFO order. Interoperates with
+recipe.RWMutex of the etcd Go client.`,
+  example: `  kvorumctl rwlock read config -- ./backup.sh
+  kvorumctl rwlock write config -- ./migrate.sh`,
+  group,
+  own: true,
+  commands: [read, write],
+};
+
+export const semaphore: CommandSpec = {
+  name: "semaphore",
+  use: "semaphore <name> <limit> [program arg1 arg2 ...]",
+  short: "Hold a permit of a distributed semaphore",
+  long: `Acquire one of <limit> permits, in FIFO order, and hold it while the program runs, or until Ctrl-C. If the
+permit is lost, the program is terminated before another process can acquire that permit.
+
+The program receives the lock key in $ETCD_LOCK_KEY and the revision of the acquisition in $ETCD_LOCK_REV.`,
+  example: `  # Run on at most three hosts at a time
+  kvorumctl semaphore downloads 3 -- ./fetch.sh`,
+  group,
+  own: true,
+  flags: [HOLDER_TTL, HOLDER_GRACE],
+  load: async () => (await import("./lock.ts")).semaphore,
+};
+
+const hold: CommandSpec = {
+  name: "hold",
+  use: "hold <name>",
+  completes: ["key"],
+  short: "Close a barrier, so that waiters block",
+  long: "Close a barrier, so that waiters block until it is released. The barrier stays closed after this command exits.",
+  example: `  kvorumctl barrier hold maintenance`,
+  own: true,
+  load: async () => (await import("./barrier.ts")).barrierHold,
+};
+
+const release: CommandSpec = {
+  name: "release",
+  use: "release <name>",
+  completes: ["key"],
+  short: "Open a barrier and unblock its waiters",
+  example: `  kvorumctl barrier release maintenance`,
+  own: true,
+  load: async () => (await import("./barrier.ts")).barrierRelease,
+};
+
+const wait: CommandSpec = {
+  name: "wait",
+  use: "wait <name>",
+  completes: ["key"],
+  short: "Wait until a barrier is released",
+  long: "Wait until a barrier is released. Returns immediately if the barrier is not held.",
+  example: `  kvorumctl barrier wait maintenance && ./start.sh`,
+  own: true,
+  load: async () => (await import("./barrier.ts")).barrierWait,
+};
+
+const enter: CommandSpec = {
+  name: "enter",
+  use: "enter <name> <count> [exec-command arg1 arg2 ...]",
+  short: "Start and finish together with other processes (double barrier)",
+  long: `Wait until <count> participants have entered, run the program, and wait until all participants have finished.
+Without a program, the command is only a rendezvous. A participant that dies delays the others by at most
+--ttl. A participant that is partitioned from the cluster terminates its program before the others continue.`,
+  example: `  # Run on three hosts, which start and finish together
+  kvorumctl barrier enter load-test 3 -- ./load.sh`,
+  own: true,
+  flags: [HOLDER_TTL, HOLDER_GRACE],
+  load: async () => (await import("./barrier.ts")).barrierEnter,
+};
+
+export const barrier: CommandSpec = {
+  name: "barrier",
+  use: "barrier <subcommand>",
+  short: "Synchronize processes with barriers",
+  long: `Block processes until a barrier is released (hold, wait, release) or until all participants arrive (enter).
+Interoperates with recipe.Barrier and recipe.DoubleBarrier of the etcd Go client.`,
+  example: `  kvorumctl barrier hold maintenance
+  kvorumctl barrier wait maintenance && ./start.sh
+  kvorumctl barrier enter load-test 3 -- ./load.sh`,
+  group,
+  own: true,
+  commands: [hold, release, wait, enter],
+};
+
+const add: CommandSpec = {
+  name: "add",
+  use: "add [options] <name> [value] (the value can also be given from stdin)",
+  short: "Enqueue an item",
+  long: "Enqueue an item at the tail of a queue, or by priority. Do not mix items with and without a priority in one queue.",
+  example: `  kvorumctl queue add mails 'Dear Ada'
+
+  # Enqueue the contents of a file with priority 10
+  kvorumctl queue add jobs --priority 10 < job.json`,
+  own: true,
+  flags: [
+    {
+      name: "priority",
+      kind: "int",
+      usage: "priority from 0 to 65535; lower numbers are dequeued first",
+    },
+  ],
+  load: async () => (await import("./queue.ts")).queueAdd,
+};
+
+const take: CommandSpec = {
+  name: "take",
+  use: "take [options] <name> [exec-command arg1 arg2 ...]",
+  short: "Dequeue the next item",
+  long: `Wait for an item, dequeue it and print its value. Each item is delivered to one consumer.
+
+With a program, the value is passed on stdin, and the item is removed only if the program succeeds. If the
+program fails or this process dies, the next consumer gets the item. A consumer that is partitioned from the
+cluster terminates its program before the item is redelivered.`,
+  example: `  kvorumctl queue take mails
+
+  # Process one item, and remove it only on success
+  kvorumctl queue take jobs -- ./work.sh
+
+  # Process items until the queue is empty
+  while kvorumctl queue take jobs --no-wait -- ./work.sh; do :; done`,
+  own: true,
+  flags: [
+    { name: "no-wait", kind: "bool", usage: "fail instead of waiting if the queue is empty" },
+    HOLDER_TTL,
+    HOLDER_GRACE,
+  ],
+  load: async () => (await import("./queue.ts")).queueTake,
+};
+
+export const queue: CommandSpec = {
+  name: "queue",
+  use: "queue <subcommand>",
+  short: "Enqueue and dequeue items in a distributed queue",
+  long: `Enqueue and dequeue items in a distributed queue with any number of producers and consumers. Interoperates
+with recipe.Queue and recipe.PriorityQueue of the etcd Go client.`,
+  example: `  kvorumctl queue add jobs 'resize cat.png'
+  kvorumctl queue take jobs -- ./work.sh`,
+  group,
+  own: true,
+  commands: [add, take],
+};
+
+const members: CommandSpec = {
+  name: "members",
+  use: "members [options] <group>",
+  completes: ["key"],
+  short: "List the members of a group",
+  long: "List the members of a group and their values, in join order.",
+  example: `  kvorumctl group members web
+
+  # Follow membership changes until Ctrl-C
+  kvorumctl group members web --watch`,
+  flags: [
+    {
+      name: "watch",
+      kind: "bool",
+      usage: "keep running and print joins, departures and value changes",
+    },
+  ],
+  load: async () => (await import("./group-members.ts")).groupMembers,
+};
+
+const join: CommandSpec = {
+  name: "join",
+  use: "join [options] <group>/<member> [value] [-- program arg1 arg2 ...]",
+  short: "Join a group while a program runs",
+  long: `Join a group while a program runs, or until Ctrl-C. If the connection is down for longer than the TTL, the
+member rejoins as soon as the cluster is reachable. Names are unique: a second member with the same name waits
+until the first has left.
+
+The program receives the member's name in $ETCD_MEMBER_NAME and its key in $ETCD_MEMBER_KEY.`,
+  example: `  # Register a server for as long as it runs
+  kvorumctl group join web/host-a 10.0.0.1:8080 -- ./server
+
+  # Join as worker-0000000001, worker-0000000002, and so on
+  kvorumctl group join --sequential jobs/worker -- ./worker.sh`,
+  flags: [
+    {
+      ...HOLDER_TTL,
+      usage: "lease TTL in seconds: how long the member stays listed if this process dies",
+    },
+    {
+      name: "sequential",
+      kind: "bool",
+      usage: "append a unique sequence number to the member name",
+    },
+  ],
+  load: async () => (await import("./group-join.ts")).groupJoin,
+};
+
+export const groupMembership: CommandSpec = {
+  name: "group",
+  use: "group <subcommand>",
+  short: "Register and discover processes in a group",
+  example: `  kvorumctl group join web/host-a 10.0.0.1:8080 -- ./server
+  kvorumctl group members web`,
+  group,
+  own: true,
+  commands: [join, members],
+};
+
+export const lead: CommandSpec = {
+  name: "lead",
+  use: "lead [options] <election-name> -- <program> [arg1 arg2 ...]",
+  short: "Run a program only while elected leader",
+  long: `Campaign in an election and run the program once elected. If leadership is lost, the program and its child
+processes receive SIGTERM, then SIGKILL after the grace period. A signal to kvorumctl also terminates them.
+
+A leader that is partitioned from the cluster terminates its program before another candidate can win. Two
+programs overlap, briefly, only if the leader's key is deleted manually.
+
+Interoperates with the elect command and with the etcd and Kvorum client libraries. The program receives the
+leader key in $ETCD_LEADER_KEY and that key's create revision in $ETCD_LEADER_REV.`,
+  example: `  # Run on several hosts: one is active, and another takes over if it fails
+  kvorumctl lead scheduler --again -- ./scheduler
+
+  # Follow the current leader
+  kvorumctl elect --listen scheduler`,
+  group,
+  own: true,
+  flags: [
+    HOLDER_TTL,
+    HOLDER_GRACE,
+    { name: "again", kind: "bool", usage: "campaign again after losing leadership" },
+    {
+      name: "value",
+      kind: "string",
+      usage: "value to publish as leader (default: the host name)",
+    },
+  ],
+  load: async () => (await import("./lead.ts")).lead,
 };

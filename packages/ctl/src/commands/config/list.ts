@@ -8,7 +8,7 @@ import { alignedLines } from "../../printers/columns.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { NO_SETTINGS } from "./config.ts";
 import { answerOfKvorum } from "../shared/kvorum-rpc.ts";
-import { openCollector } from "../maintenance/status.ts";
+import { openCollector } from "../../diagnosis/collect.ts";
 
 interface Setting {
   readonly name: string;
@@ -59,7 +59,7 @@ export const configList: Command = async (context) => {
     open.call((options) => open.client.cluster.settings(options)),
     NO_SETTINGS,
   );
-  const { members } = await (await openCollector(context)).collect();
+  const { members } = await (await openCollector(await context.session())).collect();
   const prober = new Prober(open);
   const answers = await Promise.all(
     members.map(async ({ id, name: member, endpoint, status }): Promise<Answer> => {

@@ -1,18 +1,18 @@
-/** Definitions of `config`, which sets flags for all members at once. */
+/** The `config` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const set: CommandSpec = {
   name: "set",
   use: "set <name> <value> [<name> <value> ...]",
-  short: "Sets flags for all members at once: all of them, or none",
-  long: `Sets flags for all members at once, without a restart: all of them, or none. The values take the place of what the
-members were started with, also after a restart. Sizes may have a unit.
+  short: "Set cluster-wide settings atomically",
+  long: `Set one or more cluster-wide settings atomically, without a restart. The values override each member's own
+flags and persist across restarts. Sizes accept a unit.
 
-Settings: quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, history-retention, history-max-bytes,
-max-txn-ops.`,
+Settings: quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, history-retention,
+history-max-bytes, max-txn-ops.`,
   example: `  kvorumctl config set quota-backend-bytes 8GiB
 
-  # Keep the history of the last hour
+  # Compact revisions that are older than one hour
   kvorumctl config set auto-compaction-mode periodic auto-compaction-retention 1h`,
   own: true,
   completes: ["setting"],
@@ -22,7 +22,7 @@ max-txn-ops.`,
 const unset: CommandSpec = {
   name: "unset",
   use: "unset <name> [<name> ...]",
-  short: "Lets each member go by its own flags again",
+  short: "Remove cluster-wide settings, so that each member's own flags apply",
   example: `  kvorumctl config unset quota-backend-bytes`,
   own: true,
   completes: ["setting"],
@@ -32,19 +32,19 @@ const unset: CommandSpec = {
 const list: CommandSpec = {
   name: "list",
   use: "list",
-  short: "Lists the values in force, and where they come from",
-  long: `Lists the values in force, and where they come from: from the cluster, or from the flags of the members. Names the
-members whose flags say something else.`,
+  short: "List effective settings and their sources",
+  long: `List the effective value of each setting and its source: the cluster or the members' flags. Members whose
+flags differ are named.`,
   example: `  kvorumctl config list`,
   own: true,
   load: async () => (await import("./list.ts")).configList,
 };
 
-export const CONFIG: CommandSpec = {
+export const config: CommandSpec = {
   name: "config",
   use: "config <subcommand>",
-  short: "Sets flags for all members at once",
-  long: "Settings that count for all members, in place of their own flags. etcd's servers have none.",
+  short: "Manage cluster-wide settings",
+  long: "Manage cluster-wide settings, which override the members' own flags. Not supported by etcd servers.",
   example: `  kvorumctl config list
   kvorumctl config set quota-backend-bytes 8GiB`,
   group: "Cluster maintenance commands",

@@ -1,21 +1,21 @@
-/** Definitions of `context`, which keeps how to reach clusters. */
+/** The `context` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
 const add: CommandSpec = {
   name: "add",
   use: "add [options] <name>",
-  short: "Keeps the given endpoints, certificates and user under a name",
-  long: `Keeps where a cluster is and who asks it: the flags and ETCDCTL_* variables of this command. A context with the same
-name is replaced, but stays read-only unless --read-only=false is given.
+  short: "Save endpoints, certificates and a user as a named context",
+  long: `Save the connection flags and ETCDCTL_* variables of this invocation as a named context. An existing context
+with that name is replaced, but stays read-only unless you pass --read-only=false.
 
-A password is kept only if it is given, in a file that nobody else can read. Without it, commands ask.`,
+A password is saved only if you supply one, in a file that only you can read. Otherwise commands prompt for it.`,
   example: `  kvorumctl context add test --endpoints=10.0.0.9:2379
 
-  # Changes of this cluster will need --allow-changes
+  # Require --allow-changes for writes to this cluster
   kvorumctl context add prod --read-only --endpoints=https://10.0.0.1:2379,https://10.0.0.2:2379 --cacert=ca.pem --user=ops`,
   own: true,
   flags: [
-    { name: "read-only", kind: "bool", usage: "refuse changes that come without --allow-changes" },
+    { name: "read-only", kind: "bool", usage: "reject writes unless --allow-changes is passed" },
   ],
   load: async () => (await import("./context.ts")).contextAdd,
 };
@@ -23,21 +23,21 @@ A password is kept only if it is given, in a file that nobody else can read. Wit
 const use: CommandSpec = {
   name: "use",
   use: "use <name>",
-  short: "Chooses the context of commands that name no other cluster",
+  short: "Set the current context",
   example: `  kvorumctl context use prod
 
-  # None any more
+  # Unset the current context
   kvorumctl context use --none`,
   own: true,
   completes: ["context"],
-  flags: [{ name: "none", kind: "bool", usage: "use no context" }],
+  flags: [{ name: "none", kind: "bool", usage: "unset the current context" }],
   load: async () => (await import("./context.ts")).contextUse,
 };
 
 const list: CommandSpec = {
   name: "list",
   use: "list",
-  short: "Lists the contexts; a star marks the one in use",
+  short: "List contexts, marking the current one with *",
   example: `  kvorumctl context list`,
   own: true,
   load: async () => (await import("./context.ts")).contextList,
@@ -46,8 +46,8 @@ const list: CommandSpec = {
 const show: CommandSpec = {
   name: "show",
   use: "show [name]",
-  short: "Shows what a context holds, without passwords",
-  example: `  # The one in use
+  short: "Show the settings of a context, with passwords hidden",
+  example: `  # Show the current context
   kvorumctl context show
 
   kvorumctl context show prod`,
@@ -59,30 +59,32 @@ const show: CommandSpec = {
 const remove: CommandSpec = {
   name: "remove",
   use: "remove <name>",
-  short: "Forgets a context",
+  short: "Delete a context",
   example: `  kvorumctl context remove test`,
   own: true,
   completes: ["context"],
   load: async () => (await import("./context.ts")).contextRemove,
 };
 
-export const CONTEXT: CommandSpec = {
+export const context: CommandSpec = {
   name: "context",
   use: "context <subcommand>",
-  short: "Keeps where clusters are, and who asks them",
-  long: `A context has a name, and holds the endpoints, certificates and user of a cluster. Commands take them from the context in
-use, or from the one that --context or $KVORUMCTL_CONTEXT names.
+  short: "Manage saved cluster endpoints and credentials",
+  long: `Manage saved cluster endpoints and credentials.
 
-Flags and ETCDCTL_* variables win over a context. If they name other endpoints than its own, the context in use does
-not count, except that a read-only one still protects its cluster, which it knows by its id. A context that is named
-goes only with endpoints of its own cluster.
+A context is a named set of endpoints, certificates and a user. Commands use the context selected by
+--context or $KVORUMCTL_CONTEXT, or else the current context.
 
-The file is $KVORUMCTL_CONTEXTS, or kvorumctl/contexts.json below $XDG_CONFIG_HOME or ~/.config.`,
+Flags and ETCDCTL_* variables override a context. If they specify other endpoints, the current context is
+ignored, except that a read-only context still blocks writes to its cluster, which it recognizes by cluster
+ID. An explicitly selected context can be combined only with endpoints of its own cluster.
+
+Contexts are stored in $KVORUMCTL_CONTEXTS, or in kvorumctl/contexts.json under $XDG_CONFIG_HOME or ~/.config.`,
   example: `  kvorumctl context add prod --endpoints=10.0.0.1:2379 --user=ops --read-only
   kvorumctl context use prod
   kvorumctl get /app/name
 
-  # Another one, for this command
+  # Use another context for one command
   kvorumctl get /app/name --context=test`,
   group: "Utility commands",
   own: true,

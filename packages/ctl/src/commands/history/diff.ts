@@ -1,8 +1,8 @@
 /** `diff`: what differs between two states of the keys: two moments, two clusters or two snapshot files. */
+import { isIP } from "node:net";
 import type { Command, CommandContext } from "../../command.ts";
 import { onlyContext } from "../../contexts/choose-context.ts";
-import { contextInPlaceOf } from "./context-or-host.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { withPrefix } from "../../input/key-range.ts";
@@ -11,7 +11,7 @@ import { textField } from "../../printers/key-text.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
 import { withOffline } from "../../offline.ts";
 import { type Difference, differences } from "../../history/range-diff.ts";
-import { openPast } from "../../history/history.ts";
+import { openPast } from "../../history/open-history.ts";
 import { UnknownKeys } from "../../history/incomplete-ranges.ts";
 import { loadValueDiff, patchOf } from "../../history/value-diff.ts";
 import type { When } from "../../history/time-spec.ts";
@@ -19,11 +19,33 @@ import { StoredValue } from "../../printers/plain/stored-value.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { withExitCode } from "./exit-code-flag.ts";
 import { optionalWhen, whenFlag } from "../shared/time-flag.ts";
+import {
+  type Context,
+  CONTEXT_NAME,
+  contextsPath,
+  readContexts,
+} from "../../contexts/context-file.ts";
+import { errorText } from "../../error-text.ts";
+import { Output } from "../../printers/output.ts";
 
 /** The sign of a difference in summaries. */
 type Kind = "added" | "removed" | "changed";
+
+/**
+ * The context that a list of endpoints names instead, if any. Whatever is certainly an endpoint stays one: a list, a
+ * text with a port or a scheme, an IP address, and `localhost`. Any other host needs its port to win over a context.
+ */
+function contextInPlaceOf(
+  endpoints: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Context | undefined {
+  const [name = ""] = endpoints;
+  const isHost = name === "localhost" || isIP(name) !== 0;
+  if (endpoints.length !== 1 || isHost || !CONTEXT_NAME.test(name)) return undefined;
+  const path = contextsPath(env);
+  return path === undefined ? undefined : readContexts(path)?.all.get(name);
+}
 
 function kindOf({ before, after }: Difference): Kind {
   if (before === undefined) return "added";
@@ -147,6 +169,40 @@ function compareStates(context: CommandContext): Promise<boolean> {
   }
   if (first === undefined || second === undefined || args.length > 2) throw badArguments(HOW);
   return files(context, first, second);
+}
+
+const DIFFERENT = 1;
+/** As in diff(1). */
+const TROUBLE = 2;
+
+type Comparison = (context: CommandContext) => Promise<boolean>;
+
+function withOtherStatus(error: unknown): unknown {
+  const isKnown = error instanceof CtlError || error instanceof SilentExit;
+  if (isKnown && error.exitCode !== ExitCode.error) return error;
+  if (error instanceof SilentExit) return new SilentExit(TROUBLE);
+  return new CtlError(TROUBLE, errorText(error), { cause: error });
+}
+
+/** `-o table` prints at the end, which a command that ends with a status never reaches. So it is finished here. */
+async function printedInFull(context: CommandContext, compare: Comparison): Promise<boolean> {
+  const { path, flags, host } = context;
+  const printer = await choosePrinter(path, flags);
+  if (printer.end === undefined) return compare(context);
+  const output = new Output(await host.styleOf("stdout"), host.columns);
+  const print: CommandContext["print"] = (report) => Promise.resolve(printer.print(report, output));
+  if (!(await compare({ ...context, print }))) return false;
+  printer.end(output);
+  host.out(output.stdout);
+  return true;
+}
+
+/** `compare` resolves to true if it has found differences. */
+async function withExitCode(context: CommandContext, compare: Comparison): Promise<void> {
+  const isDifferent = await printedInFull(context, compare).catch((error: unknown) => {
+    throw withOtherStatus(error);
+  });
+  if (isDifferent) throw new SilentExit(DIFFERENT);
 }
 
 export const diff: Command = async (context) => {

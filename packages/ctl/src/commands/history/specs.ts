@@ -1,36 +1,74 @@
-/** Definitions of the commands of our own for the past of keys. */
+/** The `history`, `diff` and `undo` commands. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { HISTORY_PURGE } from "./purge-spec.ts";
-import { ALWAYS_PREFIX, changeFlags } from "../shared/flags.ts";
+import { ALWAYS_PREFIX, CHANGE_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
-const ABOUT_TIMES = `A time is '10 min ago', 2h, 'yesterday 14:00', or ISO 8601 such as 2026-12-31T14:00; a plain number is a
-revision. etcd knows no times, and forgets what was before a compaction.`;
+const ABOUT_TIMES = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
+is a revision. etcd servers record no timestamps and keep no history from before the last compaction.`;
 
 const PREFIX: FlagSpec = {
   name: "prefix",
   kind: "bool",
-  usage: "all keys that begin with the given one",
+  usage: "treat the argument as a prefix",
 };
 
-const history: CommandSpec = {
+const purge: CommandSpec = {
+  name: "purge",
+  use: "purge [options] <key or prefix>",
+  completes: ["key"],
+  short: "Permanently remove the history of a key or prefix",
+  long: `Permanently remove overwritten and deleted versions from the history on all members. Current values are not
+affected. Prompts for confirmation on a terminal. Not supported by etcd servers.
+
+Without --exact or --prefix, an argument that names a known key selects only that key. Any other argument,
+and any argument that ends in "/", is a prefix.
+
+Until the next compaction, purged values remain readable through the etcd API and remain on disk. --erase
+compacts the store if necessary, makes each member rewrite its whole store, and succeeds only when no
+member's files contain the values. It requires the root role and is safe to rerun. Backups and exports are
+never modified.`,
+  example: `  # Erase the old values of a key that held a leaked password
+  kvorumctl history purge --exact /app/db/password --erase
+
+  # Preview a purge
+  kvorumctl history purge --prefix /app/secrets/ --dry-run`,
+  own: true,
+  flags: [
+    { name: "exact", kind: "bool", usage: "treat the argument as a single key" },
+    { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" },
+    {
+      name: "erase",
+      kind: "bool",
+      usage: "also compact, and wait until every member has erased the values from disk",
+    },
+    {
+      name: "dry-run",
+      kind: "bool",
+      usage: "list the keys and count their historical versions without purging",
+    },
+    { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+  ],
+  load: async () => (await import("./purge.ts")).historyPurge,
+};
+
+export const history: CommandSpec = {
   name: "history",
   use: "history [options] <key or prefix>",
   completes: ["key"],
-  short: "Shows when, how and by whom keys were changed",
-  long: `Shows the changes of a key, or of all keys with a prefix, the newest first. Deletions are changes, too.
+  short: "Show the change history of a key or prefix",
+  long: `Show the changes to a key or prefix, newest first, including deletions.
 
 ${ABOUT_TIMES}`,
-  example: `  # Who changed this key, and when?
+  example: `  # Show who changed a key, and when
   kvorumctl history /app/name
 
-  # The last 20 changes below a prefix, line by line
+  # Show the last 20 changes under a prefix, with diffs
   kvorumctl history --prefix /app/ --limit 20 --diff
 
-  # What happened that afternoon?
+  # Show the changes in a time window
   kvorumctl history --prefix /app/ --since 'yesterday 14:00' --until 'yesterday 18:00'
 
-  # For programs: one JSON object for each change
+  # Print one JSON object per change
   kvorumctl history --prefix /app/ -w json`,
   group,
   own: true,
@@ -39,47 +77,47 @@ ${ABOUT_TIMES}`,
     {
       name: "since",
       kind: "string",
-      usage: "only changes after this time, or from this revision on",
+      usage: "show changes after this time, or from this revision onward",
     },
-    { name: "until", kind: "string", usage: "only changes up to this time or revision" },
-    { name: "limit", kind: "int", usage: "show only so many changes, the newest (0: all)" },
-    { name: "diff", kind: "bool", usage: "show what changed in the values, line by line" },
+    { name: "until", kind: "string", usage: "show changes up to this time or revision" },
+    { name: "limit", kind: "int", usage: "show at most this many of the latest changes (0: all)" },
+    { name: "diff", kind: "bool", usage: "show line-by-line diffs of the values" },
   ],
-  commands: [HISTORY_PURGE],
+  commands: [purge],
   load: async () => (await import("./history.ts")).history,
 };
 
-const diff: CommandSpec = {
+export const diff: CommandSpec = {
   name: "diff",
   use: "diff [options] <prefix> | <snapshot file> <snapshot file>",
   completes: ["key"],
-  short: "Shows what differs between two times, clusters or snapshots",
-  long: `Shows the keys that were added, removed and changed, with their values line by line: between two times, between this
-cluster and another one, or between two snapshot files. JSON on one long line is compared member by member.
+  short: "Compare keys between two points in time, clusters or snapshots",
+  long: `Show added, deleted and modified keys with line-by-line diffs of their values. Compare two points in time,
+two clusters or two snapshot files. Single-line JSON values are compared field by field.
 
-With --exit-code, the exit status is 0 without differences, 1 with differences, and 2 or more after an error.
+With --exit-code, the exit status is 0 for no differences, 1 for differences, and 2 or higher for an error.
 
 ${ABOUT_TIMES}`,
-  example: `  # What has changed since this morning?
+  example: `  # Show the changes since 08:00 today
   kvorumctl diff /app/ --from 08:00
 
-  # Is the other cluster a true copy? It is asked with the same user and certificates.
+  # Compare with another cluster, using the same credentials
   kvorumctl diff /app/ --against 10.0.0.9:2379
 
-  # The same for a script, with the endpoints, user and certificates of the context prod
+  # Compare with the cluster of the context "prod", and set the exit status
   kvorumctl diff /app/ --against prod --exit-code
 
-  # What was written between two backups?
+  # Compare two backups
   kvorumctl diff monday.db tuesday.db`,
   group,
   own: true,
   flags: [
-    { name: "from", kind: "string", usage: "the earlier time or revision" },
-    { name: "to", kind: "string", usage: "the later time or revision (default: now)" },
+    { name: "from", kind: "string", usage: "time or revision to compare from" },
+    { name: "to", kind: "string", usage: "time or revision to compare to (default: now)" },
     {
       name: "against",
       kind: "strings",
-      usage: "another cluster: the name of a context, or endpoints",
+      usage: "cluster to compare with: a context name or a list of endpoints",
       completes: "context",
     },
     { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
@@ -88,37 +126,35 @@ ${ABOUT_TIMES}`,
   load: async () => (await import("./diff.ts")).diff,
 };
 
-const undo: CommandSpec = {
+export const undo: CommandSpec = {
   name: "undo",
   use: "undo [options] <key or prefix>",
   completes: ["key"],
-  short: "Makes keys what they were before",
-  long: `Takes back the last change of a key. With --to, makes a key, or all keys with a prefix, what they were then: keys
-that were deleted since come back, and keys that were created since are deleted.
+  short: "Revert keys to an earlier state",
+  long: `Revert the last change to a key. With --to, restore a key or prefix to its state at that time or revision:
+keys deleted since then are recreated, and keys created since then are deleted.
 
-A key that somebody else changes meanwhile is not overwritten. Up to 128 keys are restored in one transaction, more in
-several. After an interruption, run it again with the same revision.
+Keys that are modified concurrently are not overwritten. Up to 128 keys are restored in one transaction;
+more keys take several. If the command is interrupted, rerun it with the same revision.
 
 ${ABOUT_TIMES}`,
-  example: `  # Take back the last change, or the deletion, of a key
+  example: `  # Revert the last update or deletion of a key
   kvorumctl undo /app/name
 
-  # See what would change, then do it
+  # Preview the changes, then apply them
   kvorumctl undo --prefix /app/ --to '10 min ago' --dry-run
   kvorumctl undo --prefix /app/ --to '10 min ago'`,
   group,
   own: true,
   flags: [
     PREFIX,
-    { name: "to", kind: "string", usage: "the time or the revision to go back to" },
-    ...changeFlags("only show what would change"),
+    { name: "to", kind: "string", usage: "time or revision to restore" },
+    ...CHANGE_FLAGS,
     {
       name: "without-lease",
       kind: "bool",
-      usage: "also restore keys whose lease has ended, without a lease",
+      usage: "restore keys whose lease no longer exists, without a lease",
     },
   ],
   load: async () => (await import("./undo.ts")).undo,
 };
-
-export const PAST_COMMANDS: readonly CommandSpec[] = [history, diff, undo];

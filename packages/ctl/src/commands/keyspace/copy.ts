@@ -5,8 +5,7 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { shown } from "../../printers/key-text.ts";
+import { keyCount, shown } from "../../printers/key-text.ts";
 import { refuseFolder } from "../../history/prefix-hint.ts";
 import { badArguments } from "../shared/arguments.ts";
 

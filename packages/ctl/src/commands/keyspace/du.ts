@@ -2,8 +2,7 @@
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { openSpinner } from "../../host/progress.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { shown, textField } from "../../printers/key-text.ts";
+import { keyCount, shown, textField } from "../../printers/key-text.ts";
 import { despiteCompactions } from "../../keyspace/pages.ts";
 import { readUsage, type Usage, type Usages } from "./usage.ts";
 import { alignedLines } from "../../printers/columns.ts";

@@ -9,8 +9,7 @@ import { withProgressBar } from "../../host/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { shown } from "../../printers/key-text.ts";
+import { keyCount, shown } from "../../printers/key-text.ts";
 import type { Report } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -1,8 +1,7 @@
 /** `ls`: the keys and folders directly below a prefix. */
 import type { Command } from "../../command.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
+import { keyCount, shown, textField } from "../../printers/key-text.ts";
 import { type Entry, readEntries } from "../../keyspace/directories.ts";
-import { shown, textField } from "../../printers/key-text.ts";
 import { despiteCompactions } from "../../keyspace/pages.ts";
 import { alignedLines } from "../../printers/columns.ts";
 import { optionalPrefix } from "../shared/arguments.ts";

@@ -1,35 +1,28 @@
-/** Definitions of the commands of our own for everyday work on keys. */
+/** The commands that browse, copy, export and import keys. */
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
-import { ALWAYS_PREFIX, changeFlags } from "../shared/flags.ts";
+import { ALWAYS_PREFIX, CHANGE_FLAGS, SEPARATOR } from "../shared/flags.ts";
 
 const group = "Key-value commands";
-const ABOUT_FOLDERS = `A folder is a name that ends with the separator, and holds the keys that begin with it. The prefix is
-compared byte for byte: end it with the separator to look into a folder. Users whose roles cover a part
-of the keys give a prefix within that part.`;
+const ABOUT_DIRECTORIES = `A directory is a key prefix that ends with the separator. The prefix is matched byte for byte, so end it
+with the separator to select the contents of a directory. If your RBAC permissions cover only part of the
+keyspace, pass a prefix within that part.`;
 
-const SEPARATOR: FlagSpec = {
-  name: "separator",
-  kind: "string",
-  default: "/",
-  usage: "text that ends the name of a folder",
-};
-
-const ls: CommandSpec = {
+export const ls: CommandSpec = {
   name: "ls",
   use: "ls [prefix]",
   completes: ["key"],
-  short: "Lists the keys and folders below a prefix",
-  long: `Lists the keys and folders directly below a prefix, one a line. No value is read.
+  short: "List the keys and directories under a prefix",
+  long: `List the keys and directories directly under a prefix, one per line. Values are not read.
 
-${ABOUT_FOLDERS}`,
-  example: `  # Folders and keys at the top
+${ABOUT_DIRECTORIES}`,
+  example: `  # List the top level
   kvorumctl ls
 
-  # A folder, with the number of keys and revisions
+  # List a directory with key counts and revisions
   kvorumctl ls --long /registry/
 
-  # For programs: text is text, other bytes are in base64 under "keyBase64"
+  # Print JSON; binary keys are base64-encoded as "keyBase64"
   kvorumctl ls /registry/ -w json`,
   group,
   own: true,
@@ -40,41 +33,41 @@ ${ABOUT_FOLDERS}`,
       name: "long",
       shorthand: "l",
       kind: "bool",
-      usage: "also show the number of keys, and revisions",
+      usage: "also show key counts and revisions",
     },
   ],
   load: async () => (await import("./ls.ts")).ls,
 };
 
-const tree: CommandSpec = {
+export const tree: CommandSpec = {
   name: "tree",
   use: "tree [prefix]",
   completes: ["key"],
-  short: "Shows the keys below a prefix as a tree",
-  long: `Shows the keys below a prefix as a tree, with the number of keys in each folder. No value is read.
+  short: "Show the keys under a prefix as a tree",
+  long: `Show the keys under a prefix as a tree, with a key count for each directory. Values are not read.
 
-${ABOUT_FOLDERS}`,
-  example: `  # All keys of an application
+${ABOUT_DIRECTORIES}`,
+  example: `  # Show all keys of an application
   kvorumctl tree /app/
 
-  # Two levels of folders; what is deeper is only counted
+  # Expand two directory levels, and only count deeper keys
   kvorumctl tree --depth 2 /registry/`,
   group,
   own: true,
   flags: [
     ALWAYS_PREFIX,
     SEPARATOR,
-    { name: "depth", kind: "int", usage: "open no more levels of folders than this (0: all)" },
+    { name: "depth", kind: "int", usage: "expand at most this many directory levels (0: all)" },
   ],
   load: async () => (await import("./tree.ts")).tree,
 };
 
-const count: CommandSpec = {
+export const count: CommandSpec = {
   name: "count",
   use: "count [prefix]",
   completes: ["key"],
-  short: "Counts the keys with a prefix",
-  long: "Counts the keys with a prefix, or all keys. The server counts; no key is sent.",
+  short: "Count the keys under a prefix",
+  long: "Count the keys under a prefix, or all keys. The server does the counting, so no keys are transferred.",
   example: `  kvorumctl count /registry/pods/`,
   group,
   own: true,
@@ -82,42 +75,47 @@ const count: CommandSpec = {
   load: async () => (await import("./count.ts")).count,
 };
 
-const du: CommandSpec = {
+export const du: CommandSpec = {
   name: "du",
   use: "du [options] [prefix]",
   completes: ["key"],
-  short: "Shows which folders and keys take the most space",
-  long: `Adds up the sizes of keys and values, folder by folder, with the newest revision in each. Earlier versions
-and what the server adds do not count.
+  short: "Show space usage by directory and key",
+  long: `Show the total size of keys and values per directory, with the latest revision in each. Historical versions
+and storage overhead are not included.
 
-Sizes need the values, so all of them are read from the server. Only sums are kept in memory.
+Every value is read from the server, but only the totals are held in memory.
 
-${ABOUT_FOLDERS}`,
+${ABOUT_DIRECTORIES}`,
   example: `  kvorumctl du /registry/
 
-  # The ten largest folders and keys
+  # Show the ten largest directories and keys
   kvorumctl du --depth 3 --top 10`,
   group,
   own: true,
   flags: [
     ALWAYS_PREFIX,
     SEPARATOR,
-    { name: "depth", kind: "int", default: 1, usage: "levels of folders that are told apart" },
-    { name: "top", kind: "int", usage: "show only so many folders and keys, the largest first" },
+    {
+      name: "depth",
+      kind: "int",
+      default: 1,
+      usage: "number of directory levels to report separately",
+    },
+    { name: "top", kind: "int", usage: "show only this many directories and keys, largest first" },
   ],
   load: async () => (await import("./du.ts")).du,
 };
 
-const edit: CommandSpec = {
+export const edit: CommandSpec = {
   name: "edit",
   use: "edit <key>",
   completes: ["key"],
-  short: "Changes a value in your editor",
-  long: `Opens the value of a key in $VISUAL, $EDITOR or vi, and writes it back if it has changed. The key keeps its
-lease. A key that does not exist is created.
+  short: "Edit a value in your editor",
+  long: `Open the value of a key in $VISUAL, $EDITOR or vi, and write it back if it was modified. The key keeps its
+lease. A missing key is created.
 
-If somebody else changes the key meanwhile, nothing is written, and your text stays in a file that is named.
-A newline that the editor adds at the end is taken away: to end a value with one, leave an empty line there.`,
+If the key is modified concurrently, nothing is written, and the error names a file that holds your edits.
+A trailing newline added by the editor is removed. To end a value with a newline, add an empty last line.`,
   example: `  kvorumctl edit /app/config
   EDITOR='code --wait' kvorumctl edit /app/config`,
   group,
@@ -126,22 +124,23 @@ A newline that the editor adds at the end is taken away: to end a value with one
 };
 
 const COPY_FLAGS: readonly FlagSpec[] = [
-  { name: "prefix", kind: "bool", usage: "all keys that begin with the source" },
-  { name: "force", kind: "bool", usage: "overwrite keys that exist and have another value" },
-  ...changeFlags("print the changes and make none"),
+  { name: "prefix", kind: "bool", usage: "treat <source> and <destination> as prefixes" },
+  { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
+  ...CHANGE_FLAGS,
 ];
 
-const cp: CommandSpec = {
+export const cp: CommandSpec = {
   name: "cp",
   use: "cp [options] <source> <destination>",
   completes: ["key", "key"],
-  short: "Copies a key, or all keys with a prefix",
-  long: `Copies a key, or all keys with a prefix, which the destination replaces. Leases go along.
+  short: "Copy a key or a prefix",
+  long: `Copy a key, or all keys under a prefix. With --prefix, <destination> replaces <source> at the start of each
+key. Each copy is attached to the same lease as its source.
 
-Nothing is overwritten without --force, except by the same value. So a copy that was cut off can be run again.`,
+Overwriting a different value requires --force. An interrupted copy is safe to rerun.`,
   example: `  kvorumctl cp /app/config /app/config.old
 
-  # /staging/db/host becomes /production/db/host
+  # Copy /staging/db/host to /production/db/host, and so on
   kvorumctl cp --prefix /staging/ /production/`,
   group,
   own: true,
@@ -149,18 +148,19 @@ Nothing is overwritten without --force, except by the same value. So a copy that
   load: async () => (await import("./copy.ts")).cp,
 };
 
-const mv: CommandSpec = {
+export const mv: CommandSpec = {
   name: "mv",
   use: "mv [options] <source> <destination>",
   completes: ["key", "key"],
-  short: "Moves a key, or all keys with a prefix",
-  long: `Moves a key, or all keys with a prefix, which the destination replaces. Leases go along.
+  short: "Move or rename a key or a prefix",
+  long: `Move a key, or all keys under a prefix. With --prefix, <destination> replaces <source> at the start of each
+key. Leases are preserved.
 
-Each key is written and deleted in one transaction, so readers find it in one of the two places. Nothing is
-overwritten without --force. A move that was cut off can be run again: it moves the rest.`,
+Each key moves atomically, so readers always find it under one of the two names. Overwriting requires
+--force. Rerun an interrupted move to move the remaining keys.`,
   example: `  kvorumctl mv /app/config /app/settings
 
-  # /app/db/host becomes /shop/db/host
+  # Move /app/db/host to /shop/db/host, and so on
   kvorumctl mv --prefix /app/ /shop/ --dry-run
   kvorumctl mv --prefix /app/ /shop/`,
   group,
@@ -169,41 +169,41 @@ overwritten without --force. A move that was cut off can be run again: it moves 
   load: async () => (await import("./copy.ts")).mv,
 };
 
-const exportKeys: CommandSpec = {
+export const exportKeys: CommandSpec = {
   name: "export",
   use: "export [options] [prefix]",
   completes: ["key"],
-  short: "Writes keys as text that people can read and compare",
-  long: `Writes the keys with a prefix, or all keys, as of one revision: JSON Lines, or YAML for people. They are
-sorted and hold nothing that changes by itself, so two exports differ only where the keys do.
+  short: "Export keys as JSON Lines or YAML",
+  long: `Export the keys under a prefix, or all keys, at a single revision. The output is sorted and deterministic,
+so two exports differ only where the keys differ.
 
-Text is text. Keys and values that are none are in base64, as "keyBase64" and "valueBase64". A lease is
-noted by its id. The first entry says which prefix was exported.`,
-  example: `  # Keep a configuration in git
+Keys and values that are not valid UTF-8 are base64-encoded as "keyBase64" and "valueBase64". Leases are
+recorded by ID. The first entry records the exported prefix.`,
+  example: `  # Export a configuration for version control
   kvorumctl export /app/ --format yaml --output app.yaml
 
-  # The keys as they were an hour ago
+  # Export the keys as of an hour ago
   kvorumctl export /app/ --at 1h
 
-  # A single value
+  # Extract a single value
   kvorumctl export /app/ | jq -r 'select(.key == "/app/name").value'`,
   group,
   own: true,
   flags: [
     ALWAYS_PREFIX,
-    { name: "at", kind: "string", usage: "the keys as they were at this time or revision" },
+    { name: "at", kind: "string", usage: "export from history at this time or revision" },
     {
       name: "format",
       kind: "string",
       default: "jsonl",
-      usage: "jsonl (JSON Lines) or yaml",
+      usage: "file format: jsonl (JSON Lines) or yaml",
       choices: ["jsonl", "yaml"],
     },
     {
       name: "output",
       shorthand: "o",
       kind: "string",
-      usage: "file to write instead of stdout; it is replaced when the export is complete",
+      usage: "write to this file instead of stdout, replacing it when the export is complete",
     },
   ],
   load: async () => (await import("./export.ts")).exportKeys,
@@ -212,104 +212,89 @@ noted by its id. The first entry says which prefix was exported.`,
 const IGNORE_LEASES: FlagSpec = {
   name: "ignore-leases",
   kind: "bool",
-  usage: "write values only: keys keep their leases, and new keys have none",
+  usage: "ignore leases in the file: existing keys keep theirs, and new keys get none",
 };
 
 const INPUT_FORMAT: FlagSpec = {
   name: "format",
   kind: "string",
-  usage: `only if it is not detected: ${INPUT_FORMATS.join(", ")}`,
+  usage: `input format, if auto-detection fails: ${INPUT_FORMATS.join(", ")}`,
   choices: INPUT_FORMATS,
 };
 
-const ABOUT_FILES = `The file is an export, the output of "get -o json", "get -o yaml", "etcdctl get -w json" or "consul kv export",
-or, with --prefix, a nested JSON or YAML map or a .env file. It may be a pipe, or "-" for stdin. All of it is
-checked first: a mistake in any line changes nothing.`;
+const ABOUT_FILES = `Accepted inputs are the output of "export", "get -o json", "get -o yaml", "etcdctl get -w json" and
+"consul kv export", and, with --prefix, a nested JSON or YAML map or a .env file. The file may be a pipe, or
+"-" for stdin. The whole input is validated before the first write.`;
 
-const importKeys: CommandSpec = {
+export const importKeys: CommandSpec = {
   name: "import",
   use: "import [options] <file>",
-  short: "Writes the keys of an exported file",
-  long: `Writes the keys of a file.
+  short: "Import keys from a file",
+  long: `Import keys from a file.
 
 ${ABOUT_FILES}
 
-Nothing is overwritten without --force, except by the same value. An import that was cut off can be run again.`,
-  example: `  # See what would be written, then write it
+Overwriting a different value requires --force. An interrupted import is safe to rerun.`,
+  example: `  # Preview the import, then run it
   kvorumctl import app.yaml --dry-run
   kvorumctl import app.yaml
 
-  # DB_HOST=db1 becomes the key /app/DB_HOST
+  # Import DB_HOST=db1 as the key /app/DB_HOST
   kvorumctl import .env --prefix /app/
 
-  # Copy a part of one cluster to another
+  # Copy a prefix to another cluster
   kvorumctl export /app/ | kvorumctl import - --endpoints=10.0.0.9:2379`,
   group,
   own: true,
   flags: [
-    ...changeFlags("print the keys that would be written, and write none"),
+    ...CHANGE_FLAGS,
     INPUT_FORMAT,
     {
       name: "prefix",
       kind: "string",
-      usage: "where the keys of a nested map or a .env file go",
+      usage: "prefix for the keys of a nested map or .env file",
       completes: "key",
     },
-    { name: "force", kind: "bool", usage: "overwrite keys that exist and have another value" },
+    { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
     IGNORE_LEASES,
   ],
   load: async () => (await import("./import.ts")).importKeys,
 };
 
-const apply: CommandSpec = {
+export const apply: CommandSpec = {
   name: "apply",
   use: "apply [options] <file>",
-  short: "Makes keys as a file has them",
-  long: `Changes what differs between the store and a file, and prints it: + for new keys, ~ for changed ones,
-- for deleted ones.
+  short: "Sync keys to match a file",
+  long: `Sync keys to match a file, and print each change: + created, ~ updated, - deleted.
 
 ${ABOUT_FILES}
 
-With --prune, keys are deleted that the file does not have, but only below the prefix that it names.`,
-  example: `  # See what would happen, then do it
+With --prune, keys missing from the file are deleted, but only under the prefix that the file records.`,
+  example: `  # Preview the changes, then apply them
   kvorumctl apply app.yaml --prune --dry-run --diff
   kvorumctl apply app.yaml --prune`,
   group,
   own: true,
   flags: [
-    ...changeFlags("print the changes and make none"),
+    ...CHANGE_FLAGS,
     INPUT_FORMAT,
     {
       name: "prune",
       kind: "bool",
-      usage: "delete keys below the file's prefix that it does not have",
+      usage: "delete keys under the file's prefix that are missing from the file",
     },
     {
       name: "prefix",
       kind: "string",
-      usage:
-        "where the keys of a nested map or a .env file go; with --prune, where keys are deleted",
+      usage: "prefix for the keys of a nested map or .env file; also the scope of --prune",
       completes: "key",
     },
     {
       name: "force",
       kind: "bool",
-      usage: "trust --prefix for --prune, if the file names no prefix of its own",
+      usage: "let --prune use --prefix when the file records no prefix",
     },
     IGNORE_LEASES,
   ],
   load: async () => (await import("./import.ts")).apply,
 };
-
-export const KEYSPACE_COMMANDS: readonly CommandSpec[] = [
-  ls,
-  tree,
-  du,
-  count,
-  edit,
-  cp,
-  mv,
-  exportKeys,
-  importKeys,
-  apply,
-];

@@ -2,13 +2,46 @@
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { Style } from "../../host/style.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { readEntries } from "../../keyspace/directories.ts";
-import { shown, textField } from "../../printers/key-text.ts";
-import { type Folder, isFolder, keyTree, type Leaf } from "./key-tree.ts";
+import { keyCount, shown, textField } from "../../printers/key-text.ts";
+import { readEntries, type Entry } from "../../keyspace/directories.ts";
 import { despiteCompactions } from "../../keyspace/pages.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import { entryJson } from "./ls.ts";
+
+interface Leaf {
+  readonly entry: Entry;
+}
+
+interface Folder {
+  readonly name: Uint8Array;
+  keys: number;
+  readonly children: (Leaf | Folder)[];
+}
+
+const isFolder = (node: Leaf | Folder): node is Folder => "children" in node;
+
+/** The folder of `prefix` with everything in it. Folders that were not opened are leaves. */
+export function keyTree(prefix: Uint8Array, entries: readonly Entry[]): Folder {
+  const root: Folder = { name: prefix, keys: 0, children: [] };
+  let open: Folder[] = [root];
+  for (const entry of entries) {
+    const { name, parents, keys } = entry;
+    const stays = open.findLastIndex((folder) => contains(folder, name));
+    open = open.slice(0, Math.max(stays, 0) + 1);
+    for (const end of parents.slice(open.length - 1)) {
+      const folder: Folder = { name: name.subarray(0, end), keys: 0, children: [] };
+      open.at(-1)?.children.push(folder);
+      open.push(folder);
+    }
+    for (const folder of open) folder.keys += keys;
+    open.at(-1)?.children.push({ entry });
+  }
+  return root;
+}
+
+function contains({ name }: Folder, key: Uint8Array): boolean {
+  return Buffer.compare(key.subarray(0, name.length), name) === 0;
+}
 
 /** Adds the lines of everything in a folder. */
 function draw(folder: Folder, indent: string, style: Style, lines: string[]): void {

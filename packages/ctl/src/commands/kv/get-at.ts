@@ -9,7 +9,7 @@ import {
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { openPast } from "../../history/history.ts";
+import { openPast } from "../../history/open-history.ts";
 import { selectKeys } from "./select-keys.ts";
 import { UnknownKeys } from "../../history/incomplete-ranges.ts";
 import { whenFlag } from "../shared/time-flag.ts";

@@ -16,10 +16,17 @@ import { badArguments } from "../shared/arguments.ts";
 import { deleteRequest } from "./del.ts";
 import { rangeRequest } from "./get.ts";
 import { putRequest } from "./put.ts";
-import { DEL_IN_TXN, GET, PUT } from "./specs.ts";
 
-/** The commands allowed in a transaction, with their command-line flags. */
-const OPERATIONS: CommandSpec = { name: "", use: "", short: "", commands: [PUT, GET, DEL_IN_TXN] };
+/** The commands allowed in a transaction. `del` loses its dry-run and confirmation flags. */
+function operationsOf({ commands = [] }: CommandSpec): CommandSpec {
+  const operations = ["put", "get", "del"]
+    .flatMap((name) => commands.filter((spec) => spec.name === name))
+    .map(({ flags = [], ...spec }) => ({
+      ...spec,
+      flags: flags.filter(({ own }) => spec.name !== "del" || own !== true),
+    }));
+  return { name: "", use: "", short: "", commands: operations };
+}
 
 function invalidInput(message: string): CtlError {
   return new CtlError(ExitCode.invalidInput, message);
@@ -39,10 +46,14 @@ async function readBlock<T>(
   }
 }
 
-async function parseOperation(line: string, host: Host): Promise<RequestOp> {
+async function parseOperation(
+  line: string,
+  operations: CommandSpec,
+  host: Host,
+): Promise<RequestOp> {
   const words = argify(line);
   if (words.length < 2) throw invalidInput(`invalid txn compare request: ${line}`);
-  const found = findCommand(OPERATIONS, words);
+  const found = findCommand(operations, words);
   const scanned = scanArguments(localFlags(found.path), found.args);
   if (scanned.error !== undefined && found.error === undefined) {
     host.err(multiline(`${usageText(found.path)}\n`));
@@ -53,11 +64,11 @@ async function parseOperation(line: string, host: Host): Promise<RequestOp> {
   const flags = scannedFlags(localFlags(found.path), scanned);
   const { args } = scanned;
   switch (found.path[1]?.name) {
-    case PUT.name: {
+    case "put": {
       const nothing = (): Promise<Uint8Array> => Promise.resolve(Buffer.alloc(0));
       return RequestOp.create({ requestPut: await putRequest(args, flags, nothing) });
     }
-    case GET.name:
+    case "get":
       if (flags.changed("at")) throw invalidInput("get in a transaction takes --rev, not --at");
       return RequestOp.create({ requestRange: rangeRequest(args, flags) });
     default:
@@ -65,14 +76,15 @@ async function parseOperation(line: string, host: Host): Promise<RequestOp> {
   }
 }
 
-export const txn: Command = async ({ args, flags, host, session }) => {
+export const txn: Command = async ({ args, flags, host, path, session }) => {
   if (args.length !== 0) throw badArguments("txn command does not accept argument");
   const { client, call } = await session();
   const lines = new StdinLines(host.stdin);
   const prompt = (text: string): void => {
     if (flags.bool("interactive")) host.out(`${text}\n`);
   };
-  const operation = (line: string): Promise<RequestOp> => parseOperation(line, host);
+  const operations = operationsOf(path[0]);
+  const operation = (line: string): Promise<RequestOp> => parseOperation(line, operations, host);
   prompt("compares:");
   const compare: Compare[] = await readBlock(lines, parseCompare);
   prompt("success requests (get, put, del):");

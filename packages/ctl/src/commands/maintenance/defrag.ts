@@ -1,17 +1,37 @@
 import type { Command } from "../../command.ts";
-import { SilentExit } from "../../ctl-error.ts";
+import { SilentExit, CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
-import { tookSince } from "./endpoint.ts";
+import { tookSince, say } from "../shared/print-result.ts";
 import { errorText } from "../../error-text.ts";
-import { say } from "../shared/print-result.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
+import { logLine } from "../../host/log.ts";
+import { withOffline } from "../../offline.ts";
+
+/** Defragments the data directory of a stopped member, like `etcdutl defrag`. */
+const defragOffline: Command = async ({ flags, host }) => {
+  const path = flags.string("data-dir");
+  const start = process.hrtime.bigint();
+  try {
+    const { bytesBefore, bytesAfter } = await withOffline((offline) =>
+      offline.defragmentDataDir(path),
+    );
+    logLine(host, "info", "finished defragmenting directory", {
+      path,
+      "size-before": humanizeBytes(bytesBefore),
+      size: humanizeBytes(bytesAfter),
+      took: tookSince(start),
+    });
+  } catch (error) {
+    const message = `Failed to defragment etcd data[${path}] (${(error as Error).message})`;
+    throw new CtlError(ExitCode.error, message, { cause: error });
+  }
+  return undefined;
+};
 
 export const defrag: Command = async (context) => {
   const { explain, flags, host, session } = context;
-  if (flags.changed("data-dir")) {
-    const { defragOffline } = await import("./defrag-offline.ts");
-    return defragOffline(context);
-  }
+  if (flags.changed("data-dir")) return defragOffline(context);
   const open = await session();
   let failures = 0;
   for (const endpoint of await clusterEndpoints(open)) {

@@ -7,7 +7,7 @@ import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts"
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../host/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { openCollector } from "./status.ts";
+import { openCollector } from "../../diagnosis/collect.ts";
 
 /** Members that are down are findings, and all other checks of them are missing. */
 function withSilent(diagnosis: Diagnosis, { members }: ClusterFacts): Diagnosis {
@@ -26,7 +26,7 @@ export const doctor: Command = async (context) => {
     const names = CHECKS.map(({ name }) => name).join(", ");
     throw badArguments(`--skip: there is no check ${JSON.stringify(unknown)}, only ${names}`);
   }
-  const collector = await openCollector(context);
+  const collector = await openCollector(await context.session());
   const spinner = await openSpinner(host, "examining the members");
   let facts: ClusterFacts;
   try {

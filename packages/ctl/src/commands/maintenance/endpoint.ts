@@ -3,17 +3,12 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { errorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { formatDuration } from "../../go/duration.ts";
 import type { EndpointHealth } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { clusterEndpoints } from "./cluster-endpoints.ts";
+import { tookSince } from "../shared/print-result.ts";
 
 const HEALTH_KEY = Buffer.from("health");
-
-/** Time since `start`, a process.hrtime.bigint(), as Go prints it. */
-export function tookSince(start: bigint): string {
-  return formatDuration(Number(process.hrtime.bigint() - start));
-}
 
 async function activeAlarms({ client, call }: Session, endpoint: string): Promise<string> {
   try {

@@ -1,55 +1,164 @@
-/** Definitions of `status` and `doctor`, which say what is wrong with a cluster. */
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+/** The health and maintenance commands. */
+import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
 
-const status: CommandSpec = {
+export const status: CommandSpec = {
   name: "status",
   use: "status [options]",
-  short: "Shows how all members are, and what needs attention",
-  long: `Shows a line for each member of the cluster, whether it answers or not, and below them what needs attention, with
-the commands that mend it. One endpoint that works is enough to find the members.
+  short: "Show the state of every member and any problems",
+  long: `Show one line per member, including unreachable members, followed by any problems and the commands that fix
+them. One reachable endpoint is enough to discover all members.
 
-The exit status is 0 if all is well, and 7 if something needs attention.`,
+The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   example: `  kvorumctl status
 
-  # Stay, and follow what changes; q quits
+  # Refresh continuously; press q to quit
   kvorumctl status --watch
 
-  # For scripts
+  # Print JSON for scripts
   kvorumctl status -w json`,
   group,
   own: true,
-  flags: [{ name: "watch", kind: "bool", usage: "stay, and show the state every 2 seconds" }],
+  flags: [{ name: "watch", kind: "bool", usage: "refresh every 2 seconds until you quit" }],
   load: async () => (await import("./status.ts")).status,
 };
 
-const doctor: CommandSpec = {
+export const doctor: CommandSpec = {
   name: "doctor",
   use: "doctor [options]",
-  short: "Looks for the causes of trouble, present and coming",
-  long: `Asks all members for more than status does, and says what is wrong, where, how bad it is, and what to do. It changes
-nothing. To compare the members' data, each of them reads all of it once.
+  short: "Diagnose current and impending cluster problems",
+  long: `Run deeper checks than status on every member, and report each problem with its location, severity and
+fix. The command is read-only. The consistency check makes each member read all of its data once.
 
-Checks that cannot be made are named, with the reason. With users, give it one with the role root.
+Checks that cannot run are listed with the reason. If authentication is enabled, use a user with the root role.
 
-The exit status is 0 if all is well, and 7 if something needs attention.`,
+The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
   example: `  kvorumctl doctor
 
-  # Every night, from cron, which sends a mail if something is found
+  # Run from cron, and produce output only if there is a problem
   kvorumctl doctor >/tmp/doctor || cat /tmp/doctor
 
-  # Without the check for open ports, on a network that is trusted
+  # Skip the check for open access on a trusted network
   kvorumctl doctor --skip access
 
-  # For scripts
+  # Print JSON for scripts
   kvorumctl doctor -w json | jq -r '.findings[].problem'`,
   group,
   own: true,
   flags: [
-    { name: "skip", kind: "strings", usage: "names of checks to leave out, as -w json shows them" },
+    { name: "skip", kind: "strings", usage: "checks to skip, by the names that -w json prints" },
   ],
   load: async () => (await import("./doctor.ts")).doctor,
 };
 
-export const HEALTH_COMMANDS: readonly CommandSpec[] = [status, doctor];
+const CLUSTER: FlagSpec = {
+  name: "cluster",
+  kind: "bool",
+  usage: "target every member of the cluster, not only --endpoints",
+};
+
+export const alarm: CommandSpec = {
+  name: "alarm",
+  use: "alarm <subcommand>",
+  short: "List and clear alarms",
+  group,
+  commands: [
+    {
+      name: "disarm",
+      use: "disarm",
+      short: "Clear all active alarms",
+      load: async () => (await import("./alarm.ts")).alarmDisarm,
+    },
+    {
+      name: "list",
+      use: "list",
+      short: "List active alarms",
+      load: async () => (await import("./alarm.ts")).alarmList,
+    },
+  ],
+};
+
+export const defrag: CommandSpec = {
+  name: "defrag",
+  use: "defrag",
+  short: "Reclaim unused disk space on the members at --endpoints",
+  group,
+  persistentFlags: [CLUSTER],
+  flags: [
+    {
+      name: "data-dir",
+      own: true,
+      kind: "string",
+      usage: "defragment this data directory offline; its member must be stopped",
+    },
+  ],
+  load: async () => (await import("./defrag.ts")).defrag,
+};
+
+export const endpoint: CommandSpec = {
+  name: "endpoint",
+  use: "endpoint <subcommand>",
+  short: "Show the health, status or KV hash of endpoints",
+  group,
+  persistentFlags: [CLUSTER],
+  commands: [
+    {
+      name: "health",
+      use: "health",
+      short: "Check that each endpoint can serve requests",
+      load: async () => (await import("./endpoint.ts")).endpointHealth,
+    },
+    {
+      name: "status",
+      use: "status",
+      short: "Show the version, database size and Raft state of each endpoint",
+      long: `Show the version, database size and Raft state of each endpoint.
+
+The default output is one comma-separated line per endpoint. Use -w table to see the column names.`,
+      load: async () => (await import("./endpoint.ts")).endpointStatus,
+    },
+    {
+      name: "hashkv",
+      use: "hashkv",
+      short: "Hash the MVCC history of each endpoint, to compare members",
+      persistentFlags: [
+        {
+          name: "rev",
+          kind: "int",
+          usage: "hash the history up to this revision (default: latest)",
+        },
+      ],
+      load: async () => (await import("./endpoint.ts")).endpointHashKv,
+    },
+  ],
+};
+
+export const downgrade: CommandSpec = {
+  name: "downgrade",
+  use: "downgrade <TARGET_VERSION>",
+  short: "Manage the downgrade of an etcd cluster",
+  long: `Manage the downgrade of an etcd cluster to an older minor version. Kvorum clusters need no such preparation,
+and their members reject validate and enable.`,
+  group,
+  commands: [
+    {
+      name: "validate",
+      use: "validate <TARGET_VERSION>",
+      short: "Check whether the cluster can be downgraded to a version",
+      load: async () => (await import("./downgrade.ts")).downgradeValidate,
+    },
+    {
+      name: "enable",
+      use: "enable <TARGET_VERSION>",
+      short: "Prepare the cluster for a downgrade to a version",
+      load: async () => (await import("./downgrade.ts")).downgradeEnable,
+    },
+    {
+      name: "cancel",
+      use: "cancel",
+      short: "Abort a downgrade in progress",
+      load: async () => (await import("./downgrade.ts")).downgradeCancel,
+    },
+  ],
+};

@@ -1,7 +1,7 @@
 /** `status`: all members, and what needs attention. */
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
-import { Collector } from "../../diagnosis/collect.ts";
+import { type Collector, openCollector } from "../../diagnosis/collect.ts";
 import type { ClusterFacts } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/findings-text.ts";
 import {
@@ -14,7 +14,6 @@ import {
 import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/run-checks.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
-import { tlsOptions } from "../../connection/client-options.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const QUICK = CHECKS.filter(({ isQuick }) => isQuick === true);
@@ -39,18 +38,13 @@ function report(facts: ClusterFacts, diagnosis: Diagnosis): Listing {
   };
 }
 
-export async function openCollector({ session }: CommandContext): Promise<Collector> {
-  const open = await session();
-  return new Collector(open, await tlsOptions(open.flags));
-}
-
 async function watch(context: CommandContext): Promise<undefined> {
   const { Memory, watchStatus } = await import("./status-watch.ts");
   const memory = new Memory();
   const style = await context.host.styleOf("stdout");
   let collector: Collector | undefined;
   await watchStatus(context.host, async () => {
-    collector ??= await openCollector(context);
+    collector ??= await openCollector(await context.session());
     const facts = await collector.collect();
     const diagnosis = memory.date(diagnose(facts, QUICK), facts.now);
     return report(facts, diagnosis).lines(style);
@@ -62,7 +56,7 @@ export const status: Command = async (context) => {
   const { args, flags, print } = context;
   if (args.length > 0) throw badArguments("status takes no arguments");
   if (flags.bool("watch")) return watch(context);
-  const facts = await (await openCollector(context)).collect();
+  const facts = await (await openCollector(await context.session())).collect();
   const diagnosis = diagnose(facts, QUICK);
   await print(report(facts, diagnosis));
   if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);

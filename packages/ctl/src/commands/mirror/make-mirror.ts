@@ -3,6 +3,7 @@
  * of one revision, then repeats every later change. The changes of one revision form one transaction, or
  * several when they exceed `--max-txn-ops`.
  */
+import { randomBytes } from "node:crypto";
 import {
   DeleteRangeRequest,
   PutRequest,
@@ -18,18 +19,58 @@ import { watchErrorText } from "../../error-text.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { withPrefix } from "../../input/key-range.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
+import { withPrefix, startsWith } from "../../input/key-range.ts";
+import { keyCount } from "../../printers/key-text.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
 import { despiteCompactions, pagesOf, type Store } from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { refuseLoop } from "./mirror-loop.ts";
 
 const PAGE_KEYS = 1000;
 const TELL_EVERY_MS = 30_000;
 const AFTER_KEY: Uint8Array = Buffer.of(0);
+
+const PROBE_TTL_SECONDS = 60;
+
+interface Clusters {
+  readonly source: Client;
+  readonly destination: Client;
+}
+
+interface Course extends Clusters {
+  readonly prefix: Uint8Array;
+  readonly destinationPrefix: Uint8Array;
+}
+
+/** Throws if the mirror would copy its own copies, for ever. */
+async function refuseLoop(course: Course): Promise<void> {
+  if (!startsWith(course.destinationPrefix, course.prefix)) return;
+  if (!(await isSameCluster(course))) return;
+  throw badArguments(
+    "the destination is the same cluster, so the mirror would copy its own copies; " +
+      "give a --prefix, and a --dest-prefix that does not begin with it",
+  );
+}
+
+/**
+ * Clusters that were founded with the same flags, such as the defaults, have the same id. Then a lease tells: only the
+ * cluster that has granted it knows it.
+ */
+async function isSameCluster({ source, destination }: Clusters): Promise<boolean> {
+  const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
+  const [here, there] = await Promise.all([
+    source.lease.timeToLive({ ID }),
+    destination.lease.timeToLive({ ID }),
+  ]);
+  if (here.header?.clusterId !== there.header?.clusterId) return false;
+  await destination.lease.grant({ ID, TTL: PROBE_TTL_SECONDS });
+  try {
+    return (await source.lease.timeToLive({ ID })).TTL > 0;
+  } finally {
+    await destination.lease.revoke(ID);
+  }
+}
 
 interface Clusters {
   readonly source: Client;

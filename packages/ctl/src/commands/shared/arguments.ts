@@ -3,9 +3,6 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { type Parsed, parseInt64 } from "../../go/strconv.ts";
 import { quote } from "../../go/quote.ts";
-import type { FlagValues } from "../../grammar/flag-values.ts";
-
-const MARGIN_SECONDS = 1;
 
 export function badArguments(message: string): CtlError {
   return new CtlError(ExitCode.badArgs, message);
@@ -41,19 +38,4 @@ export const ONE_ARGUMENT =
 export function optionalPrefix(command: string, args: readonly string[]): string {
   if (args.length > 1) throw badArguments(`${command} takes one prefix`);
   return args[0] ?? "";
-}
-
-/**
- * The times of a session for `--ttl` and `--grace`. The program gets the grace period to end before others can take over,
- * and a margin makes up for late timers.
- */
-export function holderTimes(
-  flags: FlagValues,
-  program: readonly string[],
-): { readonly ttlSeconds: number; readonly graceSeconds: number } {
-  const [ttlSeconds, graceSeconds] = [flags.number("ttl"), flags.number("grace")];
-  if (ttlSeconds < 1 || graceSeconds < 0) {
-    throw badArguments("--ttl takes a second at least, and --grace no negative number");
-  }
-  return { ttlSeconds, graceSeconds: program.length === 0 ? 0 : graceSeconds + MARGIN_SECONDS };
 }

@@ -5,15 +5,32 @@ import type { FlagSpec } from "../../grammar/command-spec.ts";
 export const ALWAYS_PREFIX: FlagSpec = {
   name: "prefix",
   kind: "bool",
-  usage: "has no effect: the argument is always a prefix",
+  usage: "no effect: the argument is always a prefix",
   hidden: true,
 };
 
 /** The flags of commands that change many keys. */
-export function changeFlags(dryRunUsage: string): readonly FlagSpec[] {
-  return [
-    { name: "dry-run", kind: "bool", usage: dryRunUsage },
-    { name: "diff", kind: "bool", usage: "with --dry-run: also show the values, line by line" },
-    { name: "yes", shorthand: "y", kind: "bool", usage: "never ask for confirmation" },
-  ];
-}
+export const CHANGE_FLAGS: readonly FlagSpec[] = [
+  { name: "dry-run", kind: "bool", usage: "print the changes without applying them" },
+  {
+    name: "diff",
+    kind: "bool",
+    usage: "with --dry-run, also show line-by-line diffs of the values",
+  },
+  { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+];
+
+export const CONSISTENCY: FlagSpec = {
+  name: "consistency",
+  kind: "string",
+  default: "l",
+  usage: "read consistency: l (linearizable) or s (serializable, may be stale)",
+  choices: ["l", "s"],
+};
+
+export const SEPARATOR: FlagSpec = {
+  name: "separator",
+  kind: "string",
+  default: "/",
+  usage: "delimiter between the directory levels of a key",
+};

@@ -1,5 +1,6 @@
 /** Tells what has been done: in etcdctl's words for every `--write-out`, and as data for `--output`. */
 import type { CommandContext } from "../../command.ts";
+import { formatDuration } from "../../go/duration.ts";
 
 export function say(
   { flags, host, print }: Pick<CommandContext, "flags" | "host" | "print">,
@@ -11,4 +12,9 @@ export function say(
   }
   host.out(`${text}\n`);
   return Promise.resolve();
+}
+
+/** Time since `start`, a process.hrtime.bigint(), as Go prints it. */
+export function tookSince(start: bigint): string {
+  return formatDuration(Number(process.hrtime.bigint() - start));
 }

@@ -13,8 +13,7 @@ import { WholeFile } from "../../host/atomic-file.ts";
 import { DigestCheck } from "./digest.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { tookSince } from "../maintenance/endpoint.ts";
-import { say } from "../shared/print-result.ts";
+import { tookSince, say } from "../shared/print-result.ts";
 
 interface Download {
   readonly session: Session;

@@ -23,3 +23,12 @@ export const snapshotStatus: Command = async ({ args, flags, host, path: command
   });
   return undefined;
 };
+
+export const hashKv: Command = async ({ args: [path = ""], flags, host, path: command, print }) => {
+  await choosePrinter(command, flags); // Reports an unknown format before a bad file.
+  const hash = await withSnapshotFile({ host, path, operation: "stat" }, (file) =>
+    withOffline((offline) => offline.hashKv(file, flags.number("rev"))),
+  );
+  await print({ kind: "hashKv", hash });
+  return undefined;
+};

@@ -1,30 +1,25 @@
-/** Definition of `ui`. */
+/** The `ui` command. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { ALWAYS_PREFIX } from "../shared/flags.ts";
+import { ALWAYS_PREFIX, SEPARATOR } from "../shared/flags.ts";
 
-export const UI: CommandSpec = {
+export const ui: CommandSpec = {
   name: "ui",
   use: "ui [prefix]",
   completes: ["key"],
-  short: "Shows keys and members on a full screen",
-  long: `Shows keys and members on a full screen, and follows their changes. Press ? for help, q to quit.
+  short: "Browse keys and members in a terminal UI",
+  long: `Browse keys and members in a full-screen terminal UI with live updates. Press ? for help, q to quit.
 
-Users whose roles cover a part of the keys give a prefix within that part.`,
+If your RBAC permissions cover only part of the keyspace, pass a prefix within that part.`,
   example: `  kvorumctl ui
 
-  # Only these keys, and no key press can change them
+  # Browse one prefix without write access
   kvorumctl ui --read-only /registry/`,
   group: "Utility commands",
   own: true,
   flags: [
-    { name: "read-only", kind: "bool", usage: "change nothing, whatever key is pressed" },
+    { name: "read-only", kind: "bool", usage: "disable all actions that write" },
     ALWAYS_PREFIX,
-    {
-      name: "separator",
-      kind: "string",
-      default: "/",
-      usage: "text that ends the name of a folder",
-    },
+    SEPARATOR,
   ],
   load: async () => (await import("./ui.ts")).ui,
 };

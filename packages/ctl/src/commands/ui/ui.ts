@@ -1,27 +1,24 @@
 /** `ui`: the cluster on a full screen, for eyes and keys rather than scripts. */
-import type { Command, CommandContext } from "../../command.ts";
+import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { Collector } from "../../diagnosis/collect.ts";
+import { openCollector } from "../../diagnosis/collect.ts";
 import { requireTerminal } from "../../host/require-terminal.ts";
 import { unstyled } from "../../host/style.ts";
-import { tlsOptions } from "../../connection/client-options.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { Run } from "../../ui/run.ts";
 import { isPlainTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import type { Host } from "../../host/host.ts";
 
-/** The command `edit`, for a key that is chosen on the screen. */
-function editorFor(context: CommandContext, session: Session): EditKey {
+function editorFor(host: Host, session: Session): EditKey {
   return async (key) => {
-    const { edit } = await import("../keyspace/edit.ts");
-    const report = await edit({ ...context, args: [key], session: () => Promise.resolve(session) });
-    return report?.kind === "listing" ? report.lines(unstyled).join(" ") : "";
+    const { editKey } = await import("../shared/edit-key.ts");
+    return (await editKey(host, session, key)).lines(unstyled).join(" ");
   };
 }
 
-export const ui: Command = async (context) => {
-  const { args, flags, host, path } = context;
+export const ui: Command = async ({ args, flags, host, path }) => {
   requireTerminal(host, "ui", "ls, get and status print the same for programs");
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
@@ -31,7 +28,7 @@ export const ui: Command = async (context) => {
   const err = (text: string): void => (isOnScreen ? undefined : host.err(text));
   const session = await openSession(path, flags, { ...host, err });
   try {
-    const collector = new Collector(session, await tlsOptions(session.flags));
+    const collector = await openCollector(session);
     const collect = () => collector.collect();
     const { drawLines } = await import("../../views/draw-lines.tsx");
     // If the cluster does not answer, the guard decides at the first write.
@@ -41,7 +38,7 @@ export const ui: Command = async (context) => {
         () => false,
         (error: unknown) => error instanceof CtlError,
       ));
-    const edit = isReadOnly ? undefined : editorFor(context, session);
+    const edit = isReadOnly ? undefined : editorFor(host, session);
     const isPlain = isPlainTerminal(host.env);
     isOnScreen = true;
     await new Run({ session, collect, prefix, separator, edit, isPlain }, drawLines).untilQuit();

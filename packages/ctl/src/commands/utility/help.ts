@@ -1,7 +1,7 @@
 import type { Command } from "../../command.ts";
 import { quote } from "../../go/quote.ts";
 import { findCommand } from "../../grammar/find-command.ts";
-import { helpText, usageText } from "../../grammar/help-text.ts";
+import { helpText, usageText, flagUsages, OWN_FLAGS } from "../../grammar/help-text.ts";
 import { multiline } from "../../host/escape.ts";
 import { examplesOf } from "../examples.ts";
 
@@ -20,4 +20,14 @@ export const help: Command = async ({ args, host, path }) => {
   const { strong } = await host.styleOf("stdout");
   host.out(multiline(helpText(found.path, strong, examplesOf(found.path))));
   return undefined;
+};
+
+export const options: Command = ({ host, path }) => {
+  const flags = (path[0].persistentFlags ?? []).map((flag) => ({ ...flag, hidden: false }));
+  const [etcdctls, own] = [false, true].map((isOwn) =>
+    flagUsages(flags.filter((flag) => (flag.own === true) === isOwn)),
+  );
+  const text = `Flags that every command accepts:\n\n${etcdctls}\n${OWN_FLAGS}\n${own}`;
+  host.out(multiline(text));
+  return Promise.resolve(undefined);
 };

@@ -1,61 +1,33 @@
-/** Definitions of `version`, `completion`, `options` and `help`. */
+/** The `version`, `completion`, `options` and `help` commands. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { quote } from "../../go/quote.ts";
 
 const group = "Utility commands";
 const SHELLS = ["bash", "zsh", "fish", "powershell"];
 
-const version: CommandSpec = {
+export const version: CommandSpec = {
   name: "version",
   use: "version",
-  short: "Prints the version of kvorumctl",
+  short: "Show the kvorumctl and API versions",
   group,
   load: async () => (await import("./version.ts")).version,
 };
 
-const completion: CommandSpec = {
+export const completion: CommandSpec = {
   name: "completion",
   use: "completion [bash|zsh|fish|powershell]",
-  short: "Generate completion script",
-  long: `To load completions:
+  short: "Print a shell completion script",
+  long: `Print a shell completion script.
 
-Bash:
+To enable completion in every new shell, add the matching line to the shell's startup file:
 
-  $ source <(kvorumctl completion bash)
+  bash (~/.bashrc):                   source <(kvorumctl completion bash)
+  zsh (~/.zshrc, after compinit):     source <(kvorumctl completion zsh)
+  fish (~/.config/fish/config.fish):  kvorumctl completion fish | source
+  PowerShell ($PROFILE):              kvorumctl completion powershell | Out-String | Invoke-Expression
 
-  # To load completions for each session, execute once:
-  # Linux:
-  $ kvorumctl completion bash > /etc/bash_completion.d/kvorumctl
-  # macOS:
-  $ kvorumctl completion bash > /usr/local/etc/bash_completion.d/kvorumctl
-
-Zsh:
-
-  # If shell completion is not already enabled in your environment,
-  # you will need to enable it.  You can execute the following once:
-
-  $ echo "autoload -U compinit; compinit" >> ~/.zshrc
-
-  # To load completions for each session, execute once:
-  $ kvorumctl completion zsh > "\${fpath[1]}/_kvorumctl"
-
-  # You will need to start a new shell for this setup to take effect.
-
-fish:
-
-  $ kvorumctl completion fish | source
-
-  # To load completions for each session, execute once:
-  $ kvorumctl completion fish > ~/.config/fish/completions/kvorumctl.fish
-
-PowerShell:
-
-  PS> kvorumctl completion powershell | Out-String | Invoke-Expression
-
-  # To load completions for every new session, run:
-  PS> kvorumctl completion powershell > kvorumctl.ps1
-  # and source this file from your PowerShell profile.
-`,
+Alternatively, save the script in the shell's completion directory, such as /etc/bash_completion.d/kvorumctl,
+_kvorumctl in a directory of zsh's $fpath, or ~/.config/fish/completions/kvorumctl.fish.`,
   group,
   plainUseLine: true,
   argumentRule: (args, commandPath) => {
@@ -67,24 +39,18 @@ PowerShell:
   load: async () => (await import("./completion.ts")).completion,
 };
 
-const options: CommandSpec = {
+export const options: CommandSpec = {
   name: "options",
   use: "options",
-  short: "Show the global command-line flags",
+  short: "List the flags that every command accepts",
   group,
-  load: async () => (await import("./options.ts")).options,
+  load: async () => (await import("./help.ts")).options,
 };
 
-const help: CommandSpec = {
+export const help: CommandSpec = {
   name: "help",
   use: "help [command]",
-  short: "Help about any command",
-  long: `Help provides help for any command in the application.
-Simply type kvorumctl help [path to command] for full details.`,
+  short: "Show the usage, flags and examples of a command",
   group,
   load: async () => (await import("./help.ts")).help,
 };
-
-export const UTILITY_COMMANDS: Readonly<
-  Record<"version" | "completion" | "options" | "help", CommandSpec>
-> = { version, completion, options, help };

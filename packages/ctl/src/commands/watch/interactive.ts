@@ -7,9 +7,9 @@ import { scanArguments, scannedFlags } from "../../grammar/flag-scan.ts";
 import { StdinLines } from "../../host/stdin-lines.ts";
 import { argify } from "../../input/argify.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { WATCH } from "../kv/specs.ts";
 import { watchOptions, type WatchTarget, watchTarget } from "./arguments.ts";
-import { follow } from "./watch.ts";
+import { follow } from "./follow.ts";
+import { commandOf } from "../../grammar/command-spec.ts";
 
 class Interaction {
   readonly #context: CommandContext;
@@ -56,7 +56,7 @@ class Interaction {
       this.#tell(`Invalid command ${line} (command type or key is not provided)`);
       return;
     }
-    const flagSpecs = (WATCH.flags ?? []).filter(({ own }) => own !== true);
+    const flagSpecs = (commandOf(this.#context.path).flags ?? []).filter(({ own }) => own !== true);
     const scanned = scanArguments(flagSpecs, words);
     if (scanned.error !== undefined) throw badArguments(scanned.error);
     const target = watchTarget(scanned.args, scanned.dashAt, this.#fromEnvironment);

@@ -6,7 +6,8 @@ import { WatchCompactedError, type WatchOptions } from "@kvorum/client";
 import { Event, Event_EventType, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import type { KeyRange } from "../../input/key-range.ts";
 import { pagesOf, type Store } from "../../keyspace/pages.ts";
-import { type Change, openPast } from "../../history/history.ts";
+import type { Change } from "../../history/history.ts";
+import { openPast } from "../../history/open-history.ts";
 import { PositionFile } from "./position-file.ts";
 
 export interface ResumedWatchOptions {

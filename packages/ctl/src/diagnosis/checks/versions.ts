@@ -1,8 +1,7 @@
 /** Members of different releases, as in an upgrade that was not completed. */
-import { answering, type MemberFacts } from "../observations.ts";
+import { answering, type MemberFacts, releaseOf } from "../observations.ts";
 import { type Check, CLUSTER } from "../finding.ts";
 import { grouped } from "../group-by.ts";
-import { releaseOf } from "../releases.ts";
 
 export const versions: Check = {
   name: "versions",

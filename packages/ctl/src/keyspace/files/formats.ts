@@ -1,5 +1,5 @@
 /** The names that `--format` takes. The command tree loads this module, so it imports no code. */
-import type { Fields } from "./record.ts";
+import type { Fields } from "../../plain-json.ts";
 
 /** The formats of `export`. */
 export const FORMAT_NAMES = ["jsonl", "yaml"] as const;

@@ -3,14 +3,39 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Host } from "../../host/host.ts";
 import { Spool } from "../../input/spool.ts";
-import { textOf } from "./decode.ts";
+import { textOf, countLines } from "./decode.ts";
 import { entriesOf, type EntryOptions } from "./entries.ts";
-import { EntrySizeGuard } from "./entry-size-guard.ts";
 import { FileSummary } from "./file-summary.ts";
 import { InputError } from "./input-error.ts";
 import type { PlacedRecord } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
 import { bytesOf, inputName, type OnProgress } from "./source.ts";
+import { countText, ENTRY_BYTES_MAX, ENTRY_LINES_MAX, sizeText } from "./limits.ts";
+
+class EntrySizeGuard {
+  #lastEntryLine = 1;
+  #length = 0;
+  #lines = 0;
+
+  entryEnded(line: number): void {
+    this.#lastEntryLine = line;
+    this.#length = 0;
+    this.#lines = 0;
+  }
+
+  async *watch(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+    for await (const chunk of chunks) {
+      if (this.#length > ENTRY_BYTES_MAX || this.#lines > ENTRY_LINES_MAX) {
+        const limit = `${sizeText(ENTRY_BYTES_MAX)} or ${countText(ENTRY_LINES_MAX)} lines`;
+        const text = `no entry ends within ${limit} from here, the limit for one entry or nested map; split it, or list the keys as export does`;
+        throw new InputError(this.#lastEntryLine, text);
+      }
+      this.#length += chunk.length;
+      this.#lines += countLines(chunk);
+      yield chunk;
+    }
+  }
+}
 
 export interface KeyFile {
   /** For messages. */

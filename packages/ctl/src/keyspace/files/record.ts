@@ -4,6 +4,7 @@
  */
 import { hexId } from "../../printers/rows.ts";
 import { textField } from "../../printers/key-text.ts";
+import type { Fields } from "../../plain-json.ts";
 
 export interface KeyRecord {
   readonly key: Uint8Array;
@@ -26,8 +27,6 @@ export interface PrefixEntry {
 
 /** The output of the readers of all formats. `isPartial` says that the file omits keys of the range it lists. */
 export type FileEntry = PlacedRecord | PrefixEntry | { readonly isPartial: true };
-
-export type Fields = Readonly<Record<string, unknown>>;
 
 export function prefixFields(prefix: Uint8Array): Fields {
   return textField("prefix", prefix);

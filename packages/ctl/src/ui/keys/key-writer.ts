@@ -3,7 +3,7 @@ import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { oneKey, withPrefix } from "../../input/key-range.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
+import { keyCount, shown } from "../../printers/key-text.ts";
 import {
   ChangedMeanwhileError,
   type Guard,
@@ -13,10 +13,9 @@ import {
 import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoOrder } from "../../bulk/plan-undo.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
-import { shown } from "../../printers/key-text.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../history/last-change.ts";
-import { openPast } from "../../history/history.ts";
+import { openPast } from "../../history/open-history.ts";
 import { summary } from "../../history/value-text.ts";
 import type { Lend } from "../desk.ts";
 import type { ChosenKey } from "./key-list.ts";

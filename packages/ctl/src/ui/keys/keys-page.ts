@@ -1,8 +1,7 @@
 /** The keys as a tree, with the chosen key's value or history beside it. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { shown } from "../../printers/key-text.ts";
+import { keyCount, shown } from "../../printers/key-text.ts";
 import type { Desk, Hint, Page } from "../desk.ts";
 import { Latest } from "../latest.ts";
 import { type Line, type Pane, type Size, textLine } from "../picture.ts";

@@ -1,6 +1,5 @@
 /** The leases, the time that they have left, and the keys that end with them. */
-import { shown } from "../../printers/key-text.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
+import { shown, keyCount } from "../../printers/key-text.ts";
 import { leaseId } from "../../printers/rows.ts";
 import { Choice } from "../choice.ts";
 import type { Desk, Hint, Page } from "../desk.ts";

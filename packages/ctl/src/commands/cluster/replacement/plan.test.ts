@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { beginReplacement } from "./resolve.ts";
+import { beginReplacement } from "../member-replace.ts";
 import type { MemberState } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { membersAfter, planReplacement } from "./plan.ts";

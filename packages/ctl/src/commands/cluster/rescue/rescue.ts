@@ -55,9 +55,7 @@ export const clusterRescue: Command = async (context) => {
   if (walDir !== "" && directories?.length !== 1) {
     throw badArguments("--wal-dir goes with a single data directory");
   }
-  if (directories === undefined) {
-    return (await import("./endpoints.ts")).rescueHosts(context, args);
-  }
+  if (directories === undefined) return (await import("./endpoints.ts")).rescueHosts(context, args);
   for (const directory of directories) refuseOtherUser(directory);
   const places = { directories, walDir: walDir && resolve(walDir) };
   return (await import("./data-dirs.ts")).rescueDirectories(context, places);

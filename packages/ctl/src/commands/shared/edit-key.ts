@@ -1,0 +1,98 @@
+/** Edits a value in the user's editor, for `edit` and `ui`. The write fails if the key has changed since it was read. */
+import { isUtf8 } from "node:buffer";
+import { putOp } from "@kvorum/client";
+import type { KeyValue } from "@kvorum/proto";
+import { CtlError } from "../../ctl-error.ts";
+import { errorText } from "../../error-text.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { Draft, editorOf, openEditor } from "../../host/editor.ts";
+import { ChangedMeanwhileError, GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
+import { shown, textField } from "../../printers/key-text.ts";
+import type { Store } from "../../keyspace/pages.ts";
+import type { Listing } from "../../report.ts";
+import type { Host } from "../../host/host.ts";
+import type { Session } from "../../session/session.ts";
+
+const NEWLINE = 0x0a;
+/** The shell's exit status for a program that does not exist. */
+const NOT_FOUND = 127;
+const NOTHING: Uint8Array = Buffer.alloc(0);
+
+/** Refuses what editors would damage, or what nobody could read in one. */
+function refuseBinary(key: Uint8Array, value: Uint8Array): void {
+  if (isUtf8(value) && !value.includes(0)) return;
+  const text =
+    `the value of ${shown(key)} is no text; export the key, change its valueBase64, ` +
+    "and write it back with apply";
+  throw new CtlError(ExitCode.badFeature, text);
+}
+
+/** Most editors end the last line with a newline, even if the value had none. */
+function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array {
+  const wasAdded = edited.at(-1) === NEWLINE && before.at(-1) !== NEWLINE;
+  return wasAdded ? edited.subarray(0, -1) : edited;
+}
+
+/** Writes the value if the key is still as it was read. The key keeps its lease. */
+async function write(store: Store, key: Uint8Array, value: Uint8Array, before?: KeyValue) {
+  const writer = new GuardedWriter<Step>(store);
+  const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
+  await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });
+  await writer.end();
+  return writer.revision;
+}
+
+/** The error after which the edited text must not be lost. */
+function keptError(error: unknown, key: Uint8Array, path: string): CtlError {
+  const isConflict = error instanceof ChangedMeanwhileError;
+  const reason = isConflict
+    ? `${shown(key)} has been changed by somebody else meanwhile`
+    : errorText(error);
+  const text = `${reason}; nothing was written, and your text is in ${path}`;
+  return new CtlError(ExitCode.error, text, { cause: error });
+}
+
+function report(key: Uint8Array, done: string, revision: number): Listing {
+  return {
+    kind: "listing",
+    lines: () => [`${shown(key)} ${done}`],
+    json: () => {
+      const isChanged = revision > 0;
+      return { ...textField("key", key), changed: isChanged, ...(isChanged && { revision }) };
+    },
+  };
+}
+
+/** Opens the editor. Returns an error if it reports a failure. */
+async function openedEditor(editor: string, path: string): Promise<Error | undefined> {
+  const status = await openEditor(editor, path);
+  if (status === 0) return undefined;
+  const hint = status === NOT_FOUND ? "; set EDITOR to the one that you use" : "";
+  return new Error(`the editor (${editor}) ended with status ${status}${hint}`);
+}
+
+export async function editKey(host: Host, store: Session, name: string): Promise<Listing> {
+  const key = toBytes(name);
+  await store.checkWritable();
+  const editor = editorOf(host);
+  const before = await store.call((limits) => store.client.kv.get(key, limits));
+  const value = before?.value ?? NOTHING;
+  refuseBinary(key, value);
+  const draft = await Draft.create(name, value);
+  let isKept = false;
+  try {
+    const failure = await openedEditor(editor, draft.path);
+    const text = withoutAddedNewline(await draft.read(), value);
+    isKept = Buffer.compare(text, value) !== 0;
+    if (failure !== undefined) throw failure;
+    if (!isKept) return report(key, "not changed", 0);
+    const revision = await write(store, key, text, before);
+    isKept = false;
+    return report(key, before === undefined ? "created" : "changed", revision);
+  } catch (error) {
+    throw isKept ? keptError(error, key, draft.path) : error;
+  } finally {
+    if (!isKept) await draft.remove();
+  }
+}

@@ -1,0 +1,95 @@
+/** Prints the responses of a watch, and runs the user's command for each event. */
+import { EMPTY_BYTES, type Event, ResponseHeader, WatchResponse } from "@kvorum/proto";
+import { WatchCompactedError, type Watcher } from "@kvorum/client";
+import { SilentExit } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { quote } from "../../go/quote.ts";
+import type { Host } from "../../host/host.ts";
+import { runProgram } from "../../host/run-program.ts";
+import type { CommandContext } from "../../command.ts";
+import type { ResponsePrinter } from "./changes.ts";
+import { watchErrorText } from "../../error-text.ts";
+
+function environmentOf(host: Host, response: WatchResponse, event: Event): NodeJS.ProcessEnv {
+  return {
+    ...host.env,
+    ETCD_WATCH_REVISION: String(response.header?.revision ?? 0),
+    ETCD_WATCH_EVENT_TYPE: quote(event.type === 0 ? "PUT" : "DELETE"),
+    ETCD_WATCH_KEY: quote(event.kv?.key ?? EMPTY_BYTES),
+    ETCD_WATCH_VALUE: quote(event.kv?.value ?? EMPTY_BYTES),
+  };
+}
+
+/** Runs the command once for each event, one after the other; its failure ends the watch. */
+async function runAtEvents(
+  host: Host,
+  command: readonly string[],
+  response: WatchResponse,
+): Promise<void> {
+  for (const event of response.events) {
+    const failure = await runProgram(command, environmentOf(host, response, event));
+    if (failure !== undefined) {
+      const words = command.map((word) => quote(word)).join(" ");
+      host.err(`command [${words}] error (${failure.text})\n`);
+      throw new SilentExit(ExitCode.error);
+    }
+  }
+}
+
+/** The final response that is printed for a watch that the server has ended. */
+function canceledResponse(error: unknown, header: ResponseHeader | undefined): WatchResponse {
+  const isCompacted = error instanceof WatchCompactedError;
+  return WatchResponse.create({
+    header: isCompacted
+      ? ResponseHeader.create({ ...header, revision: 0 })
+      : ResponseHeader.create(),
+    canceled: true,
+    compactRevision: isCompacted ? error.compactRevision : 0,
+  });
+}
+
+export interface Following {
+  /** The program to run at each event; empty for none. */
+  readonly command: readonly string[];
+  /** Default: etcdctl's output. */
+  readonly printer?: ResponsePrinter | undefined;
+}
+
+async function show(
+  context: CommandContext,
+  response: WatchResponse,
+  { command, printer }: Following,
+): Promise<void> {
+  if (printer !== undefined) await printer(response);
+  if (response.created) return;
+  const { isPlain } = (await context.session()).printer;
+  if (response.events.length === 0 && isPlain !== true) {
+    context.host.out(`progress notify: ${response.header?.revision ?? 0}\n`);
+  }
+  if (printer === undefined) await context.print({ kind: "watch", response });
+  if (command.length > 0) await runAtEvents(context.host, command, response);
+}
+
+/** Prints responses until the watch ends. When the server has ended it, prints the reason, too. */
+export async function follow(
+  context: CommandContext,
+  watcher: Pick<Watcher, typeof Symbol.asyncIterator>,
+  following: Following,
+): Promise<void> {
+  let header: ResponseHeader | undefined;
+  const responses = watcher[Symbol.asyncIterator]();
+  for (;;) {
+    let next: IteratorResult<WatchResponse, void>;
+    try {
+      next = await responses.next();
+    } catch (error) {
+      await context.explain(error);
+      context.host.err(`watch was canceled (${watchErrorText(error)})\n`);
+      await context.print({ kind: "watch", response: canceledResponse(error, header) });
+      return;
+    }
+    if (next.done === true) return;
+    header = next.value.header ?? header;
+    await show(context, next.value, following);
+  }
+}

@@ -1,0 +1,55 @@
+/** The `watch` command. */
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+
+export const watch: CommandSpec = {
+  name: "watch",
+  use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
+  completes: ["key", "key"],
+  short: "Stream changes to a key, range or prefix",
+  group: "Key-value commands",
+  flags: [
+    {
+      name: "interactive",
+      shorthand: "i",
+      kind: "bool",
+      usage: "read watch and progress commands from stdin",
+    },
+    { name: "prefix", kind: "bool", usage: "watch all keys that start with the argument" },
+    { name: "rev", kind: "int", usage: "replay events from this revision onward" },
+    {
+      name: "prev-kv",
+      kind: "bool",
+      usage: "include the previous key and value in each event",
+    },
+    {
+      name: "progress-notify",
+      kind: "bool",
+      usage: "request periodic progress notifications",
+    },
+    {
+      name: "diff",
+      own: true,
+      kind: "bool",
+      usage: "show line-by-line diffs of the values",
+    },
+    {
+      name: "time",
+      own: true,
+      kind: "bool",
+      usage: "print one timestamped line per event",
+    },
+    {
+      name: "resume-file",
+      own: true,
+      kind: "string",
+      usage: "save the watch position in this file, and resume from it on the next run",
+    },
+    {
+      name: "live",
+      own: true,
+      kind: "bool",
+      usage: "show the keys under a prefix in a live table (requires a terminal)",
+    },
+  ],
+  load: async () => (await import("./watch.ts")).watch,
+};

@@ -1,4 +1,0 @@
-/** "1 key", "12 keys". */
-export function keyCount(count: number): string {
-  return count === 1 ? "1 key" : `${count} keys`;
-}

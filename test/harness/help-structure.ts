@@ -1,0 +1,37 @@
+/**
+ * Reduces help and usage text to the structure that kvorumctl shares with etcdctl: usage lines, commands, and flags
+ * with their types and defaults. Descriptions, examples and kvorumctl's additions are removed.
+ */
+import { ROOT } from "../../packages/ctl/src/commands/root.ts";
+import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts";
+
+const descendants = (command: CommandSpec): CommandSpec[] =>
+  (command.commands ?? []).flatMap((each) => [each, ...descendants(each)]);
+const OWN_COMMANDS = new Set(
+  descendants(ROOT).flatMap(({ own, name, short }) => (own === true ? `${name} ${short}` : [])),
+);
+
+/** Only help has a description, and only help ends with the pointer to `options`. */
+const DESCRIPTION = /^[\s\S]+?(?=\r?\n\r?\nUsage:[\s\S]*\nUse "\w+ options")/;
+const OPTIONS_TITLE = /^.*\bcommand\b.*:(?=\r?\n\r?\n +--)/;
+const EXAMPLES = /\r?\n\r?\nExamples:(?:(?:\r?\n)+ .*)+/g;
+const OWN_FLAGS = /\r?\n\r?\nFlags that etcdctl does not have:(?:\r?\n +-.*)+/g;
+const COMMAND_LIST = /^(?:Available Commands:|[\w -]+ commands)(?:\r?\n {2}\S.*)+/gm;
+const COMMAND = /(\r?\n {2})(\S+) +(.*)/g;
+const FLAG = /^( {2}(?:-\w,| {3}) --[\w-]+(?: \w+)?) {3,}.*?( \(default .*\))?$/gm;
+
+function commandNames(list: string): string {
+  return list.replaceAll(COMMAND, (_, indent: string, name: string, short: string) =>
+    OWN_COMMANDS.has(`${name} ${short}`) ? "" : indent + name,
+  );
+}
+
+export function helpStructure(text: string): string {
+  return text
+    .replace(DESCRIPTION, "<description>")
+    .replace(OPTIONS_TITLE, "<description>")
+    .replaceAll(EXAMPLES, "")
+    .replaceAll(OWN_FLAGS, "")
+    .replaceAll(COMMAND_LIST, commandNames)
+    .replaceAll(FLAG, "$1$2");
+}
