@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { networkInterfaces } from "node:os";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
-import { readPage } from "../../packages/ctl/src/diagnosis/member-page.ts";
+import { readPage } from "../../packages/ctl/src/diagnosis/member-http.ts";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 
 const authority = new TestCa();

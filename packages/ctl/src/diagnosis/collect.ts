@@ -11,9 +11,11 @@ import {
   NOTHING_COMMON,
   NOTHING_DEEP,
   valueOf,
-} from "./facts.ts";
-import { metricsIn, type Page, readPage } from "./member-page.ts";
+} from "./observations.ts";
+import { metricsIn, type Page, readPage } from "./member-http.ts";
 import { Prober } from "./prober.ts";
+import type { PageReader } from "./deep-observations.ts";
+import { tlsOptions } from "../connection/client-options.ts";
 
 interface Answer {
   readonly endpoint: string;
@@ -56,7 +58,7 @@ export class Collector {
 
   /** The facts of `collect` and those that take longer. */
   async examine(): Promise<ClusterFacts> {
-    const { deepFacts } = await import("./deep-facts.ts");
+    const { deepFacts } = await import("./deep-observations.ts");
     return deepFacts(await this.collect(), this.#prober, this.#pages);
   }
 
@@ -104,8 +106,6 @@ export class Collector {
   }
 }
 
-export type PageReader = (endpoint: string, path: string) => Promise<Fact<Page>>;
-
 function clockOf(page: Fact<Page>): Fact<ClockReading> {
   if ("missing" in page) return page;
   const { clock, asked, answered } = page.value;
@@ -141,4 +141,8 @@ function strangersIn(
     const isOurs = ids.has(status.value.header?.memberId ?? 0n);
     return isOurs ? [] : [{ endpoint, problem: "belongs to another cluster" }];
   });
+}
+
+export async function openCollector(session: Session): Promise<Collector> {
+  return new Collector(session, await tlsOptions(session.flags));
 }

@@ -4,11 +4,10 @@ import type { Style } from "../host/style.ts";
 import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
 import { cut } from "../printers/display-width.ts";
 import { ageText } from "../views/live-rows.ts";
-import { entriesBehind } from "./checks/behind.ts";
-import { type ClusterFacts, type MemberFacts, valueOf } from "./facts.ts";
+import { entriesBehind } from "./checks/apply-lag.ts";
+import { type ClusterFacts, type MemberFacts, valueOf, releaseOf } from "./observations.ts";
 import { plain } from "./findings-text.ts";
 import { startOf } from "./metrics.ts";
-import { releaseOf } from "./releases.ts";
 import type { Diagnosis } from "./run-checks.ts";
 
 export interface MemberRow {

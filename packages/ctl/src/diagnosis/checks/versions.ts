@@ -1,8 +1,7 @@
 /** Members of different releases, as in an upgrade that was not completed. */
-import { answering, type MemberFacts } from "../facts.ts";
+import { answering, type MemberFacts, releaseOf } from "../observations.ts";
 import { type Check, CLUSTER } from "../finding.ts";
-import { grouped } from "../grouped.ts";
-import { releaseOf } from "../releases.ts";
+import { grouped } from "../group-by.ts";
 
 export const versions: Check = {
   name: "versions",

@@ -1,5 +1,5 @@
 /** The names that `--format` takes. The command tree loads this module, so it imports no code. */
-import type { Fields } from "./record.ts";
+import type { Fields } from "../../plain-json.ts";
 
 /** The formats of `export`. */
 export const FORMAT_NAMES = ["jsonl", "yaml"] as const;
@@ -29,7 +29,7 @@ export interface OutputFormat {
 
 /** Loads the YAML library only if it is needed. */
 export async function loadFormat(name: FormatName): Promise<OutputFormat> {
-  if (name === "yaml") return { write: (await import("./yaml-writer.ts")).yamlEntry };
+  if (name === "yaml") return { write: (await import("../../printers/yaml-writer.ts")).yamlEntry };
   const { plainJson } = await import("../../plain-json.ts");
   return { write: (fields) => `${plainJson(fields)}\n` };
 }

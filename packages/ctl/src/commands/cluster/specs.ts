@@ -1,0 +1,191 @@
+/** The membership and quorum recovery commands. */
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { CONSISTENCY } from "../shared/flags.ts";
+
+const group = "Cluster maintenance commands";
+export const moveLeader: CommandSpec = {
+  name: "move-leader",
+  use: "move-leader <transferee-member-id>",
+  completes: ["member"],
+  short: "Hand leadership to another voting member",
+  group,
+  load: async () => (await import("./move-leader.ts")).moveLeader,
+};
+
+const replace: CommandSpec = {
+  name: "replace",
+  use: "replace <member> [options]",
+  completes: ["member"],
+  short: "Replace a member with a new one",
+  long: `Replace a failed member, or move a member to another host, without downtime. The command shows each step
+with the resulting quorum, prints the command that starts the new member, and waits until that member has
+caught up and is a voter. It rejects steps that could cost the cluster its quorum.
+
+Progress is derived from the cluster's membership, so an interrupted replacement resumes when you rerun it.`,
+  example: `  # Replace m3 on the same host after a disk failure
+  kvorumctl member replace m3
+
+  # Replace m3 with m4 on another host
+  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380`,
+  own: true,
+  flags: [
+    {
+      name: "name",
+      kind: "string",
+      usage: "name of the new member (default: the old member's name)",
+    },
+    {
+      name: "peer-urls",
+      kind: "string",
+      usage: "comma-separated peer URLs of the new member (default: the old member's URLs)",
+    },
+    { name: "dry-run", kind: "bool", usage: "show the steps without running them" },
+  ],
+  load: async () => (await import("./member-replace.ts")).memberReplace,
+};
+
+export const member: CommandSpec = {
+  name: "member",
+  use: "member <subcommand>",
+  short: "Manage cluster membership",
+  group,
+  commands: [
+    {
+      name: "add",
+      use: "add <memberName> [options]",
+      short: "Register a new voter or learner",
+      flags: [
+        {
+          name: "peer-urls",
+          kind: "string",
+          usage: "URLs at which peers reach the new member, comma-separated",
+        },
+        {
+          name: "learner",
+          kind: "bool",
+          usage: "add the member as a non-voting learner",
+        },
+        {
+          name: "force",
+          own: true,
+          kind: "bool",
+          usage: "skip the confirmation prompt when the new voter puts quorum at risk",
+        },
+      ],
+      load: async () => (await import("./member.ts")).memberAdd,
+    },
+    {
+      name: "invite",
+      use: "invite [options]",
+      short: "Create an invitation for a new member to join",
+      long: `Create an invitation and print the command that starts a new member on another host. The member is promoted
+to voter as soon as it has caught up. The invitation admits one member, so keep it secret. Not supported by
+etcd servers.`,
+      example: `  # Invite a third member, which must start within ten minutes
+  kvorumctl member invite --name m3 --ttl 10m`,
+      own: true,
+      flags: [
+        {
+          name: "name",
+          kind: "string",
+          usage: "name of the new member (default: the first unused of m1, m2, …)",
+        },
+        {
+          name: "ttl",
+          kind: "duration",
+          unit: "seconds",
+          default: 3600e9,
+          usage: "time until the invitation expires",
+        },
+      ],
+      load: async () => (await import("./member-invite.ts")).memberInvite,
+    },
+    {
+      name: "remove",
+      use: "remove <memberID>",
+      completes: ["member"],
+      short: "Remove a member permanently",
+      load: async () => (await import("./member.ts")).memberRemove,
+    },
+    {
+      name: "update",
+      use: "update <memberID> [options]",
+      completes: ["member"],
+      short: "Change the peer URLs of a member",
+      flags: [
+        {
+          name: "peer-urls",
+          kind: "string",
+          usage: "new peer URLs of the member, comma-separated",
+        },
+      ],
+      load: async () => (await import("./member.ts")).memberUpdate,
+    },
+    {
+      name: "list",
+      use: "list",
+      short: "List members with their IDs and URLs",
+      long: `List members with their IDs and URLs.
+
+The default output is one comma-separated line per member: ID, status, name, peer URLs, client URLs, and
+whether the member is a learner.`,
+      flags: [CONSISTENCY],
+      load: async () => (await import("./member.ts")).memberList,
+    },
+    {
+      name: "promote",
+      use: "promote <memberID>",
+      completes: ["member"],
+      short: "Promote a learner to voter",
+      long: "Promote a learner to voter. The request fails until the learner has caught up with the leader.",
+      load: async () => (await import("./member.ts")).memberPromote,
+    },
+    replace,
+  ],
+};
+
+const rescue: CommandSpec = {
+  name: "rescue",
+  use: "rescue [options] <data directory>... | <endpoint>...",
+  short: "Recover from permanent quorum loss",
+  long: `Recover a cluster that has permanently lost its quorum. The command compares the surviving members and turns
+the most up-to-date one into a single-member cluster. That member keeps all its data, and you can then add
+new members.
+
+Stop all surviving members and pass their data directories. Nothing is written until you confirm. If members
+are still running, pass their endpoints instead: the command then shows which one is most up to date and what
+to run on its host.
+
+An interrupted recovery is safe to rerun.`,
+  example: `  # Compare the data directories, then recover from the most up-to-date one
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
+  kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
+
+  # Find the most up-to-date of the running members
+  kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
+  own: true,
+  flags: [
+    { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
+    {
+      name: "dry-run",
+      kind: "bool",
+      usage: "compare the surviving members without changing anything",
+    },
+    {
+      name: "wal-dir",
+      kind: "string",
+      usage: "the member's --wal-dir, if it used one (only with a single data directory)",
+    },
+  ],
+  load: async () => (await import("./rescue/rescue.ts")).clusterRescue,
+};
+
+export const cluster: CommandSpec = {
+  name: "cluster",
+  use: "cluster <subcommand>",
+  short: "Recover a cluster that has lost its quorum",
+  example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
+  group,
+  own: true,
+  commands: [rescue],
+};

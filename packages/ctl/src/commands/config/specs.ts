@@ -1,0 +1,53 @@
+/** The `config` commands. */
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+
+const set: CommandSpec = {
+  name: "set",
+  use: "set <name> <value> [<name> <value> ...]",
+  short: "Set cluster-wide settings atomically",
+  long: `Set one or more cluster-wide settings atomically, without a restart. The values override each member's own
+flags and persist across restarts. Sizes accept a unit.
+
+Settings: quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, history-retention,
+history-max-bytes, max-txn-ops.`,
+  example: `  kvorumctl config set quota-backend-bytes 8GiB
+
+  # Compact revisions that are older than one hour
+  kvorumctl config set auto-compaction-mode periodic auto-compaction-retention 1h`,
+  own: true,
+  completes: ["setting"],
+  load: async () => (await import("./config.ts")).configSet,
+};
+
+const unset: CommandSpec = {
+  name: "unset",
+  use: "unset <name> [<name> ...]",
+  short: "Remove cluster-wide settings, so that each member's own flags apply",
+  example: `  kvorumctl config unset quota-backend-bytes`,
+  own: true,
+  completes: ["setting"],
+  load: async () => (await import("./config.ts")).configUnset,
+};
+
+const list: CommandSpec = {
+  name: "list",
+  use: "list",
+  short: "List effective settings and their sources",
+  long: `List the effective value of each setting and its source: the cluster or the members' flags. Members whose
+flags differ are named.`,
+  example: `  kvorumctl config list`,
+  own: true,
+  load: async () => (await import("./list.ts")).configList,
+};
+
+export const config: CommandSpec = {
+  name: "config",
+  use: "config <subcommand>",
+  short: "Manage cluster-wide settings",
+  long: "Manage cluster-wide settings, which override the members' own flags. Not supported by etcd servers.",
+  example: `  kvorumctl config list
+  kvorumctl config set quota-backend-bytes 8GiB`,
+  group: "Cluster maintenance commands",
+  own: true,
+  commands: [set, unset, list],
+};

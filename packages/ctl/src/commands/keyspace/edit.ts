@@ -1,0 +1,9 @@
+import type { Command } from "../../command.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { editKey } from "../shared/edit-key.ts";
+
+export const edit: Command = async ({ args, host, session }) => {
+  const [key = ""] = args;
+  if (key === "" || args.length > 1) throw badArguments("edit takes one key");
+  return editKey(host, await session(), key);
+};

@@ -1,0 +1,300 @@
+/** The commands that browse, copy, export and import keys. */
+import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
+import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
+import { ALWAYS_PREFIX, CHANGE_FLAGS, SEPARATOR } from "../shared/flags.ts";
+
+const group = "Key-value commands";
+const ABOUT_DIRECTORIES = `A directory is a key prefix that ends with the separator. The prefix is matched byte for byte, so end it
+with the separator to select the contents of a directory. If your RBAC permissions cover only part of the
+keyspace, pass a prefix within that part.`;
+
+export const ls: CommandSpec = {
+  name: "ls",
+  use: "ls [prefix]",
+  completes: ["key"],
+  short: "List the keys and directories under a prefix",
+  long: `List the keys and directories directly under a prefix, one per line. Values are not read.
+
+${ABOUT_DIRECTORIES}`,
+  example: `  # List the top level
+  kvorumctl ls
+
+  # List a directory with key counts and revisions
+  kvorumctl ls --long /registry/
+
+  # Print JSON; binary keys are base64-encoded as "keyBase64"
+  kvorumctl ls /registry/ -w json`,
+  group,
+  own: true,
+  flags: [
+    ALWAYS_PREFIX,
+    SEPARATOR,
+    {
+      name: "long",
+      shorthand: "l",
+      kind: "bool",
+      usage: "also show key counts and revisions",
+    },
+  ],
+  load: async () => (await import("./ls.ts")).ls,
+};
+
+export const tree: CommandSpec = {
+  name: "tree",
+  use: "tree [prefix]",
+  completes: ["key"],
+  short: "Show the keys under a prefix as a tree",
+  long: `Show the keys under a prefix as a tree, with a key count for each directory. Values are not read.
+
+${ABOUT_DIRECTORIES}`,
+  example: `  # Show all keys of an application
+  kvorumctl tree /app/
+
+  # Expand two directory levels, and only count deeper keys
+  kvorumctl tree --depth 2 /registry/`,
+  group,
+  own: true,
+  flags: [
+    ALWAYS_PREFIX,
+    SEPARATOR,
+    { name: "depth", kind: "int", usage: "expand at most this many directory levels (0: all)" },
+  ],
+  load: async () => (await import("./tree.ts")).tree,
+};
+
+export const count: CommandSpec = {
+  name: "count",
+  use: "count [prefix]",
+  completes: ["key"],
+  short: "Count the keys under a prefix",
+  long: "Count the keys under a prefix, or all keys. The server does the counting, so no keys are transferred.",
+  example: `  kvorumctl count /registry/pods/`,
+  group,
+  own: true,
+  flags: [ALWAYS_PREFIX],
+  load: async () => (await import("./count.ts")).count,
+};
+
+export const du: CommandSpec = {
+  name: "du",
+  use: "du [options] [prefix]",
+  completes: ["key"],
+  short: "Show space usage by directory and key",
+  long: `Show the total size of keys and values per directory, with the latest revision in each. Historical versions
+and storage overhead are not included.
+
+Every value is read from the server, but only the totals are held in memory.
+
+${ABOUT_DIRECTORIES}`,
+  example: `  kvorumctl du /registry/
+
+  # Show the ten largest directories and keys
+  kvorumctl du --depth 3 --top 10`,
+  group,
+  own: true,
+  flags: [
+    ALWAYS_PREFIX,
+    SEPARATOR,
+    {
+      name: "depth",
+      kind: "int",
+      default: 1,
+      usage: "number of directory levels to report separately",
+    },
+    { name: "top", kind: "int", usage: "show only this many directories and keys, largest first" },
+  ],
+  load: async () => (await import("./du.ts")).du,
+};
+
+export const edit: CommandSpec = {
+  name: "edit",
+  use: "edit <key>",
+  completes: ["key"],
+  short: "Edit a value in your editor",
+  long: `Open the value of a key in $VISUAL, $EDITOR or vi, and write it back if it was modified. The key keeps its
+lease. A missing key is created.
+
+If the key is modified concurrently, nothing is written, and the error names a file that holds your edits.
+A trailing newline added by the editor is removed. To end a value with a newline, add an empty last line.`,
+  example: `  kvorumctl edit /app/config
+  EDITOR='code --wait' kvorumctl edit /app/config`,
+  group,
+  own: true,
+  load: async () => (await import("./edit.ts")).edit,
+};
+
+const COPY_FLAGS: readonly FlagSpec[] = [
+  { name: "prefix", kind: "bool", usage: "treat <source> and <destination> as prefixes" },
+  { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
+  ...CHANGE_FLAGS,
+];
+
+export const cp: CommandSpec = {
+  name: "cp",
+  use: "cp [options] <source> <destination>",
+  completes: ["key", "key"],
+  short: "Copy a key or a prefix",
+  long: `Copy a key, or all keys under a prefix. With --prefix, <destination> replaces <source> at the start of each
+key. Each copy is attached to the same lease as its source.
+
+Overwriting a different value requires --force. An interrupted copy is safe to rerun.`,
+  example: `  kvorumctl cp /app/config /app/config.old
+
+  # Copy /staging/db/host to /production/db/host, and so on
+  kvorumctl cp --prefix /staging/ /production/`,
+  group,
+  own: true,
+  flags: COPY_FLAGS,
+  load: async () => (await import("./copy.ts")).cp,
+};
+
+export const mv: CommandSpec = {
+  name: "mv",
+  use: "mv [options] <source> <destination>",
+  completes: ["key", "key"],
+  short: "Move or rename a key or a prefix",
+  long: `Move a key, or all keys under a prefix. With --prefix, <destination> replaces <source> at the start of each
+key. Leases are preserved.
+
+Each key moves atomically, so readers always find it under one of the two names. Overwriting requires
+--force. Rerun an interrupted move to move the remaining keys.`,
+  example: `  kvorumctl mv /app/config /app/settings
+
+  # Move /app/db/host to /shop/db/host, and so on
+  kvorumctl mv --prefix /app/ /shop/ --dry-run
+  kvorumctl mv --prefix /app/ /shop/`,
+  group,
+  own: true,
+  flags: COPY_FLAGS,
+  load: async () => (await import("./copy.ts")).mv,
+};
+
+export const exportKeys: CommandSpec = {
+  name: "export",
+  use: "export [options] [prefix]",
+  completes: ["key"],
+  short: "Export keys as JSON Lines or YAML",
+  long: `Export the keys under a prefix, or all keys, at a single revision. The output is sorted and deterministic,
+so two exports differ only where the keys differ.
+
+Keys and values that are not valid UTF-8 are base64-encoded as "keyBase64" and "valueBase64". Leases are
+recorded by ID. The first entry records the exported prefix.`,
+  example: `  # Export a configuration for version control
+  kvorumctl export /app/ --format yaml --output app.yaml
+
+  # Export the keys as of an hour ago
+  kvorumctl export /app/ --at 1h
+
+  # Extract a single value
+  kvorumctl export /app/ | jq -r 'select(.key == "/app/name").value'`,
+  group,
+  own: true,
+  flags: [
+    ALWAYS_PREFIX,
+    { name: "at", kind: "string", usage: "export from history at this time or revision" },
+    {
+      name: "format",
+      kind: "string",
+      default: "jsonl",
+      usage: "file format: jsonl (JSON Lines) or yaml",
+      choices: ["jsonl", "yaml"],
+    },
+    {
+      name: "output",
+      shorthand: "o",
+      kind: "string",
+      usage: "write to this file instead of stdout, replacing it when the export is complete",
+    },
+  ],
+  load: async () => (await import("./export.ts")).exportKeys,
+};
+
+const IGNORE_LEASES: FlagSpec = {
+  name: "ignore-leases",
+  kind: "bool",
+  usage: "ignore leases in the file: existing keys keep theirs, and new keys get none",
+};
+
+const INPUT_FORMAT: FlagSpec = {
+  name: "format",
+  kind: "string",
+  usage: `input format, if auto-detection fails: ${INPUT_FORMATS.join(", ")}`,
+  choices: INPUT_FORMATS,
+};
+
+const ABOUT_FILES = `Accepted inputs are the output of "export", "get -o json", "get -o yaml", "etcdctl get -w json" and
+"consul kv export", and, with --prefix, a nested JSON or YAML map or a .env file. The file may be a pipe, or
+"-" for stdin. The whole input is validated before the first write.`;
+
+export const importKeys: CommandSpec = {
+  name: "import",
+  use: "import [options] <file>",
+  short: "Import keys from a file",
+  long: `Import keys from a file.
+
+${ABOUT_FILES}
+
+Overwriting a different value requires --force. An interrupted import is safe to rerun.`,
+  example: `  # Preview the import, then run it
+  kvorumctl import app.yaml --dry-run
+  kvorumctl import app.yaml
+
+  # Import DB_HOST=db1 as the key /app/DB_HOST
+  kvorumctl import .env --prefix /app/
+
+  # Copy a prefix to another cluster
+  kvorumctl export /app/ | kvorumctl import - --endpoints=10.0.0.9:2379`,
+  group,
+  own: true,
+  flags: [
+    ...CHANGE_FLAGS,
+    INPUT_FORMAT,
+    {
+      name: "prefix",
+      kind: "string",
+      usage: "prefix for the keys of a nested map or .env file",
+      completes: "key",
+    },
+    { name: "force", kind: "bool", usage: "overwrite existing keys that have a different value" },
+    IGNORE_LEASES,
+  ],
+  load: async () => (await import("./import.ts")).importKeys,
+};
+
+export const apply: CommandSpec = {
+  name: "apply",
+  use: "apply [options] <file>",
+  short: "Sync keys to match a file",
+  long: `Sync keys to match a file, and print each change: + created, ~ updated, - deleted.
+
+${ABOUT_FILES}
+
+With --prune, keys missing from the file are deleted, but only under the prefix that the file records.`,
+  example: `  # Preview the changes, then apply them
+  kvorumctl apply app.yaml --prune --dry-run --diff
+  kvorumctl apply app.yaml --prune`,
+  group,
+  own: true,
+  flags: [
+    ...CHANGE_FLAGS,
+    INPUT_FORMAT,
+    {
+      name: "prune",
+      kind: "bool",
+      usage: "delete keys under the file's prefix that are missing from the file",
+    },
+    {
+      name: "prefix",
+      kind: "string",
+      usage: "prefix for the keys of a nested map or .env file; also the scope of --prune",
+      completes: "key",
+    },
+    {
+      name: "force",
+      kind: "bool",
+      usage: "let --prune use --prefix when the file records no prefix",
+    },
+    IGNORE_LEASES,
+  ],
+  load: async () => (await import("./import.ts")).apply,
+};

@@ -1,0 +1,79 @@
+import type { CommandSpec } from "../grammar/command-spec.ts";
+import { GLOBAL_FLAGS } from "../grammar/global-flags.ts";
+import * as auth from "./auth/specs.ts";
+import { check } from "./check/specs.ts";
+import * as cluster from "./cluster/specs.ts";
+import * as concurrency from "./concurrency/specs.ts";
+import { config } from "./config/specs.ts";
+import { context } from "./context/specs.ts";
+import * as history from "./history/specs.ts";
+import * as keyspace from "./keyspace/specs.ts";
+import * as kv from "./kv/specs.ts";
+import { lease } from "./lease/specs.ts";
+import * as maintenance from "./maintenance/specs.ts";
+import { makeMirror } from "./mirror/specs.ts";
+import * as snapshot from "./snapshot/specs.ts";
+import { ui } from "./ui/specs.ts";
+import * as utility from "./utility/specs.ts";
+import { watch } from "./watch/specs.ts";
+
+/** All commands, in the order in which etcdctl suggests them for a typo. */
+export const ROOT: CommandSpec = {
+  name: "kvorumctl",
+  use: "kvorumctl",
+  short: "Read and write keys, and manage a Kvorum or etcd cluster",
+  persistentFlags: GLOBAL_FLAGS,
+  commands: [
+    kv.get,
+    kv.put,
+    kv.del,
+    kv.txn,
+    kv.compaction,
+    maintenance.alarm,
+    maintenance.defrag,
+    maintenance.endpoint,
+    cluster.moveLeader,
+    watch,
+    utility.version,
+    lease,
+    cluster.member,
+    snapshot.snapshot,
+    makeMirror,
+    concurrency.lock,
+    concurrency.elect,
+    auth.auth,
+    auth.user,
+    auth.role,
+    check,
+    utility.completion,
+    maintenance.downgrade,
+    snapshot.hashKv,
+    keyspace.ls,
+    keyspace.tree,
+    keyspace.du,
+    keyspace.count,
+    keyspace.edit,
+    keyspace.cp,
+    keyspace.mv,
+    keyspace.exportKeys,
+    keyspace.importKeys,
+    keyspace.apply,
+    history.history,
+    history.diff,
+    history.undo,
+    maintenance.status,
+    maintenance.doctor,
+    config,
+    concurrency.rwlock,
+    concurrency.barrier,
+    concurrency.queue,
+    cluster.cluster,
+    concurrency.semaphore,
+    concurrency.groupMembership,
+    concurrency.lead,
+    ui,
+    context,
+    utility.options,
+    utility.help,
+  ],
+};

@@ -1,0 +1,36 @@
+/** Flags that mean the same in several commands. */
+import type { FlagSpec } from "../../grammar/command-spec.ts";
+
+/** For commands whose argument is always a prefix: people type the flag from habit. */
+export const ALWAYS_PREFIX: FlagSpec = {
+  name: "prefix",
+  kind: "bool",
+  usage: "no effect: the argument is always a prefix",
+  hidden: true,
+};
+
+/** The flags of commands that change many keys. */
+export const CHANGE_FLAGS: readonly FlagSpec[] = [
+  { name: "dry-run", kind: "bool", usage: "print the changes without applying them" },
+  {
+    name: "diff",
+    kind: "bool",
+    usage: "with --dry-run, also show line-by-line diffs of the values",
+  },
+  { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+];
+
+export const CONSISTENCY: FlagSpec = {
+  name: "consistency",
+  kind: "string",
+  default: "l",
+  usage: "read consistency: l (linearizable) or s (serializable, may be stale)",
+  choices: ["l", "s"],
+};
+
+export const SEPARATOR: FlagSpec = {
+  name: "separator",
+  kind: "string",
+  default: "/",
+  usage: "delimiter between the directory levels of a key",
+};

@@ -1,0 +1,25 @@
+/** The `ui` command. */
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { ALWAYS_PREFIX, SEPARATOR } from "../shared/flags.ts";
+
+export const ui: CommandSpec = {
+  name: "ui",
+  use: "ui [prefix]",
+  completes: ["key"],
+  short: "Browse keys and members in a terminal UI",
+  long: `Browse keys and members in a full-screen terminal UI with live updates. Press ? for help, q to quit.
+
+If your RBAC permissions cover only part of the keyspace, pass a prefix within that part.`,
+  example: `  kvorumctl ui
+
+  # Browse one prefix without write access
+  kvorumctl ui --read-only /registry/`,
+  group: "Utility commands",
+  own: true,
+  flags: [
+    { name: "read-only", kind: "bool", usage: "disable all actions that write" },
+    ALWAYS_PREFIX,
+    SEPARATOR,
+  ],
+  load: async () => (await import("./ui.ts")).ui,
+};

@@ -1,0 +1,49 @@
+/** `ui`: the cluster on a full screen, for eyes and keys rather than scripts. */
+import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { openCollector } from "../../diagnosis/collect.ts";
+import { requireTerminal } from "../../host/require-terminal.ts";
+import { unstyled } from "../../host/style.ts";
+import { openSession, type Session } from "../../session/session.ts";
+import type { EditKey } from "../../ui/keys/key-writer.ts";
+import { Run } from "../../ui/run.ts";
+import { isPlainTerminal } from "../../ui/terminal/terminal.ts";
+import { badArguments, optionalPrefix } from "../shared/arguments.ts";
+import type { Host } from "../../host/host.ts";
+
+function editorFor(host: Host, session: Session): EditKey {
+  return async (key) => {
+    const { editKey } = await import("../shared/edit-key.ts");
+    return (await editKey(host, session, key)).lines(unstyled).join(" ");
+  };
+}
+
+export const ui: Command = async ({ args, flags, host, path }) => {
+  requireTerminal(host, "ui", "ls, get and status print the same for programs");
+  const prefix = optionalPrefix("ui", args);
+  const separator = flags.string("separator");
+  if (separator === "") throw badArguments("--separator must not be empty");
+  let isOnScreen = false;
+  // The client's messages would destroy the screen, which tells about the connection itself.
+  const err = (text: string): void => (isOnScreen ? undefined : host.err(text));
+  const session = await openSession(path, flags, { ...host, err });
+  try {
+    const collector = await openCollector(session);
+    const collect = () => collector.collect();
+    const { drawLines } = await import("../../views/draw-lines.tsx");
+    // If the cluster does not answer, the guard decides at the first write.
+    const isReadOnly =
+      flags.bool("read-only") ||
+      (await session.checkWritable().then(
+        () => false,
+        (error: unknown) => error instanceof CtlError,
+      ));
+    const edit = isReadOnly ? undefined : editorFor(host, session);
+    const isPlain = isPlainTerminal(host.env);
+    isOnScreen = true;
+    await new Run({ session, collect, prefix, separator, edit, isPlain }, drawLines).untilQuit();
+  } finally {
+    session.close();
+  }
+  return undefined;
+};
