@@ -1,4 +1,4 @@
-/** Runs etcdctl and fills stores fast, in the same way for both servers. */
+/** Runs etcdctl and bulk-loads keys, in the same way for both servers. */
 import type { Cluster } from "../test/harness/cluster.ts";
 import { goTools } from "../test/harness/go-tools.ts";
 import { bareEnvironment, runCommand } from "../test/harness/run-command.ts";
@@ -9,7 +9,7 @@ const TIMEOUT_MS = 180_000;
 const PUTS_PER_TXN = 100;
 export const KEY_BYTES = 16;
 
-/** Runs etcdctl as if on another machine (see scheduling.ts). Throws its error output when it fails. */
+/** Runs etcdctl as a background process (see scheduling.ts). Throws an error with its stderr if it fails. */
 export async function etcdctlElsewhere(endpoints: string, ...args: string[]): Promise<string> {
   const tools = await goTools("etcdctl");
   if (tools.skip !== false) throw new Error(tools.skip);
@@ -28,9 +28,7 @@ export interface Fill {
   readonly valueBytes: number;
 }
 
-/**
- * Puts the keys in transactions of a hundred puts each. The keys are the same as those of `benchmark put`.
- */
+/** Writes the keys in transactions of 100 puts each. The keys match those of `benchmark put`. */
 export async function fill(cluster: Cluster, { keys, puts, valueBytes }: Fill): Promise<void> {
   const load: Load = {
     tool: "benchmark",

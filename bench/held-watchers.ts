@@ -1,4 +1,4 @@
-/** Idle watchers, each of its own key. The keys are the first ones of `benchmark put`. */
+/** Idle watchers, each on a distinct key. The keys are the first keys that `benchmark put` writes. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { goTools } from "../test/harness/go-tools.ts";

@@ -1,4 +1,4 @@
-/** A member joins as a learner, catches up, votes, and leaves again. */
+/** Adds a member as a learner, waits for it to catch up, promotes it, and removes it. */
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Cluster } from "../test/harness/cluster.ts";
@@ -14,7 +14,7 @@ const PATIENCE_MS = 120_000;
 export async function joinAndLeave(cluster: Cluster): Promise<void> {
   const { endpoint, name, peerUrl } = cluster.member(0);
   const joiner = elsewhere(await cluster.newMember(NAME), await serverCommand(cluster.kind));
-  cluster.members.pop(); // Requests to the cluster's endpoints go to the first member alone.
+  cluster.members.pop(); // Keep the joiner out of the cluster's endpoints.
   const add = ["member", "add", NAME, "--learner", `--peer-urls=${joiner.peerUrl}`];
   const [, id = ""] =
     /Member +([0-9a-f]+) added/.exec(await etcdctlElsewhere(endpoint, ...add)) ?? [];
@@ -22,7 +22,7 @@ export async function joinAndLeave(cluster: Cluster): Promise<void> {
   joiner.flags["initial-cluster"] = `${name}=${peerUrl},${NAME}=${joiner.peerUrl}`;
   try {
     await joiner.start();
-    endModesty(joiner.pid); // Every put waits for the joiner once it votes.
+    endModesty(joiner.pid); // Once the joiner is a voter, every put waits for it.
     await insist(endpoint, "member", "promote", id);
     await insist(endpoint, "member", "remove", id);
   } finally {
@@ -30,7 +30,7 @@ export async function joinAndLeave(cluster: Cluster): Promise<void> {
   }
 }
 
-/** A copy of the member's definition that runs as if on another machine. */
+/** Returns a copy of the member that runs as a background process, as if on another host. */
 function elsewhere(member: Member, command: readonly string[]): Member {
   const { name, clientPort, peerPort } = member;
   const dataDir = join(bystandersFolder(), name);
@@ -38,7 +38,7 @@ function elsewhere(member: Member, command: readonly string[]): Member {
   return new Member({ name, command: asBystander(command), flags, clientPort, peerPort, dataDir });
 }
 
-/** Repeats the command until it succeeds, because a learner that is behind cannot be promoted yet. */
+/** Retries the command until it succeeds, because a lagging learner cannot be promoted. */
 async function insist(endpoint: string, ...command: string[]): Promise<void> {
   const deadlineMs = Date.now() + PATIENCE_MS;
   for (;;) {
@@ -52,7 +52,7 @@ async function insist(endpoint: string, ...command: string[]): Promise<void> {
   }
 }
 
-/** Ends the joiner, unless it has ended by itself after its removal, and deletes its files. */
+/** Kills the joiner, unless it has already exited after its removal, and deletes its files. */
 async function end(joiner: Member): Promise<void> {
   if (joiner.running) await joiner.kill();
   joiner.wipe();

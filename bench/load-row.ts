@@ -1,6 +1,7 @@
 /**
- * A row that puts the same load on both servers. Both are started and warmed up. Then they take turns, so
- * that other work on the machine affects both alike. The idle one costs next to nothing.
+ * A row that runs the same load against both servers. Both are started and warmed up, and their runs
+ * alternate so that other activity on the host affects them equally. The idle server's overhead is
+ * negligible.
  */
 import { Cluster } from "../test/harness/cluster.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
@@ -15,11 +16,11 @@ export interface LoadRowOptions {
   readonly load: Load;
   readonly goals: readonly Goal[];
   readonly unit?: string;
-  /** Operations before the measurement. Their speed determines how many operations a run has. */
+  /** Number of warm-up operations. Their throughput determines the number of operations per run. */
   readonly warmUp?: number;
   /** How many events one operation of the load causes. `value` counts events. */
   readonly eventsPerOperation?: number;
-  /** True when the programme's latencies are not those of single operations. */
+  /** True if the load generator does not report per-operation latencies. */
   readonly withoutLatency?: boolean;
   readonly prepare?: (endpoints: string) => Promise<void>;
 }
@@ -62,7 +63,7 @@ async function warmUp(kind: ServerKind, options: LoadRowOptions, pace: Pace): Pr
   return { cluster, total: Math.ceil((half / seconds) * pace.seconds) };
 }
 
-/** Runs the load once on a cluster and measures its cost. */
+/** Runs the load once against a cluster and measures throughput, latency, CPU time and memory. */
 export async function measureLoad(cluster: Cluster, load: Load, total: number): Promise<Sample> {
   const pids = cluster.members.map((member) => member.pid);
   resetPeak(pids);
@@ -79,9 +80,7 @@ export async function measureLoad(cluster: Cluster, load: Load, total: number): 
   };
 }
 
-/**
- * Divides costs by the events of an operation, and drops latencies that are not those of single operations.
- */
+/** Converts CPU costs from per operation to per event, and drops latencies that are not per operation. */
 function perEvent(
   { p50Ms, p99Ms, ...sample }: Sample,
   { withoutLatency = false, eventsPerOperation = 1 }: LoadRowOptions,

@@ -1,6 +1,6 @@
 /**
- * Runs a load programme to its end and reads its report. The programme is etcd's own `benchmark`, or our
- * `load`, whose reports have the same form.
+ * Runs a load generator to completion and parses its report. The generator is either etcd's `benchmark` or
+ * our `load`, which uses the same report format.
  */
 import { goTools } from "../test/harness/go-tools.ts";
 import { runCommand } from "../test/harness/run-command.ts";
@@ -9,11 +9,11 @@ export interface Load {
   readonly tool: "benchmark" | "load";
   readonly conns: number;
   readonly clients: number;
-  /** The sub-command, its arguments and flags, for this many operations. */
+  /** Returns the subcommand, arguments and flags for `total` operations. */
   readonly args: (total: number) => readonly string[];
 }
 
-/** The report of a load programme. Its clients measure the latencies. */
+/** A load generator's report. Latencies are measured on the client side. */
 export interface LoadReport {
   readonly operations: number;
   readonly seconds: number;
@@ -51,8 +51,8 @@ function numbersBehind(text: string, label: RegExp): number[] {
 }
 
 /**
- * Reads the last report in the output. When reads and writes of one load have separate reports, they ran at
- * the same time: their operations are added up, and the worse latency counts.
+ * Parses the last report in the output. If a load reports reads and writes separately, they ran concurrently,
+ * so their operations are summed and the higher latency is used.
  */
 export function readReport(text: string): LoadReport {
   const isApart = text.includes("Total Read Ops");

@@ -1,14 +1,15 @@
 /**
- * Kvorum beside etcd, on this machine: `pnpm bench [--quick] [--row name]… [--fresh] [--report] [--list]`.
+ * Benchmarks Kvorum against etcd on this host: `pnpm bench [--quick] [--row name]… [--fresh] [--report]
+ * [--list]`.
  *
- *   --quick   three short runs of every light row, under five minutes
- *   --row     this row alone, measured anew (may be repeated)
- *   --fresh   forgets what earlier runs at this pace have measured
- *   --report  measures nothing, writes docs/benchmarks.md from what was measured, full runs before quick
- *   --list    names the rows
+ *   --quick   three short runs of each light row, in under five minutes
+ *   --row     measure only this row, even if it has a saved result (repeatable)
+ *   --fresh   discard the saved results of this mode (quick or full)
+ *   --report  only write docs/benchmarks.md from saved results, preferring full runs to quick ones
+ *   --list    list the rows
  *
- * Without `--row`, rows that were measured at the same pace are not measured again. Results are in
- * bench/results/*.json, and those of a full set in docs/benchmarks.md.
+ * Without `--row`, rows that have a saved result for the same mode are skipped. Results are saved in
+ * bench/results/*.json, and a complete full run also writes docs/benchmarks.md.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

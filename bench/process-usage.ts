@@ -1,11 +1,11 @@
-/** CPU time and memory of processes, read from /proc: Linux only. */
+/** Reads the CPU time and memory usage of processes from /proc. Linux only. */
 import { readFileSync, writeFileSync } from "node:fs";
 
 const TICKS_PER_SECOND = 100;
 /** Indexes into the fields of /proc/<pid>/stat after the command's name, which may contain spaces. */
 const USER_TICKS = 11;
 const SYSTEM_TICKS = 12;
-/** The same for children that have ended. */
+/** The corresponding fields for child processes that have exited. */
 const CHILDREN_USER_TICKS = 13;
 const CHILDREN_SYSTEM_TICKS = 14;
 
@@ -14,7 +14,7 @@ function statFields(pid: number | "self"): string[] {
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
 
-/** CPU time of the processes together, all their threads included. */
+/** Returns the total CPU time of the processes, including all their threads. */
 export function cpuSeconds(pids: readonly number[]): number {
   let ticks = 0;
   for (const pid of pids) {
@@ -24,7 +24,7 @@ export function cpuSeconds(pids: readonly number[]): number {
   return ticks / TICKS_PER_SECOND;
 }
 
-/** CPU time of all processes that this one has started and that have ended. */
+/** Returns the total CPU time of this process's exited children. */
 export function endedChildrenCpuSeconds(): number {
   const fields = statFields("self");
   const ticks = Number(fields[CHILDREN_USER_TICKS]) + Number(fields[CHILDREN_SYSTEM_TICKS]);

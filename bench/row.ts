@@ -1,14 +1,14 @@
-/** The parts of a benchmark: rows, figures, samples and goals. */
+/** Benchmark types: rows, metrics, samples and goals. */
 import type { ServerKind } from "../test/harness/server-kind.ts";
 
-/** The result of one run. `value` is in the figure's unit. */
+/** The result of one run. `value` is in the metric's unit. */
 export interface Sample {
   readonly value: number;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
   /** CPU time of all members per operation, in microseconds. */
   readonly cpuMicros?: number;
-  /** CPU time of the load programme per operation, in microseconds. */
+  /** CPU time of the load generator per operation, in microseconds. */
   readonly loadCpuMicros?: number;
   /** Peak resident memory of the largest member. */
   readonly peakMiB?: number;
@@ -16,47 +16,41 @@ export interface Sample {
 
 export type Samples = Record<ServerKind, Sample[]>;
 
-/** The bounds for Kvorum's figure, as a multiple of the value that it is compared with. */
+/** Limits for Kvorum's result, as multiples of a baseline. */
 export interface Goal {
   readonly of: "value" | "p99Ms" | "cpuMicros" | "peakMiB";
   readonly atLeast?: number;
   readonly atMost?: number;
-  /**
-   * The baseline of the goal: etcd's figure, Kvorum's own figure in `base`, or 1 in the figure's unit. Default:
-   * "etcd".
-   */
+  /** The baseline: etcd's result, Kvorum's own result in `base`, or 1 in the metric's unit. Default: "etcd". */
   readonly comparedWith?: "etcd" | "base" | "unit";
 }
 
-/** One line of the table. */
+/** One line of the results table. */
 export interface Figure {
   readonly title: string;
   readonly unit: string;
   readonly goals: readonly Goal[];
-  /** Empty for a server that does not have this figure. */
+  /** Empty for a server to which the metric does not apply. */
   readonly samples: Samples;
-  /** The value over all runs together, where that is steadier than the median of the runs' values. */
+  /** The value computed over all runs combined. Set when that is more stable than the median of the runs. */
   readonly pooled?: Readonly<Record<ServerKind, number>>;
-  /**
-   * Samples under other circumstances, for goals that compare with them, and the name of those
-   * circumstances.
-   */
+  /** Baseline samples taken under different conditions, and a label for those conditions. */
   readonly base?: Samples;
   readonly baseName?: string;
 }
 
 export interface Pace {
-  /** Runs of each server, taken in turns. */
+  /** Number of runs per server. The servers alternate. */
   readonly rounds: number;
-  /** How long a run should take. */
+  /** Target duration of one run. */
   readonly seconds: number;
 }
 
 export interface Row {
   readonly name: string;
-  /** Takes minutes; left out of the quick set. */
+  /** True if the row takes minutes. `--quick` skips it. */
   readonly heavy?: boolean;
-  /** Measures both servers, in turns. */
+  /** Measures both servers, alternating between them. */
   readonly run: (pace: Pace) => Promise<Figure[]>;
 }
 

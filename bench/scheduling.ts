@@ -1,15 +1,14 @@
 /**
- * Decides which process runs on which CPU, and with what priority, on a machine that runs the server, its
- * clients and everything else at once.
+ * Sets CPU affinity and priority, because a single host runs the server, its clients and everything else.
  *
- * Processes that disturb a server stand for other machines, so their own cost must not count against the
- * server. They get only the CPU time that no other process wants. They write to memory, because a file on
- * the disk of the server's log would be written out by the log's next sync. A process that measures must
- * not wait for a CPU, because that delay would be added to the server's.
+ * Background processes, such as a backup client or a joining member, stand in for other hosts, so their own
+ * cost must not count against the server. They get only idle CPU time. They write to a RAM disk, because a
+ * file on the same disk as the server's WAL would be flushed by the next WAL fsync. A measuring process must
+ * not wait for a CPU, because that delay would be added to the server's latency.
  *
- * All these processes keep to one half of the CPUs, while the server may use every CPU. A thread of the
- * server that has to make room therefore finds a free CPU at once. Otherwise it would wait until the kernel
- * balances its queues, which takes many milliseconds. Both servers are treated alike.
+ * All these processes are pinned to half of the CPUs, while the server may use all of them. A preempted
+ * server thread therefore finds a free CPU immediately. Otherwise it would wait for the kernel to rebalance
+ * its run queues, which takes many milliseconds. Both servers are treated the same way.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -22,14 +21,14 @@ const MEMORY = "/dev/shm";
 const cpus = availableParallelism();
 const ELSEWHERE: readonly string[] = ["taskset", "--cpu-list", `${cpus >> 1}-${cpus - 1}`];
 /**
- * Linux's idle class: runs only while no other process wants the CPU. Even the nicest process of the normal
- * class still takes whole slices of time.
+ * Linux's SCHED_IDLE policy: runs only while no other process needs the CPU. Under the normal policy, even a
+ * process with the highest nice value gets full time slices.
  */
 const LAST: readonly string[] = ["chrt", "--idle", "0"];
-/** Linux's real-time class, which runs at once. Needs privileges. */
+/** Linux's real-time policy, which preempts normal processes. Requires privileges. */
 const FIRST: readonly string[] = ["chrt", "--rr", "1"];
 
-/** The first of the wrappers that works on this machine. */
+/** Returns the first wrapper command that works on this host. */
 function firstAllowed(...ways: readonly (readonly string[])[]): readonly string[] {
   const isAllowed = ([program = "", ...args]: readonly string[]): boolean =>
     spawnSync(program, [...args, "true"], { stdio: "ignore" }).status === 0;
@@ -44,22 +43,22 @@ export function asBystander(command: readonly string[]): string[] {
   return [...bystander, ...command];
 }
 
-/** Wraps a command so that it runs before all others, where the system permits that. */
+/** Wraps a command so that it runs at real-time priority, if the system permits it. */
 export function asObserver(command: readonly string[]): string[] {
   return [...observer, ...command];
 }
 
-/** Gives a bystander a normal share of the CPUs from now on. */
+/** Moves a background process to the normal scheduling policy. */
 export function endModesty(pid: number): void {
   spawnSync("chrt", ["--all-tasks", "--other", "--pid", "0", String(pid)], { stdio: "ignore" });
 }
 
-/** Creates a folder, in memory where the system supports that. The caller removes it. */
+/** Creates a temporary directory, on a RAM disk if there is one. The caller removes it. */
 export function bystandersFolder(): string {
   return mkdtempSync(join(existsSync(MEMORY) ? MEMORY : tmpdir(), "kvorum-bench-"));
 }
 
-/** Keeps every CPU busy for `timeout` milliseconds with loops that run only when a CPU is free. */
+/** Keeps every CPU busy for `timeout` milliseconds with idle-priority spin loops. */
 export async function keepCpusBusy(timeout: number): Promise<void> {
   const [command = "", ...args] = asBystander([process.execPath, "-e", "for (;;);"]);
   const ends: Promise<unknown>[] = [];

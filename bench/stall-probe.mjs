@@ -1,13 +1,12 @@
 /**
- * Records the stalls of a server's event loop. The server loads it before its own code, with
- * `node --import <this>?file=<path>`. A timer is due every two milliseconds. When it is late, a line is
- * added to the file:
+ * Records the stalls of a server's event loop. Preload it with `node --import <this>?file=<path>`. A timer
+ * fires every two milliseconds. When it fires late, a line is appended to the file:
  *
  *     {"atMs": when it fired (Unix), "ms": how late, "ranMs": …, "waitedMs": …}
  *
- * Since the last timer, the thread ran for `ranMs` and waited for a CPU for `waitedMs`, as the kernel
- * counts them. The machine causes the waiting, not the server. Any remaining time was spent on the disk,
- * or the machine itself was stopped.
+ * Since the previous timer, the thread ran for `ranMs` and waited for a CPU for `waitedMs`, according to the
+ * kernel. The wait is caused by the host, not by the server. Any remaining time was spent in disk I/O or with
+ * the host itself paused.
  */
 import { appendFileSync, openSync, readSync } from "node:fs";
 
@@ -16,11 +15,11 @@ const NOTED_MS = 5;
 const NANOS_PER_MS = 1e6;
 
 const file = new URL(import.meta.url).searchParams.get("file");
-// The id of the main thread is that of the process.
+// The main thread's ID equals the process ID.
 const schedstat = openSync(`/proc/self/task/${process.pid}/schedstat`);
 const text = Buffer.alloc(128);
 
-/** How long this thread has run so far, and how long it has waited for a CPU. */
+/** Returns the total time that this thread has spent running and waiting for a CPU. */
 function threadTimes() {
   const length = readSync(schedstat, text, 0, text.length, 0);
   const [ran, waited] = text.latin1Slice(0, length).split(" ").map(Number);

@@ -1,4 +1,4 @@
-/** The stalls of the event loop of a Kvorum process, which `stall-probe.mjs` records inside it. */
+/** Reads the event-loop stalls that `stall-probe.mjs` records inside a Kvorum process. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -6,11 +6,11 @@ import type { Cluster } from "../test/harness/cluster.ts";
 import { Member } from "../test/harness/member.ts";
 import { launcher } from "../test/harness/server-kind.ts";
 
-/** The longest stalls in a period of time. */
+/** The longest stalls in a time interval. */
 export interface Stalls {
-  /** How long the thread ran without returning to its events. */
+  /** CPU time that the thread used without returning to the event loop. */
   readonly ownMs: number;
-  /** How late a timer was, including the time without a CPU. */
+  /** Timer delay in wall-clock time, including time spent waiting for a CPU. */
   readonly wallMs: number;
 }
 
@@ -20,7 +20,7 @@ interface Noted {
   readonly ranMs: number;
 }
 
-/** Replaces a member of the cluster by a copy that loads the probe. The copy is not started yet. */
+/** Replaces a cluster member with a copy that preloads the probe. Does not start the copy. */
 export function probed(cluster: Cluster, member: Member): Member {
   const probe = pathToFileURL(join(import.meta.dirname, "stall-probe.mjs"));
   probe.searchParams.set("file", stallFile(member));
@@ -36,7 +36,7 @@ function stallFile({ dataDir }: Member): string {
   return `${dataDir}.stalls`;
 }
 
-/** The longest stalls since `sinceMs` (Unix). */
+/** Returns the longest stalls since the Unix time `sinceMs`. */
 export function stallsSince(member: Member, sinceMs: number): Stalls {
   const file = stallFile(member);
   const lines = existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];

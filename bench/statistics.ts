@@ -1,11 +1,11 @@
-/** The typical value of several runs, which is their median unless stated otherwise, and their range. */
+/** The typical value of several runs (the median, unless stated otherwise) and their range. */
 export interface Spread {
   readonly typical: number;
   readonly min: number;
   readonly max: number;
 }
 
-/** Needs at least one value. */
+/** `values` must not be empty. */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >>> 1;
@@ -14,13 +14,13 @@ export function spreadOf(values: readonly number[]): Spread {
   return { typical: (upper + lower) / 2, min: sorted[0] ?? upper, max: sorted.at(-1) ?? upper };
 }
 
-/** The value that this share of the values does not exceed. Needs at least one value. */
+/** Returns the given quantile, where `fraction` is from 0 to 1. `values` must not be empty. */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.floor(share * (sorted.length - 1))] ?? Number.NaN;
 }
 
-/** The range of the runs as a share of their typical value. */
+/** Returns the range of the runs as a fraction of their typical value. */
 export function noiseOf({ typical, min, max }: Spread): number {
   return typical === 0 ? 0 : (max - min) / Math.abs(typical);
 }

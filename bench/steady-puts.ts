@@ -1,6 +1,6 @@
 /**
- * 500 puts a second, and fifty watchers of all of them, until `stop` is called. Each put starts at its
- * scheduled time, so that a stalled server is charged for all puts that fall due meanwhile.
+ * Sends 500 puts per second, with 50 watchers on all of them, until `stop` is called. The load is open-loop:
+ * each put starts at its scheduled time, so a stall adds latency to every put that is due during it.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -15,11 +15,11 @@ export const STEADY_WATCHERS = 50;
 const CONNS = 10;
 
 export interface SteadyReport extends LoadReport {
-  /** Puts that were answered with an error. */
+  /** Number of puts that returned an error. */
   readonly failed: number;
-  /** Keys that lack their last acknowledged value, and watchers that have missed events. */
+  /** Number of keys without their last acknowledged value, plus watchers that missed events. */
   readonly lost: number;
-  /** The latency of every answered put. */
+  /** The latency of every put that received a response. */
   readonly latenciesMs: readonly number[];
 }
 

@@ -1,5 +1,5 @@
-// Refuses a Node.js that is too old to run the programs, and warns about one outside `engines` in package.json. The
-// syntax is plain, so that any Node.js can parse it.
+// Exits if Node.js is too old to run the binaries, and warns if it is outside `engines` in package.json. Uses
+// only basic syntax so that old Node.js versions can parse it.
 module.exports = function checkNode(program) {
   const version = process.versions.node.split(".").map(Number);
   const major = version[0];

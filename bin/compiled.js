@@ -1,8 +1,8 @@
 /**
- * Runs a bundled program with the code that V8 made of it in an earlier run: compiling takes a third of a short
- * command's time, and of a member's start. The code is kept in the package's own folder, or in the user's cache
- * folder where the package may not be written. It is a copy: it may be missing, damaged or stale, and every failure
- * to read or write it is ignored.
+ * Runs a bundle with the V8 code cache from an earlier run, because compilation takes a third of the run time
+ * of a short command or of a member's startup. The cache is stored in the package directory, or in the user's
+ * cache directory if the package is read-only. It may be missing, corrupt or stale, and all read and write
+ * errors are ignored.
  */
 const { createHash } = require("node:crypto");
 const fs = require("node:fs");
@@ -12,13 +12,16 @@ const { pathToFileURL } = require("node:url");
 const vm = require("node:vm");
 
 const DIGEST_BYTES = 20;
-/** The first byte of a kept file: how much of the code was compiled. Code of a run that reached more replaces it. */
+/** The first byte of a cache file: how far the run got. A run that gets further replaces the cache. */
 const NOTHING = -1;
 const OFFLINE = 0;
 const CONNECTED = 1;
 const SERVING = 2;
 
-/** Where compiled code may be kept, best first, with the mode of a new folder: all may use the package's. */
+/**
+ * Returns the cache locations in order of preference, with their directory modes. The package's is
+ * world-readable.
+ */
 function placesFor(folder, name) {
   const { XDG_CACHE_HOME: cache, HOME: home, LOCALAPPDATA: windowsCache } = process.env;
   const places = [{ file: path.join(folder, ".compiled", name), mode: 0o755 }];
@@ -27,7 +30,7 @@ function placesFor(folder, name) {
   return places;
 }
 
-/** Code that somebody else could have written is not run. */
+/** Reports whether only the current user or root can write the file. Other cached code is never run. */
 function isTrusted(file) {
   if (process.getuid === undefined) return true;
   const { uid, mode } = fs.statSync(file);
@@ -50,7 +53,7 @@ function read({ file }) {
   }
 }
 
-/** Whether it could be written. The name changes last, so that no other run reads half a file. */
+/** Returns true on success. Writes a temporary file and renames it, so other runs never read a partial file. */
 function write({ file, mode }, coverage, data) {
   const unfinished = `${file}.${process.pid}`;
   try {
@@ -65,18 +68,19 @@ function write({ file, mode }, coverage, data) {
   }
 }
 
-/** On a full disk, each run would leave a part of its file. */
+/** Removes a partial file. On a full disk, every run would otherwise leave one behind. */
 function removePart(file) {
   try {
     fs.rmSync(file);
   } catch {
-    // There is none.
+    // The file does not exist.
   }
 }
 
 /**
- * The file `program` holds a function, below a comment that names its content. Call the returned function once the
- * program serves: it keeps the code at once, because a signal may end the program.
+ * Runs the bundle `program`, which contains a content hash in a comment followed by a function. Call the
+ * returned function once the server is serving: it saves the code cache immediately, because a signal may
+ * kill the process.
  */
 exports.run = function run(program) {
   const folder = path.dirname(program);
@@ -96,7 +100,7 @@ exports.run = function run(program) {
     keep(hasConnected ? CONNECTED : OFFLINE);
   });
   const moduleUrl = pathToFileURL(program);
-  // Node 20 finds no way to import modules from code that was kept, so it is given one.
+  // Node 20 cannot resolve dynamic imports from cached code, so pass in an import function.
   const importBeside = (name) => import(new URL(name, moduleUrl));
   script.runInThisContext()(createRequire(program), importBeside, moduleUrl.href);
   return () => keep(SERVING);
@@ -112,7 +116,7 @@ function readProgram(program) {
   process.exit(1);
 }
 
-/** Kept code is not referred to afterwards: it would stay in memory as long as the program runs. */
+/** Keeps no reference to the cached data, which would otherwise stay in memory until the process exits. */
 function compile(source, filename, places) {
   let kept;
   for (const place of places) kept ??= read(place);

@@ -1,7 +1,7 @@
 const { statSync } = require("node:fs");
 const path = require("node:path");
 
-/** Whether `pnpm build` made the daemon's bundle after the compiler last changed a module of it. */
+/** Reports whether the server bundle from `pnpm build` is at least as new as the compiler's output. */
 module.exports = function isCurrent(bundle) {
   try {
     const { mtimeMs } = statSync(bundle);

@@ -4,11 +4,11 @@ const { setFlagsFromString } = require("node:v8");
 const V8_POOL_THREADS = 4;
 
 /**
- * Tunes the garbage collector for request latency. Call it once the daemon serves: V8 rejects cached code, Node's
- * own included, after a flag has changed.
+ * Tunes the garbage collector for request latency. Call it only once the server is serving: after a flag
+ * change, V8 rejects all cached code, including Node's own.
  */
 module.exports = function tuneGc() {
-  // The heap may double before it is marked again. By default, several markings can follow each other at once.
+  // Let the heap double between marking cycles. By default, several cycles can run back to back.
   setFlagsFromString("--heap-growing-percent=100");
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's

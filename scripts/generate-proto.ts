@@ -1,8 +1,8 @@
 /**
- * Generates packages/proto/src/gen/*.ts from packages/proto/proto/*.proto, one file for each. Run it after
- * every change of a .proto file, and commit the result.
+ * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file. Run it after
+ * changing a .proto file, and commit the result.
  *
- * protobufjs only parses the schema. The generated code is plain and static, and imports only
+ * protobufjs is used only to parse the schema. The generated code is static and imports only
  * packages/proto/src/wire.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ interface Kind {
   wire: 0 | 2;
   type: string;
   zero: string;
-  /** Method of the reader and the writer. For 64-bit fields that are numbers, its name ends in "Number". */
+  /** The reader and writer method names. They end in "Number" for 64-bit fields represented as numbers. */
   read: string;
   write: string;
 }
@@ -54,7 +54,7 @@ function isMessage(field: Field): boolean {
   return field.resolvedType instanceof protobuf.Type;
 }
 
-/** The name of a nested type begins with its parent's: RangeRequest_SortOrder. */
+/** A nested type is prefixed with its parent's name: RangeRequest_SortOrder. */
 function typeName(object: protobuf.ReflectionObject): string {
   const parent = object.parent;
   return parent instanceof protobuf.Type ? `${typeName(parent)}_${object.name}` : object.name;
@@ -139,7 +139,7 @@ function writeTag(field: Field, wire: number): string {
   return tag < 128 ? `w.byte(${tag});` : `w.uint32(${tag});`;
 }
 
-/** Code that guesses the size of a message from the fields that can be large. */
+/** Returns code that estimates a message's size from its potentially large fields. */
 function sizeGuess(type: protobuf.Type, value: string): string {
   const parts = fieldsInOrder(type).flatMap((field) => {
     if (field.repeated) return [`${value}.${localName(field)}.length * 32`];
@@ -203,8 +203,8 @@ function writeOf(type: protobuf.Type): string {
 }
 
 /**
- * The function that reads or writes the field's type. Types of the same file are called directly, others
- * through their exported object.
+ * Returns the name of the function that reads or writes the field's type. Types in the same file are called
+ * directly, and others through their exported object.
  */
 function callTo(field: Field, verb: "read" | "write"): string {
   const type = field.resolvedType as protobuf.Type;
@@ -315,7 +315,7 @@ function serviceOf(service: protobuf.Service): string {
   );
 }
 
-/** Every type, enum and service that `file` defines, in the order of the file. */
+/** Returns every type, enum and service that `file` defines, in file order. */
 function definitionsOf(
   file: string,
   object: protobuf.ReflectionObject,
@@ -335,7 +335,7 @@ function emit(object: protobuf.ReflectionObject): string {
   return object instanceof protobuf.Enum ? enumOf(object) : serviceOf(object as protobuf.Service);
 }
 
-/** Imports of the names that `code` uses from the other generated files. */
+/** Returns the imports for the names that `code` uses from other generated files. */
 function importsOf(code: string, file: string, homes: Map<string, string>): string {
   const wanted = new Map<string, string[]>();
   const bare = code.replace(/"[^"]*"|\/\*\*.*?\*\//gs, "");

@@ -1,7 +1,7 @@
 /**
- * Micro-benchmarks of hot functions: `pnpm bench:micro [part of a name]`. Prints nanoseconds and bytes of
- * garbage per operation, the best of several rounds. Use it to compare two versions of a function on one
- * machine. `pnpm bench` shows what a change means for a server.
+ * Micro-benchmarks of hot functions: `pnpm bench:micro [name substring]`. Prints nanoseconds (best of several
+ * rounds) and bytes allocated per operation. Use it to compare two versions of a function on the same host.
+ * Use `pnpm bench` to see the effect on a whole server.
  */
 import { InternalRaftRequest, KeyValue, PutRequest, PutResponse } from "@kvorum/proto";
 import { BPlusTree } from "../../packages/server/src/lib/b-plus-tree.ts";
@@ -32,7 +32,7 @@ const head = {
   chain: 0,
 };
 
-/** A hundred thousand keys in no order, created in advance. */
+/** 100,000 pregenerated keys in random order. */
 const keys = Array.from({ length: 100_000 }, (_none, at) => `k/${(at * 2_654_435_761) % 2 ** 32}`);
 
 const index = new TreeIndex();
@@ -55,23 +55,23 @@ const BENCHMARKS: Readonly<Record<string, () => unknown>> = {
   "proto: encode PutResponse": () => PutResponse.encode(response),
   "lib: crc32c of 256 bytes": () => crc32c(value),
   "lib: bytesToKey": () => bytesToKey(key),
-  "lib: B+ tree, insert in no order": () => {
+  "lib: B+ tree, random insert": () => {
     if (at >= keys.length) {
       at = 0;
       tree = new BPlusTree();
     }
     tree.set(keys[at]!, at++);
   },
-  "mvcc: index look-up": () => index.get(keys[(at = (at + 1) % keys.length)]!),
+  "mvcc: index lookup": () => index.get(keys[(at = (at + 1) % keys.length)]!),
   "mvcc: encodeRevision": () => encodeRevision(123_456, 0),
-  "storage: note a change": () => {
+  "storage: buffer a change": () => {
     pending.append(encodeRevision(++at, 0), recordBytes, ignoreBlock);
     if (at % 10_000 === 0) {
       pending.release();
       pending = new PendingChanges(slabs);
     }
   },
-  "rpc: a unary call, 100 bytes there and back": call,
+  "rpc: unary call, 100-byte echo": call,
   "wal: encode an entry": () => {
     if (group.length > 1_000_000) group.reset(head);
     group.addEntry({ index: ++at, term: 1, type: "EntryNormal", data: internalBytes });
@@ -96,7 +96,7 @@ function measure(action: () => unknown): { nanoseconds: number; bytes: number } 
   return { nanoseconds: (best * 1e6) / count, bytes: garbageOf(action) };
 }
 
-/** Bytes allocated per call. Too low when a garbage collection runs in between. */
+/** Returns the bytes allocated per call. Underestimates if a garbage collection runs meanwhile. */
 function garbageOf(action: () => unknown): number {
   const count = 2000;
   globalThis.gc?.();
@@ -114,4 +114,4 @@ for (const [name, action] of Object.entries(BENCHMARKS)) {
     `${nanoseconds.toFixed(0).padStart(7)} ns ${bytes.toFixed(0).padStart(6)} B  ${name}`,
   );
 }
-if (sink === key) console.log(); // Keeps the results from being optimised away.
+if (sink === key) console.log(); // Prevents the results from being optimized away.

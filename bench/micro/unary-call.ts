@@ -1,4 +1,4 @@
-/** A unary call through the transport, from the bytes of its request to those of its response. */
+/** Benchmarks a unary call through the transport, from request bytes to response bytes. */
 import { Duplex } from "node:stream";
 import type { Socket } from "node:net";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
@@ -33,7 +33,7 @@ const echo = {
   responseStream: false,
 };
 
-/** A socket that accepts all written data at once. */
+/** A socket that discards all written data immediately. */
 class Wire extends Duplex {
   constructor() {
     super({ writableHighWaterMark: WINDOW });

@@ -1,6 +1,7 @@
 /**
- * kvorumctl's commands on 20,000 and on 200,000 keys of 1 KiB: ten times the keys may cost twelve times the CPU time,
- * within 250 MB. etcd has no such commands, so its column is kvorumctl against etcd, where etcd can answer.
+ * Runs kvorumctl's bulk commands on 20,000 and 200,000 keys of 1 KiB. Ten times the keys may cost at most
+ * twelve times the CPU time and 250 MB of memory. etcdctl has no such commands, so the etcd column shows
+ * kvorumctl run against etcd, for the commands that etcd supports.
  */
 import { rmSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
@@ -17,10 +18,10 @@ const VALUE_BYTES = 1024;
 const CPU_FACTOR_MAX = 12;
 const MEMORY_MIB_MAX = 250e6 / 2 ** 20;
 const TIMEOUT_MS = 900_000;
-/** Coprime to both sizes, so that keys are written in no order. */
+/** Coprime to both key counts, so that keys are written in scattered order. */
 const STRIDE = 7919;
 
-/** Makes the command write its peak memory in KiB when it exits. */
+/** Makes the command write its peak RSS in KiB to a file on exit. */
 const PEAK_REPORTER = `data:text/javascript,import{writeFileSync}from"node:fs";process.on("exit",()=>writeFileSync(process.env.PEAK_FILE,String(process.resourceUsage().maxRSS)))`;
 
 async function writeInput(path: string, keys: number): Promise<void> {
@@ -36,7 +37,7 @@ async function writeInput(path: string, keys: number): Promise<void> {
   await file.close();
 }
 
-/** The value of a sample is the CPU time of kvorumctl and the member together. */
+/** A sample's value is the combined CPU time of kvorumctl and the member. */
 async function measure(kind: ServerKind, keys: number): Promise<Map<string, Sample>> {
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
   const cluster = await Cluster.start({ size: 1, kind, flags });
@@ -64,7 +65,7 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
       peakMiB: Number(await readFile(peak, "utf8")) / 1024,
     });
     if (args[0] !== "history") return;
-    samples.set(`${title}, the member alone`, { value: memberCpu() - memberBefore });
+    samples.set(`${title}, server only`, { value: memberCpu() - memberBefore });
   };
   const revision = async (): Promise<number> =>
     (await client.kv.range({ key: "x" })).header?.revision ?? 0;
@@ -76,7 +77,7 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
     await ctl("mv --prefix", "mv", "--prefix", "/app/", "/moved/");
     await ctl("undo --prefix", "undo", "--prefix", "/app/", "--to", filled);
     await ctl("del --prefix", "del", "--prefix", "/app/");
-    await ctl("apply of that YAML", "apply", yaml, "--prune");
+    await ctl("apply of the exported YAML", "apply", yaml, "--prune");
     if (kind === "etcd") return samples;
     await ctl("history --prefix", "history", "--prefix", "/app/");
     await client.kv.compact(

@@ -1,12 +1,11 @@
 /**
- * How maintenance affects 500 puts a second with fifty watchers. Measures the p99 of the puts while nothing
- * else happens, and while a long range is read, a million revisions are compacted, the store is
- * defragmented or backed up, or a member joins. The goal compares the p99 with that of the same server when
- * it is quiet. A control shows the machine's part: other processes keep the CPUs busy, but ask nothing of
- * the server.
+ * Measures how maintenance operations affect a steady load of 500 puts/s with 50 watchers. Reports p99 put
+ * latency without interference, and during a large range read, a compaction of a million revisions, a
+ * defragmentation, a backup and a member join. The goal is relative to the same server's undisturbed p99. A
+ * control run shows the host's contribution: other processes keep the CPUs busy but send no requests.
  *
- * For Kvorum, also measures the longest stall of its event loop. For both servers, counts what must not
- * happen: a new leader, a refused put, a lost put that was acknowledged.
+ * For Kvorum, also measures the longest event-loop stall. For both servers, counts faults: leader changes,
+ * rejected puts and lost acknowledged puts.
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -28,11 +27,11 @@ const BEFORE_MS = 1000;
 
 interface Disturbance {
   readonly name: string;
-  /** A control has no goal. It is there for comparison. */
+  /** A control run has no goal and serves only for comparison. */
   readonly isControl?: boolean;
   /** Prepares the store before the measurement. */
   readonly prepare?: (cluster: Cluster) => Promise<void>;
-  /** Runs beside the puts: once, or repeatedly until the run's time is over. */
+  /** Runs concurrently with the puts, either once or repeatedly until the run ends. */
   readonly disturb?: (cluster: Cluster, seconds: number) => Promise<void>;
   readonly isRepeated?: boolean;
 }
@@ -42,7 +41,7 @@ const QUIET = "quiet";
 const DISTURBANCES: readonly Disturbance[] = [
   { name: QUIET, isControl: true },
   {
-    name: "nothing, but all CPUs are kept busy",
+    name: "all CPUs busy (control)",
     isControl: true,
     disturb: (_cluster, seconds) => keepCpusBusy(seconds * 1000),
   },
@@ -89,15 +88,15 @@ interface Measured {
   readonly slowestMs: number;
   readonly stallMs: number;
   readonly lateMs: number;
-  /** Puts refused or lost, watchers that missed some, elections. */
+  /** Total of rejected puts, lost puts, watchers that missed events, and elections. */
   readonly faults: number;
 }
 
 async function start(kind: ServerKind): Promise<Cluster> {
   const flags = {
     "quota-backend-bytes": String(8 * 1024 ** 3),
-    // With the check, a joined member must stay for five seconds, in which the puts are those of a cluster
-    // of two.
+    // With this check, a new member cannot be removed for five seconds, during which the row would measure a
+    // two-member cluster.
     "strict-reconfig-check": "false",
   };
   const cluster = await Cluster.create({ size: 1, kind, flags });
@@ -139,7 +138,7 @@ function pause(ms: number): Promise<void> {
 
 type Found = Map<string, Record<ServerKind, Measured[]>>;
 
-/** Takes the p99 over the puts of all runs, because some thirty puts decide that of a single run. */
+/** Computes p99 over the puts of all runs, because only about 30 puts determine the p99 of a single run. */
 function p99Figures(found: Found): Figure[] {
   const goals = [{ of: "value", atMost: 2, comparedWith: "base" } as const];
   const ofBoth = <T>(name: string, what: (runs: readonly Measured[]) => T) => {
@@ -153,18 +152,18 @@ function p99Figures(found: Found): Figure[] {
     );
   const base = ofBoth(QUIET, (runs) => [{ value: p99(runs) }]);
   return DISTURBANCES.map(({ name, isControl = false }) => {
-    const title = `p99 of ${STEADY_RATE} puts/s, ${STEADY_WATCHERS} watchers: ${name}`;
+    const title = `p99 latency at ${STEADY_RATE} puts/s, ${STEADY_WATCHERS} watchers: ${name}`;
     const samples = ofBoth(name, (runs) =>
       runs.map(({ p99Ms, p50Ms }) => ({ value: p99Ms, p50Ms })),
     );
     const line = { title, unit: "ms", samples, pooled: ofBoth(name, p99) };
-    return isControl ? { ...line, goals: [] } : { ...line, goals, base, baseName: "its quiet one" };
+    return isControl ? { ...line, goals: [] } : { ...line, goals, base, baseName: "when quiet" };
   });
 }
 
 function stallFigures(found: Found): Figure[] {
   return [...found].map(([name, { kvorum }]) => ({
-    title: `… longest stall of the event loop: ${name}`,
+    title: `… longest event-loop stall: ${name}`,
     unit: "ms",
     goals: [{ of: "value", atMost: 50, comparedWith: "unit" }],
     samples: { etcd: [], kvorum: kvorum.map(({ stallMs }) => ({ value: stallMs })) },
@@ -175,7 +174,7 @@ function faultFigure(found: Found): Figure {
   const of = (kind: ServerKind) =>
     [...found.values()].flatMap((both) => both[kind].map(({ faults }) => ({ value: faults })));
   return {
-    title: "… leaders lost, puts refused or lost, watchers that missed some",
+    title: "… leader changes, rejected or lost puts, watchers with missed events",
     unit: "",
     goals: [{ of: "value", atMost: 0, comparedWith: "unit" }],
     samples: { etcd: of("etcd"), kvorum: of("kvorum") },

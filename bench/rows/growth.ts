@@ -1,4 +1,4 @@
-/** The cost of a put in a store of ten thousand, a hundred thousand and a million keys. */
+/** Measures put throughput in stores of 10,000, 100,000 and 1,000,000 keys. */
 import { rmSync } from "node:fs";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";

@@ -1,6 +1,6 @@
 /**
- * The disk that the history of a day takes with a hundred writes a second. Every five minutes a compaction drops what
- * was written, as Kubernetes has it. Only two such periods are written, as fast as it goes; the day has 288.
+ * Estimates the disk space used by one day of history at 100 writes per second, with a compaction every five
+ * minutes as in Kubernetes. Writes two of the day's 288 periods at full speed and extrapolates.
  */
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
@@ -19,7 +19,7 @@ const GB = 1e9;
 
 type ValueOf = (write: number) => Buffer;
 
-/** Each node of Kubernetes renews such a record every ten seconds: 460 bytes, of which only the time changes. */
+/** A Kubernetes node lease, renewed every ten seconds: 460 bytes in which only the timestamp changes. */
 const lease: ValueOf = (write) => {
   const renewTime = new Date(1_800_000_000_000 + write * 10).toISOString();
   const spec = { holderIdentity: `node-${write % KEYS}`, leaseDurationSeconds: 40, renewTime };
@@ -64,13 +64,13 @@ export const historyDayRow: Row = {
   async run(): Promise<Figure[]> {
     const values = {
       "Kubernetes leases, 460 B": lease,
-      "values of 1 KiB, half random": halfRandom,
+      "1 KiB values, half random": halfRandom,
     };
     const figures: Figure[] = [];
     for (const [name, valueOf] of Object.entries(values)) {
       const samples = noSamples();
       samples.kvorum.push({ value: await gigabytesADay(valueOf) });
-      const title = `a day's history at ${WRITES_PER_SECOND} writes/s: ${name}`;
+      const title = `history size per day at ${WRITES_PER_SECOND} writes/s: ${name}`;
       figures.push({ title, unit: "GB", goals: [], samples });
     }
     return figures;

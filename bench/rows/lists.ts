@@ -1,4 +1,4 @@
-/** Long answers: lists of ten thousand keys, and the mix of requests that Kubernetes sends. */
+/** Benchmarks large responses: lists of 10,000 keys, and a Kubernetes-like request mix. */
 import { Cluster } from "../../test/harness/cluster.ts";
 import { goTools } from "../../test/harness/go-tools.ts";
 import { runCommand } from "../../test/harness/run-command.ts";
@@ -9,9 +9,9 @@ import { type Figure, type Goal, KINDS, noSamples, type Pace, type Row } from ".
 
 const KEYS = 10_000;
 const PAGE_KEYS = 500;
-/** Lists before the first measurement; both servers get faster with their first ones. */
+/** Number of warm-up lists. Both servers speed up over their first few lists. */
 const WARM_UP = 10;
-/** Lists in a second of a run: few enough for the slowest row. */
+/** Lists per second of target run time. Low enough for the slowest row. */
 const LISTS_PER_SECOND = 3;
 const FILL_TIMEOUT_MS = 300_000;
 
@@ -45,8 +45,8 @@ function listRow(valueBytes: number): Row {
   const size = `${valueBytes / 1024} KiB`;
   const run = async ({ rounds, seconds }: Pace): Promise<Figure[]> => {
     const ways = [
-      { title: `list of 10 k keys × ${size}, by stream`, load: list(0), samples: noSamples() },
-      { title: "… by pages of 500", load: list(PAGE_KEYS), samples: noSamples() },
+      { title: `list latency, 10 k keys × ${size}, streamed`, load: list(0), samples: noSamples() },
+      { title: "… in pages of 500", load: list(PAGE_KEYS), samples: noSamples() },
     ];
     const clusters = new Map<ServerKind, Cluster>();
     try {
@@ -71,8 +71,8 @@ function listRow(valueBytes: number): Row {
 export const listRows: readonly Row[] = [1024, 10_240].map(listRow);
 
 /**
- * Of fifty operations 47 update a key unless it has changed since it was read, one lists a page of 500 keys, one
- * streams as many, and one grants a lease. Each of 50 prefixes has ten watchers.
+ * Out of every 50 operations, 47 are compare-and-swap updates, one lists a page of 500 keys, one streams 500
+ * keys, and one grants a lease. Each of the 50 prefixes has ten watchers.
  */
 const kubernetes: Load = {
   tool: "load",
@@ -83,7 +83,7 @@ const kubernetes: Load = {
 
 export const kubernetesRow: Row = loadRow({
   name: "kubernetes",
-  title: "Kubernetes' mix: lists, watches, guarded updates, leases",
+  title: "Kubernetes mix: lists, watches, conditional updates, leases",
   load: kubernetes,
   goals: [
     { of: "value", atLeast: 1 },

@@ -1,6 +1,6 @@
 /**
- * Millions of new keys in no order, and the start with all of them after `kill -9`. `KVORUM_BENCH_KEYS` sets their
- * number.
+ * Inserts millions of keys in random order, then measures the restart after `kill -9`. `KVORUM_BENCH_KEYS`
+ * sets the number of keys.
  */
 import { rmSync } from "node:fs";
 import { Cluster } from "../../test/harness/cluster.ts";
@@ -25,17 +25,17 @@ interface ManyKeys {
 }
 
 function figures(): ManyKeys {
-  const keys = `${KEYS / 1_000_000} M new keys of 64 B in no order`;
+  const keys = `${KEYS / 1_000_000} M new keys of 64 B in random order`;
   const figure = (title: string, unit: string, atMost: number): Figure => {
     const goals: Goal[] = [{ of: "value", atMost }];
     return { title, unit, goals, samples: noSamples() };
   };
   return {
     fill: figure(`${keys}, ${TXN_KEYS} a transaction`, "s", 1),
-    fillCpu: figure("… CPU time of the server", "s", 1),
+    fillCpu: figure("… server CPU time", "s", 1),
     memory: figure("… peak memory", "MiB", 1),
-    start: figure("… start to first read after kill -9", "s", 0.1),
-    startCpu: figure("… CPU time of that start", "s", 0.1),
+    start: figure("… time to first read after kill -9", "s", 0.1),
+    startCpu: figure("… CPU time of that restart", "s", 0.1),
   };
 }
 

@@ -1,6 +1,6 @@
 /**
- * A million keys of 256 bytes: how much memory a member needs for them, how soon it serves reads after a
- * start, and how long a backup and its restore take.
+ * Measures a member with a million 256-byte values: memory usage, time from startup to the first read, and
+ * backup and restore time.
  */
 import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -95,7 +95,7 @@ async function restart(kind: ServerKind, cluster: Cluster, figures: Figures): Pr
   if (tools.skip !== false) throw new Error(tools.skip);
   const member = cluster.member(0);
   const goals = atMost(0.25);
-  const start = { title: "1 M keys × 256 B: start to first read", unit: "s", goals };
+  const start = { title: "1 M keys × 256 B: startup to first read", unit: "s", goals };
   for (let round = 0; round < RESTARTS; round++) {
     await member.stop();
     const firstRead = [tools.path.load, "first-read", `--endpoints=${member.endpoint}`];
@@ -109,8 +109,8 @@ async function restart(kind: ServerKind, cluster: Cluster, figures: Figures): Pr
 }
 
 /**
- * Saves the backups of both servers with etcdctl, so that only the servers differ. Each server's own tool
- * restores its backup.
+ * Saves both servers' snapshots with etcdctl, so that only the server differs. Each snapshot is restored with
+ * the server's own tool.
  */
 async function backUp(kind: ServerKind, cluster: Cluster, figures: Figures): Promise<void> {
   const tools = await goTools("etcdctl", "etcdutl");
@@ -123,14 +123,17 @@ async function backUp(kind: ServerKind, cluster: Cluster, figures: Figures): Pro
   for (let round = 0; round < BACKUPS; round++) {
     figures.add(kind, saved, await timed(() => command(save)));
   }
-  const size = { title: "… size of the snapshot", unit: "MiB", goals: [] };
+  const size = { title: "… snapshot size", unit: "MiB", goals: [] };
   figures.add(kind, size, { value: statSync(file).size / 1024 ** 2 });
   await member.stop();
   const util = kind === "etcd" ? [tools.path.etcdutl] : launcher("kvorumctl");
   await restore(kind, cluster, figures, [...util, "snapshot", "restore", file]);
 }
 
-/** etcd copies the file and reads it at the start, Kvorum when it restores it. So the two count together, too. */
+/**
+ * etcd copies the file on restore and parses it at startup, whereas Kvorum parses it on restore. The sum of
+ * both phases is therefore reported as well.
+ */
 async function restore(
   kind: ServerKind,
   cluster: Cluster,
@@ -147,7 +150,7 @@ async function restore(
     `--initial-advertise-peer-urls=${member.peerUrl}`,
   ];
   const restored = { title: "1 M keys × 256 B: snapshot restore", unit: "s", goals: atMost(1) };
-  const serving = { title: "… and the start, to the first read", unit: "s", goals: atMost(1) };
+  const serving = { title: "… restore plus startup to first read", unit: "s", goals: atMost(1) };
   for (let round = 0; round < BACKUPS; round++) {
     member.wipe();
     const first = await timed(() => command([...argv, ...founding]));

@@ -1,4 +1,4 @@
-/** The cost of a put to a key with one watcher, while up to a hundred thousand others watch other keys. */
+/** Measures put throughput on a key with one watcher, while up to 100,000 watchers watch other keys. */
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { HeldWatchers } from "../held-watchers.ts";
@@ -18,7 +18,7 @@ const COUNTS = [1, 100, 1000, 10_000, 100_000];
 const STREAMS = 100;
 const WARM_UP = 20_000;
 
-/** All puts write the first key. However many watchers there are, exactly one of them watches it. */
+/** All puts write the first key, which always has exactly one watcher. */
 const put: Load = {
   tool: "benchmark",
   conns: 10,
@@ -53,10 +53,17 @@ async function measure({ cluster, total }: Contestant, watchers: number): Promis
 }
 
 function figureOf(watchers: number, base: Samples): Figure {
-  const title = `put with one watcher of it, ${watchers - 1} of other keys`;
+  const title = `put with 1 watcher on the key, ${watchers - 1} on other keys`;
   if (watchers === COUNTS[0]) return { title, unit: "op/s", goals: [], samples: base };
   const goals = [{ of: "value", atLeast: 0.8, comparedWith: "base" } as const];
-  return { title, unit: "op/s", goals, samples: noSamples(), base, baseName: "without others" };
+  return {
+    title,
+    unit: "op/s",
+    goals,
+    samples: noSamples(),
+    base,
+    baseName: "without other watchers",
+  };
 }
 
 export const putAmongWatchersRow: Row = {

@@ -1,4 +1,4 @@
-/** Rows of requests per second, most of them under the load of etcd's own programme. */
+/** Request throughput rows. Most use etcd's `benchmark` tool as the load generator. */
 import { type LoadRowOptions, loadRow } from "../load-row.ts";
 import { type Load, runLoad } from "../load.ts";
 import type { Row } from "../row.ts";
@@ -24,7 +24,7 @@ function range(consistency: "l" | "s"): Load {
   return { tool: "benchmark", conns: 100, clients: 1000, args };
 }
 
-/** Writes ten keys for the mixed load. Each of its reads reads one of them. */
+/** Writes ten keys for the mixed load. Each read in that load reads one of them. */
 async function prepareKeys(endpoints: string): Promise<void> {
   const load = benchmark(1, 10, "put", "--key-space-size=10", "--sequential-keys", "--val-size=64");
   await runLoad(load, endpoints, 100);
@@ -38,8 +38,8 @@ const leaseGrant: Load = {
 };
 
 /**
- * Ten streams of a hundred watchers each, all of one key, so that each put causes a thousand events. The
- * programme only counts the events and checks their order.
+ * Ten streams with 100 watchers each, all on one key, so each put causes 1,000 events. The load generator
+ * only counts the events and checks their order.
  */
 const fanOut: Load = {
   tool: "load",
@@ -48,7 +48,7 @@ const fanOut: Load = {
   args: (total) => ["fan-out", "--watchers=1000", `--total=${total}`],
 };
 
-/** The same load by etcd's programme, which takes longer for an event than either server. */
+/** The same load from etcd's `benchmark` tool, which spends more time per event than either server. */
 const fanOutByBenchmark: Load = {
   tool: "benchmark",
   conns: 10,
@@ -58,7 +58,7 @@ const fanOutByBenchmark: Load = {
 
 const atLeast = (ratio: number) => ({ of: "value", atLeast: ratio }) as const;
 const cpu = (ratio: number) => ({ of: "cpuMicros", atMost: ratio }) as const;
-/** These stores have less than 100 MB, of which Node itself takes the half. */
+/** These stores use less than 100 MB of memory, half of which is Node itself. */
 const MEMORY = { of: "peakMiB", atMost: 1.5 } as const;
 
 const OPTIONS: readonly LoadRowOptions[] = [
@@ -115,13 +115,13 @@ const OPTIONS: readonly LoadRowOptions[] = [
   },
   {
     name: "lease-keepalive",
-    title: "lease keepalive, a stream each",
+    title: "lease keepalive, one stream per lease",
     load: benchmark(100, 1000, "lease-keepalive"),
     goals: [atLeast(2), MEMORY],
   },
   {
     name: "watch-fan-out",
-    title: "watch, 1000 watchers of one key",
+    title: "watch, 1000 watchers on one key",
     load: fanOut,
     goals: [atLeast(2), MEMORY],
     unit: "events/s",
@@ -131,7 +131,7 @@ const OPTIONS: readonly LoadRowOptions[] = [
   },
   {
     name: "watch-fan-out-benchmark",
-    title: "… read by etcd's library and counted by its benchmark",
+    title: "… with etcd's client library and benchmark tool",
     load: fanOutByBenchmark,
     goals: [],
     unit: "events/s",

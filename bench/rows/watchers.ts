@@ -1,6 +1,6 @@
 /**
- * A hundred thousand watchers, each of its own key: the memory of one, and the longest stall of the event
- * loop while they are created, and while they are all lost at once.
+ * Measures 100,000 watchers on distinct keys: memory per watcher, and the longest event-loop stall while they
+ * are created and while they are all dropped at once.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "../../test/harness/cluster.ts";
@@ -32,8 +32,8 @@ interface Memory {
 }
 
 /**
- * Memory per watcher. Each measurement starts a new server, because a server keeps freed memory for the
- * next watchers.
+ * Measures memory per watcher. Each measurement starts a new server, because a server reuses freed memory for
+ * later watchers.
  */
 async function measureMemory(kind: ServerKind): Promise<Memory> {
   const cluster = await start(kind);
@@ -83,10 +83,10 @@ export const watchersRow: Row = {
   async run(pace: Pace): Promise<Figure[]> {
     const noMore = { of: "value", atMost: 1 } as const;
     const short = { of: "value", atMost: 10, comparedWith: "unit" } as const;
-    const resident = figure("100 k watchers of distinct keys: memory", "KiB each", noMore);
-    const peak = figure("… at the most, while they are made", "KiB each", noMore);
-    const made = figure("… made on one stream: longest stall", "ms", short);
-    const lost = figure("… lost with their stream: longest stall", "ms", short);
+    const resident = figure("100 k watchers on distinct keys: memory", "KiB each", noMore);
+    const peak = figure("… peak during creation", "KiB each", noMore);
+    const made = figure("… created on one stream: longest stall", "ms", short);
+    const lost = figure("… dropped with their stream: longest stall", "ms", short);
     for (let round = 0; round < Math.min(pace.rounds, ROUNDS_MAX); round++) {
       for (const kind of KINDS) {
         const { residentKiB, peakKiB } = await measureMemory(kind);
