@@ -1,4 +1,4 @@
-/** Writes deploy/kvorum.conf.yml from the tables of flags. A unit test fails while the two differ. */
+/** Generates deploy/kvorum.conf.yml from the flag tables. A unit test fails if the file is out of date. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sampleFile } from "../packages/server/src/config/sample-file.ts";

@@ -1,6 +1,6 @@
 /**
  * Checks docs/compatibility.md against the code: every flag is in the right section, and every service is
- * named.
+ * listed.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -24,7 +24,7 @@ const sections = {
   planned: section("Not yet"),
 };
 
-test("every flag is in the section for its support, and in no other", () => {
+test("every flag is listed only in the section for its support level", () => {
   const wrong: string[] = [];
   for (const { name, support } of FLAG_SECTIONS.flatMap(({ flags }) => flags)) {
     for (const [kind, body] of Object.entries(sections)) {

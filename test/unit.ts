@@ -1,12 +1,12 @@
 /**
- * Runs all unit tests in one process, by importing every `*.test.ts` beside the code that it tests. A
- * process per file would cost a second each. These tests keep no global state, so they can share one.
+ * Runs all unit tests in one process by importing every `*.test.ts` file next to the source. A process per
+ * file would cost a second each, and these tests have no global state.
  *
- * `*.slow.test.ts` files take seconds: long searches for a counterexample, simulations, crashes at every
- * write. `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only when a part of their path is
- * given.
+ * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every
+ * write). `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only if a path filter
+ * matches them.
  *
- * Usage: `pnpm test:unit [--slow] [part-of-a-path …]`.
+ * Usage: `pnpm test:unit [--slow] [path-substring …]`.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -39,8 +39,7 @@ const files = [
 
 if (files.length === 0) throw new Error(`no test file matches: ${wanted.join(" ")}`);
 limitEachTest(TEST_TIMEOUT_MS);
-// The search for the smallest counterexample may take minutes. This limits it, and reports the best one
-// found.
+// Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
 configureGlobal({ interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2, markInterruptAsFailure: true });
 await runTestFiles(files);
 testThatAllIsClosed();

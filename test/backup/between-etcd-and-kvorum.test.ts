@@ -1,6 +1,6 @@
 /**
- * Backups move between the two servers: a file that one has saved is restored for the other, with every key
- * and all of its revisions.
+ * Snapshots are portable between etcd and Kvorum: a file saved by one restores on the other, with every key
+ * and revision.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -30,7 +30,7 @@ async function etcdutl(...args: string[]): Promise<string> {
   return result.stdout;
 }
 
-/** Writes keys with a history: overwritten, deleted, leased and compacted. */
+/** Builds up history: overwrites, deletions, leases and a compaction. */
 async function live(cluster: Cluster): Promise<void> {
   const client = cluster.clientOf(cluster.member(0));
   const ctl = etcdctl(cluster.member(0));
@@ -61,7 +61,7 @@ async function revisionOf(member: Member): Promise<number> {
   return header.revision;
 }
 
-/** Restores the file with Kvorum's own tool for every member of a cluster that has not run yet. */
+/** Restores the file with kvorumctl for every member of a cluster that has not started yet. */
 async function restoreAll(cluster: Cluster, file: string, bumpRevision = 0n): Promise<void> {
   for (const { name, dataDir, flags, peerUrl } of cluster.members) {
     await restoreSnapshot({
@@ -89,7 +89,7 @@ async function restoreWithEtcdutl(member: Member, file: string, ...more: string[
   );
 }
 
-test("a store of etcd moves to three members of Kvorum, and a fourth joins them", {
+test("an etcd snapshot restores to three Kvorum members, and a fourth can join", {
   skip,
 }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });
@@ -125,7 +125,7 @@ test("a store of etcd moves to three members of Kvorum, and a fourth joins them"
   assert.equal(new Set((await cluster.hashes()).values()).size, 1, "members disagree");
 });
 
-test("a store of Kvorum moves to etcd", { skip }, async () => {
+test("a Kvorum snapshot restores to etcd", { skip }, async () => {
   const old = await Cluster.start({ size: 1, kind: "kvorum" });
   after(() => old.dispose());
   await live(old);
@@ -167,7 +167,7 @@ test("a revision bumped by either tool is compacted, and writes continue", { ski
   assert.deepEqual(await contents(member), expected);
 });
 
-/** HashKV at the newest revision, with the revisions that it covers. */
+/** Returns HashKV at the latest revision, with the revision range that it covers. */
 async function hashOf(member: Member): Promise<unknown> {
   const [answer] = await etcdctl(member).json<{ HashKV: Record<string, unknown> }[]>(
     ...["endpoint", "hashkv"],
@@ -176,7 +176,7 @@ async function hashOf(member: Member): Promise<unknown> {
   return { hash, hash_revision, compact_revision };
 }
 
-test("hashes are the same on both sides of a bumped revision, and of a backup made after it", {
+test("etcd and Kvorum hash alike after a revision bump, as does a later snapshot", {
   skip,
 }, async () => {
   const old = await Cluster.start({ size: 1, kind: "etcd" });

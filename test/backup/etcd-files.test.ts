@@ -1,6 +1,6 @@
 /**
- * Checks Kvorum's snapshot files with etcd's own tools, and etcd's files with Kvorum's. `etcdutl` and
- * Kvorum must report the same for every file, and etcd must run on one of ours.
+ * Checks Kvorum's snapshot files with etcd's tools, and etcd's files with Kvorum's. `etcdutl` and Kvorum must
+ * report the same status for every file, and etcd must start from a Kvorum snapshot.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -53,7 +53,7 @@ const shapes: { what: string; shape: StoreShape }[] = [
 ];
 
 for (const { what, shape } of shapes) {
-  test(`etcdutl finds no fault in a file with ${what} and computes our status`, {
+  test(`etcdutl accepts a file with ${what} and reports the same status`, {
     skip,
   }, async () => {
     const file = join(folder, "written.db");
@@ -87,7 +87,7 @@ async function countKeys(ctl: Ctl): Promise<number> {
   return Number(/"Count" : (\d+)/.exec(answer)?.[1]);
 }
 
-/** Restores the file with etcdutl as the data of a member that has not been started yet. */
+/** Restores the file with etcdutl into the data directory of a member that has not started yet. */
 async function restoreFor(member: Member, file: string): Promise<void> {
   const initial = `${member.name}=${member.peerUrl}`;
   await etcdutl(
@@ -122,7 +122,7 @@ test("etcd restores our file, serves its keys, compacts, defragments and restart
     new RegExp(`granted with TTL\\(4000s\\).*attached keys\\(\\[${LEASED_KEY}\\]`),
   );
 
-  // Deleting everything and compacting the store breaks up nearly every page that we have written.
+  // Deleting all keys and compacting makes etcd rewrite nearly every page in the file.
   await ctl.out("del", "key-0003", "--from-key");
   const { header } = await ctl.json<{ header: { revision: number } }>("put", "after", "restore");
   await ctl.out("compact", "--physical", String(header.revision));
@@ -133,7 +133,9 @@ test("etcd restores our file, serves its keys, compacts, defragments and restart
   assert.equal(await countKeys(ctl), 270 + 1);
 });
 
-test("Kvorum computes etcdutl's status of what a living etcd saved", { skip }, async () => {
+test("Kvorum reports the same status as etcdutl for a snapshot saved by etcd", {
+  skip,
+}, async () => {
   const cluster = await Cluster.start({ size: 1, kind: "etcd" });
   after(() => cluster.dispose());
   const member = cluster.member(0);

@@ -1,4 +1,4 @@
-/** A generated store in etcd's buckets, with everything that a long-used store has. */
+/** Generates a store in etcd's bucket layout, with everything that a long-running store contains. */
 import { AlarmMember, KeyValue } from "@kvorum/proto";
 import {
   type BucketEntry,
@@ -19,9 +19,9 @@ const BATCH = 500;
 const DELETED_EVERY = 10;
 
 export interface StoreShape {
-  /** Puts of distinct keys; every tenth key is then deleted. */
+  /** Number of distinct keys to put. Every tenth key is then deleted. */
   readonly keys: number;
-  /** Bytes of the value of the key with this number. */
+  /** Returns the value size of the key with this index. */
   readonly valueBytes: (index: number) => number;
 }
 
@@ -33,7 +33,7 @@ export function valueOf(index: number, shape: StoreShape): Buffer {
   return Buffer.alloc(shape.valueBytes(index), `${index} `);
 }
 
-/** Buckets in the order of their names, as a snapshot needs them. */
+/** Returns the buckets sorted by name, as the snapshot format requires. */
 export function etcdBuckets(shape: StoreShape): BucketSource[] {
   return [
     memoryBucket(BUCKET_NAME.alarm, []),
@@ -67,7 +67,7 @@ export function etcdBuckets(shape: StoreShape): BucketSource[] {
   ];
 }
 
-/** An alarm for files that etcd is not to start from. It goes into a bucket of its own. */
+/** Returns an alarm key, for files that are never used to start etcd. Alarms have their own bucket. */
 export function alarmKey(): Buffer {
   return AlarmMember.encode({ memberID: MEMBER_ID, alarm: 1 });
 }
@@ -80,7 +80,7 @@ function memberJson(): string {
   return `{"id":${MEMBER_ID},"peerURLs":["http://127.0.0.1:2380"],"name":"m0"}`;
 }
 
-/** The first put is of revision 2, as in etcd; the deletions follow the puts. */
+/** As in etcd, the first put has revision 2. The deletions follow the puts. */
 function keyBucket(shape: StoreShape): BucketSource {
   const deleted = Math.ceil(shape.keys / DELETED_EVERY);
   const writes = shape.keys + deleted;

@@ -15,7 +15,7 @@ export async function saveSnapshot(buckets: readonly BucketSource[], path: strin
   await pipeline(stream.chunks, createWriteStream(path));
 }
 
-/** Kvorum's own status of a file. */
+/** Returns the status of a snapshot file as computed by Kvorum. */
 export async function statusOf(path: string): Promise<SnapshotStatus> {
   const source = await FileSource.open(new NodeFileSystem(), path);
   try {

@@ -1,7 +1,7 @@
 /**
- * Backs up a larger store: keys with leases and history are saved while writes go on, read by both tools,
- * and restored into three members of Kvorum and into etcd, and from etcd into Kvorum. HashKV must agree
- * everywhere, and the memory of a restore must not grow with the file.
+ * Backup test with a large store. Saves keys with leases and history under write load, checks the file with
+ * both tools, and restores it into a three-member Kvorum cluster and into etcd. Also restores an etcd
+ * snapshot into Kvorum. HashKV must match everywhere, and restore memory must not grow with the file size.
  *
  * Usage: `pnpm test:backup [--keys 100000]`. The last line is `N passed, N failed`.
  */
@@ -24,7 +24,7 @@ const KEYS = Number(values.keys);
 const BATCH = 100;
 const LEASES = 50;
 const VALUE = "v".repeat(200);
-/** A restore needs memory for its caches and one batch, whatever the size of the file. */
+/** A restore needs memory only for its caches and one batch, regardless of the file size. */
 const RESTORE_RSS_MB_MAX = 450;
 
 const tools = await goTools("etcd", "etcdctl", "etcdutl");
@@ -56,7 +56,7 @@ function keyAt(index: number): string {
   return `key/${String(index).padStart(9, "0")}`;
 }
 
-/** Overwrites `count` keys from `first` on, a hundred in a transaction. */
+/** Writes `count` keys starting at index `first`, 100 per transaction. */
 async function fill(client: Client, first: number, count: number, lease = 0n): Promise<void> {
   const batches = Array.from({ length: Math.ceil(count / BATCH) }, (_, i) => first + i * BATCH);
   const writer = async (): Promise<void> => {
@@ -87,7 +87,7 @@ async function live(client: Client): Promise<void> {
   await client.kv.deleteRange({ key: keyAt(KEYS - KEYS / 20), rangeEnd: keyAt(KEYS) });
 }
 
-/** Writes until stopped, so that the store changes during the backup. */
+/** Writes continuously, so that the store changes during the backup. Returns a function that stops the writes. */
 function disturb(client: Client): () => Promise<void> {
   let stopped = false;
   const done = (async (): Promise<void> => {
@@ -107,7 +107,7 @@ function foundingFlags(member: Member): string[] {
   ];
 }
 
-/** Peak memory of a process in MB, as the kernel counts it while it runs. */
+/** Runs the command and returns its peak RSS in MB, sampled from /proc. */
 async function peakOf(command: readonly string[]): Promise<number> {
   const [program = "", ...args] = command;
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
@@ -125,11 +125,11 @@ async function peakOf(command: readonly string[]): Promise<number> {
       const status = readFileSync(`/proc/${child.pid}/status`, "utf8");
       peak = Math.max(peak, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024);
     } catch {
-      // The process has ended between the check and the reading.
+      // The process exited before its status could be read.
     }
     return code !== undefined;
   };
-  await waitFor(sample, "the restore to end", { timeoutMs: 300_000, intervalMs: 20 });
+  await waitFor(sample, "the restore to finish", { timeoutMs: 300_000, intervalMs: 20 });
   assert.equal(code, 0, `${command.join(" ")}:\n${said}`);
   return peak;
 }
@@ -186,14 +186,14 @@ async function fromKvorum(): Promise<void> {
       ...foundingFlags(member),
     ];
     const peak = await peakOf(restore);
-    assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore took ${peak.toFixed(0)} MB`);
-    console.log(`       a restore's peak: ${peak.toFixed(0)} MB`);
+    assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore used ${peak.toFixed(0)} MB`);
+    console.log(`       peak restore memory: ${peak.toFixed(0)} MB`);
   }
   await three.startAll();
   for (const member of three.members) {
     assert.deepEqual(await factsOf(member, revision), expected, member.name);
   }
-  pass(`restored into three members of Kvorum: ${JSON.stringify(expected)}`);
+  pass(`restored into three Kvorum members: ${JSON.stringify(expected)}`);
   await three.dispose();
 
   const etcd = await Cluster.create({ size: 1, kind: "etcd" });

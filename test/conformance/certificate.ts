@@ -8,7 +8,7 @@ export interface Certificate {
   readonly cert: Buffer;
   readonly certFile: string;
   readonly keyFile: string;
-  /** The file of its authority, for clients that want to trust it. */
+  /** The CA certificate file, for clients to trust. */
   readonly caFile: string;
 }
 

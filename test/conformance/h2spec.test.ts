@@ -1,6 +1,6 @@
 /**
- * Runs h2spec in strict mode against the HTTP/2 server, in plain text and over TLS. h2spec was written for RFC
- * 7540. RFC 9113 (section 5.3.2) has dropped priorities, but h2spec's cases on them still pass here.
+ * Runs h2spec in strict mode against the HTTP/2 server, in plaintext and over TLS. h2spec targets RFC 7540.
+ * RFC 9113 (section 5.3.2) deprecates priorities, but h2spec's priority cases still pass.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync } from "node:fs";
@@ -47,7 +47,7 @@ function check({ cases, failed }: Report): void {
   assert.deepEqual(failed, []);
 }
 
-test("h2spec, strict, plain", { skip: tools.skip }, async () => {
+test("h2spec, strict, plaintext", { skip: tools.skip }, async () => {
   const service = await startHttpService();
   check(await run(service.port, []));
   await service.close();

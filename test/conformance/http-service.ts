@@ -1,4 +1,4 @@
-/** A plain HTTP/2 service on the server's transport, without gRPC, as h2spec needs it. */
+/** A plain HTTP/2 service on the server's transport, without gRPC, for h2spec. */
 import type { TlsOptions } from "node:tls";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
 import { Connections } from "../../packages/server/src/rpc/connections.ts";
@@ -13,7 +13,7 @@ const HEADERS = [
 const TRAILERS = [new OutgoingField("x-end", "true")];
 const BODY = Buffer.from("hello from the other side of the frames\n");
 
-/** Answers every request with 200 and a few bytes, after the request has ended. */
+/** Responds to every request with status 200 and a short body once the request is complete. */
 class Responder implements StreamOwner {
   readonly #stream: Http2Stream;
 
@@ -47,7 +47,7 @@ export interface HttpService {
   close(): Promise<void>;
 }
 
-/** Serves on a free port of the loopback. */
+/** Listens on a free loopback port. */
 export async function startHttpService(tls?: TlsOptions): Promise<HttpService> {
   const connections = new Connections({
     clock: nodeClock,

@@ -9,7 +9,7 @@ import { makeCertificate } from "./certificate.ts";
 import { startInteropService } from "./interop-service.ts";
 
 const folder = temporaryFolder("http-tools");
-/** An empty message, and the method that answers it. */
+/** An empty message, and a method that accepts it. */
 const MESSAGE = Buffer.alloc(5);
 const message = join(folder, "message");
 writeFileSync(message, MESSAGE);
@@ -58,7 +58,7 @@ async function nghttp(origin: string): Promise<void> {
   const heard = await run("nghttp", args);
   assert.match(heard, /:status: 200/);
   assert.match(heard, /grpc-status: 0/);
-  // A hundred requests over one connection, with padded frames and a header table that shrinks to nothing.
+  // Send 100 requests on one connection, with padded frames and a header table size of zero.
   const odd = ["-n", "-m", "100", "-b", "255", "--header-table-size=0", "-s"];
   const many = await run("nghttp", [...odd, ...args.slice(1)]);
   assert.equal(many.match(/ 200 /g)?.length, 100, many);
@@ -78,7 +78,7 @@ const TOOLS = [
 ] as const;
 
 for (const [name, skip, use] of TOOLS) {
-  test(`${name}, plain`, { skip }, async () => {
+  test(`${name}, plaintext`, { skip }, async () => {
     const service = await startInteropService();
     await use(`http://127.0.0.1:${service.port}`);
     await service.close();

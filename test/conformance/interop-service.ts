@@ -1,6 +1,6 @@
 /**
- * `grpc.testing.TestService` on our transport, for the interop clients of all gRPC languages. It behaves as
- * gRPC's doc/interop-test-descriptions.md demands.
+ * Implements `grpc.testing.TestService` on our transport, as specified in gRPC's
+ * doc/interop-test-descriptions.md, for the gRPC interop clients.
  */
 import type { TlsOptions } from "node:tls";
 import protobuf from "protobufjs";
@@ -124,7 +124,7 @@ function checkStatus(status: EchoStatus | null | undefined): void {
 
 const zeros = (size: number): WithPayload => ({ payload: { body: new Uint8Array(size) } });
 
-/** Writes the requested responses. Pauses where the request says so, and while the client is slow. */
+/** Writes the requested responses, honoring the requested intervals and client backpressure. */
 async function respond(
   request: OutputRequest,
   call: Call,
@@ -203,7 +203,7 @@ export interface InteropService {
   close(): Promise<void>;
 }
 
-/** Serves on a free port of the loopback. */
+/** Listens on a free loopback port. */
 export async function startInteropService(tls?: TlsOptions): Promise<InteropService> {
   const server = new RpcServer({
     clock: nodeClock,

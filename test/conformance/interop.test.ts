@@ -1,4 +1,4 @@
-/** The interop client of grpc-go with all cases that need no cloud, plain and over TLS. */
+/** Runs all cases of the grpc-go interop client that need no cloud credentials, in plaintext and over TLS. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
@@ -25,7 +25,7 @@ const CASES: readonly string[] = [
   "rpc_soak",
   "channel_soak",
 ];
-/** Generous latencies, because a machine under load is slow, but not wrong. */
+/** The latency limits are generous, so that a loaded host does not fail the test. */
 const SOAK = [
   "-soak_per_iteration_max_acceptable_latency_ms=10000",
   "-soak_overall_timeout_seconds=60",
@@ -44,7 +44,7 @@ async function run(port: number, name: string, more: readonly string[] = []): Pr
 }
 
 for (const name of CASES) {
-  test(`${name}, plain`, { skip: tools.skip }, async () => {
+  test(`${name}, plaintext`, { skip: tools.skip }, async () => {
     const service = await startInteropService();
     await run(service.port, name);
     await service.close();

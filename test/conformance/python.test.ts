@@ -1,4 +1,4 @@
-/** Python's grpcio, gRPC's C core, as a client. */
+/** Uses Python's grpcio, which wraps the gRPC C core, as the client. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -19,13 +19,13 @@ async function run(args: readonly string[]): Promise<void> {
   assert.match(result.stdout, /^ok$/m);
 }
 
-test("calls of every kind, plain", { skip }, async () => {
+test("all RPC types, plaintext", { skip }, async () => {
   const service = await startInteropService();
   await run([`127.0.0.1:${service.port}`]);
   await service.close();
 });
 
-test("calls of every kind, over TLS", { skip }, async () => {
+test("all RPC types, over TLS", { skip }, async () => {
   const { caFile, cert, key } = certificate;
   const service = await startInteropService({ cert, key });
   await run([`127.0.0.1:${service.port}`, caFile]);

@@ -1,14 +1,14 @@
 import type { Ctl } from "../harness/ctl.ts";
 import { start } from "../harness/run-command.ts";
 
-/** A command that runs until it gets a signal. */
+/** A command that runs until it receives a signal. */
 export interface Background {
-  /** What it has printed so far. */
+  /** Returns the stdout so far. */
   readonly output: () => string;
   readonly errors: () => string;
-  /** Resolves to the exit status; null when a signal has ended it. */
+  /** Resolves to the exit code, or null if a signal killed the process. */
   readonly ended: Promise<number | null>;
-  /** Sends the signal and resolves like `ended`. Default: SIGINT. */
+  /** Sends the signal (default SIGINT) and resolves like `exited`. */
   readonly interrupt: (signal?: NodeJS.Signals) => Promise<number | null>;
 }
 

@@ -1,4 +1,4 @@
-/** Three members with mTLS and auth, for tests of the commands that change many keys. */
+/** A three-member cluster with mTLS and auth, for testing the bulk commands. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after } from "node:test";
@@ -34,7 +34,7 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
   const client: Client = createClient({ endpoints, tls: { ca, cert, key } });
   after(() => client.close());
 
-  /** Runs kvorumctl in this process, which saves its start. */
+  /** Runs kvorumctl in this process, to avoid the startup cost. */
   const ctl = async (args: readonly string[], input = "", user = root): Promise<Result> => {
     const host = new MemoryHost([...flagsOf(user), ...args], input);
     return { code: await run(host), stdout: host.stdout, stderr: host.stderr };
@@ -55,7 +55,7 @@ export async function startBulkCluster(flags: Record<string, string> = {}) {
     ctl,
     out,
     command,
-    /** In the script, `ctl` is kvorumctl and the arguments are `$1` and on. */
+    /** Runs a bash script in which `ctl` is kvorumctl and `args` are `$1`, `$2` and so on. */
     bash: (script: string, ...args: string[]): Promise<Result> =>
       runCommand("bash", [
         "--norc",

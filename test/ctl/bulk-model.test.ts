@@ -1,6 +1,6 @@
 /**
- * Random sequences of the commands that change data, with pipes, interruptions, compactions and purges. Each dry run
- * must equal its real run, and nothing outside a command's scope may change. `SEED` replays one sequence.
+ * Runs random sequences of mutating commands, with pipes, interrupts, compactions and purges. Each dry run
+ * must match its real run, and nothing outside a command's scope may change. `SEED` replays one sequence.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -23,7 +23,7 @@ const { client, ctl, out, bash, command, read } = await startBulkCluster({
 });
 const file = join(temporaryFolder("bulk"), "input");
 
-/** As previews print them, sorted. */
+/** Returns the changes sorted, in the format of a preview. */
 function changesBetween(before: Keys, after: Keys): string[] {
   const names = new Set([...before.keys(), ...after.keys()]);
   const changed = [...names].filter((key) => before.get(key) !== after.get(key));
@@ -44,7 +44,7 @@ async function interrupt(args: readonly string[], revision: number, signal: Node
   await closed;
 }
 
-/** Runs the command for real, in one of the ways that operators do. */
+/** Runs the command without --dry-run, in one of several ways that an operator might. */
 async function execute(
   model: Model,
   { args, input = "" }: Command,
@@ -58,7 +58,7 @@ async function execute(
       model.states.at(-1)!.revision,
       model.pick(["SIGINT", "SIGKILL"] as const),
     );
-    // Transactions that were under way may commit after their sender has died, and win against the second run.
+    // In-flight transactions can commit after their client has died, and then conflict with the second run.
     const again = await ctl(withFile);
     return again.stderr.includes("by somebody else meanwhile") ? ctl(withFile) : again;
   }
@@ -79,7 +79,8 @@ async function check(model: Model, next: Command): Promise<void> {
   const { changes = [] } = preview.code === 0 ? JSON.parse(preview.stdout) : {};
   const planned = changes.map(({ action, key }: Record<string, string>) => `${action} ${key}`);
   const result = await execute(model, next, planned.length);
-  // An interrupted undo may have restored all that can be, and its repetition then fails for the rest.
+  // An interrupted undo may already have restored every restorable key. The rerun then fails on the remaining
+  // ones.
   if (!(planned.length > 300 && mayStay !== undefined && preview.stderr !== "")) {
     assert.deepEqual([result.code, result.stderr], [preview.code, preview.stderr]);
   }
@@ -108,7 +109,7 @@ async function disturb(model: Model): Promise<void> {
 }
 
 for (const seed of SEEDS) {
-  test(`each dry run equals its real run, and both stay within their scope (seed ${seed})`, async () => {
+  test(`each dry run matches its real run, and both stay in scope (seed ${seed})`, async () => {
     await out("del", "--prefix", "");
     const model = new Model(new Prng(seed));
     model.states.push(await read());

@@ -1,8 +1,8 @@
-/** Random commands that change data, each with the outcome that its documentation promises. */
+/** Generates random mutating commands, each with its documented outcome. */
 import type { Prng } from "../../packages/server/src/lib/prng.ts";
 import { jsonLines, type Keys } from "./bulk-cluster.ts";
 
-/** Some are prefixes of others, with and without a separator between them. */
+/** Some of these are prefixes of others, with or without a separator. */
 const FOLDERS = ["/a/", "/a/b/", "/ab/", "/c/"];
 const NAMES = ["x", "x2", "y z", "é", "b"];
 const VALUES = [
@@ -16,16 +16,16 @@ const VALUES = [
   "\r\n",
   "k".repeat(900),
 ];
-/** More than several transactions take. */
+/** Enough keys to need several transactions. */
 const MANY = 700;
 
 export interface Command {
   readonly args: readonly string[];
-  /** The content of the file, which goes where `args` has "-". */
+  /** The content of the input file, which "-" stands for in `args`. */
   readonly input?: string;
-  /** The keys afterwards; undefined if the command must fail. */
+  /** The expected keys after the command, or undefined if it must fail. */
   readonly expected: Keys | undefined;
-  /** Keys that may also stay as they are, because their history was purged. */
+  /** Reports whether the key may also remain unchanged, because its history was purged. */
   readonly mayStay?: (key: string) => boolean;
 }
 
@@ -34,7 +34,7 @@ const below = (keys: Keys, prefix: string): [string, string][] =>
 
 export class Model {
   keys: Keys = new Map();
-  /** The states between commands. */
+  /** The state after each command. */
   readonly states: { readonly revision: number; readonly keys: Keys }[] = [];
   readonly purges: { readonly covers: (key: string) => boolean; readonly revision: number }[] = [];
   readonly #random: Prng;
@@ -88,7 +88,7 @@ export class Model {
     return `- prefix: ${prefix}\n${entries.join("")}`;
   }
 
-  /** Undefined if a key would be overwritten without `force`. */
+  /** Returns the merged keys, or undefined if a key would be overwritten without `force`. */
   #merged(
     into: Keys,
     written: Iterable<readonly [string, string]>,

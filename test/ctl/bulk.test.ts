@@ -1,4 +1,4 @@
-/** The commands that change many keys, against mistakes, missing permissions and failures. */
+/** Tests the bulk commands with user errors, missing permissions and failures. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
@@ -33,7 +33,7 @@ function firstChange(prefix: string, revision: number): Promise<unknown> {
     .finally(() => watcher.cancel());
 }
 
-test("an oversized value is named before anything is written, also in a dry run", async () => {
+test("an oversized value is reported before anything is written, also in a dry run", async () => {
   for (const [bytes, whose] of [
     [1_600_000, "the members"],
     [3_000_000, "kvorumctl and the members"],
@@ -48,7 +48,7 @@ test("an oversized value is named before anything is written, also in a dry run"
   assert.equal(fitting.stdout, "1 key imported\n");
 });
 
-test("a key that the user may not write is named before anything is written", async () => {
+test("a key without write permission is reported before anything is written", async () => {
   await out("user", "add", "app", "--no-password");
   await out("role", "add", "app");
   await out("user", "grant-role", "app", "app");
@@ -79,7 +79,7 @@ test("a key that the user may not write is named before anything is written", as
   );
 });
 
-test("no slip in --prefix widens a prune", async () => {
+test("a mistyped --prefix never widens a prune", async () => {
   for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
   const [named, plain] = [jsonLines([["/app/a", "v"]], "/app/"), jsonLines([["/app/a", "v"]])];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
@@ -102,7 +102,7 @@ test("no slip in --prefix widens a prune", async () => {
   assert.equal((await ctl(prune("/app/"), plain)).stdout, "- /app/old\n1 deleted, 1 unchanged\n");
 });
 
-test("a prune trusts a prefix above the file's keys only with --force", async () => {
+test("pruning a prefix broader than the file's keys requires --force", async () => {
   for (const key of ["/svc/web/a", "/svc/db/password"]) await put(key);
   const prune = ["apply", "-", "--prune", "--prefix", "/svc/"];
   const web = jsonLines([["/svc/web/a", "v"]]);
@@ -112,7 +112,7 @@ test("a prune trusts a prefix above the file's keys only with --force", async ()
   assert.match((await ctl([...prune, "--force"], web)).stdout, /1 deleted, 1 unchanged/);
 });
 
-test("flags that cannot do what they say change nothing", async () => {
+test("invalid flag combinations change nothing", async () => {
   await put("/flag/a", "1");
   await put("/flag/a", "2");
   await assertRefused(["undo", "/flag/a", "--to", ""], /--to: "" is neither/);
@@ -135,7 +135,7 @@ test("flags that cannot do what they say change nothing", async () => {
   }
 });
 
-test("a folder without --prefix is pointed to the flag", async () => {
+test("a key prefix given without --prefix gets a hint about the flag", async () => {
   const revision = await put("/folder/a");
   await out("del", "/folder/a");
   for (const name of ["/folder/", "/folder"]) {
@@ -168,7 +168,7 @@ test("previews show values on request", async () => {
   ]);
 });
 
-test("each timestamp that history prints leads to its version", async () => {
+test("each timestamp that history prints resolves to its version", async () => {
   const exports = [];
   for (const value of ["1", "2", "3"]) {
     await put("/time/a", value);
@@ -183,7 +183,7 @@ test("each timestamp that history prints leads to its version", async () => {
   }
 });
 
-test("purged history is not taken for a key that did not exist", async () => {
+test("purged history is not mistaken for a key that did not exist", async () => {
   await put("/gap/kept", "1");
   await put("/gap/deleted");
   const then = await put("/gap/recreated", "secret");
@@ -210,7 +210,7 @@ test("purged history is not taken for a key that did not exist", async () => {
   }
 });
 
-test("a compressed file is read from a pipe, and a map keeps the leases of its keys", async () => {
+test("a compressed file is read from a pipe, and a map preserves its keys' leases", async () => {
   const { ID: lease } = await client.lease.grant({ TTL: 600 });
   await client.kv.put({ key: "/map/a", value: "1", lease });
   const { stdout } = await bash("ctl apply <(echo 'a: 2' | gzip) --prefix /map/");
@@ -221,7 +221,7 @@ test("a compressed file is read from a pipe, and a map keeps the leases of its k
   assert.match(stderr, /stdin was the file.*--password/);
 });
 
-test("a closed stdout does not stop a change", async () => {
+test("a closed stdout does not abort a change", async () => {
   await ctl(["import", "-"], jsonLines(numbered("/pipe/", 6000)));
   const { revision } = await read("none");
   await out("del", "--prefix", "/pipe/");
@@ -230,7 +230,7 @@ test("a closed stdout does not stop a change", async () => {
   assert.equal((await read("/pipe/")).keys.size, 6000);
 });
 
-test("--yes answers the question at a terminal, and an answer does not cover later keys", async () => {
+test("--yes skips the prompt, and a confirmation does not cover keys created later", async () => {
   await ctl(["import", "-"], jsonLines(numbered("/ask/", 101)));
   const del = [
     "-c",
@@ -251,7 +251,7 @@ test("--yes answers the question at a terminal, and an answer does not cover lat
   assert.equal((await runCommand("sh", [...del, "--yes"], { pty: true })).stdout.trim(), "102");
 });
 
-test("an interruption says exactly how far the change got", async () => {
+test("an interrupted command reports exactly how far it got", async () => {
   const { revision } = await read("none");
   const child = start(command[0]!, [...command.slice(1), "import", "-"]);
   let stderr = "";
@@ -268,7 +268,7 @@ test("an interruption says exactly how far the change got", async () => {
   );
 });
 
-test("a move completes although the leader is killed", async () => {
+test("a move completes even if the leader is killed", async () => {
   await ctl(["import", "-"], jsonLines(numbered("/from/", 10_000)));
   const members = await Promise.all(
     cluster.members.map(async (member) => {

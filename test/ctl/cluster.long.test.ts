@@ -10,12 +10,12 @@ const health = [
   [/─+┴/g, "─┴"],
   [/ +TOOK +/, " TOOK "],
 ] as const;
-/** Databases grow page by page, and not at the same moment on both servers. */
+/** Databases grow a page at a time, and at different points on the two servers. */
 const sizes = [
   [/[\d.]+ [km]?B/gi, "N kB"],
   [/"(?:dbSize|dbSizeInUse|DBSize|DBSizeInUse)" ?: ?\d+/g, "SIZE"],
   [/\d+%/g, "N%"],
-  // Details that only members of Kvorum report.
+  // Only Kvorum members report these details.
   [/,"Kvorum":\{[^}]*\}/g, ""],
   [/"Kvorum\w+" : [^\n]*\n/g, ""],
 ] as const;

@@ -1,4 +1,4 @@
-/** Completion in bash, on a terminal. */
+/** Tests bash completion on a pseudo-terminal. */
 import { testShell } from "./completion-shells.ts";
 
 testShell("bash", ["--norc"]);

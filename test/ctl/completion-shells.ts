@@ -1,4 +1,7 @@
-/** The completion scripts in real shells: a line is typed, completed and run, and the arguments that arrive count. */
+/**
+ * Tests the completion scripts in real shells: types, completes and runs a line, then checks the resulting
+ * arguments.
+ */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -19,7 +22,7 @@ for (const key of ["/my dir/key", "/a:b=c@d e", "/日本 語", ODD]) {
   await connect({ after }, cluster).kv.put({ key: Buffer.from(key), value: Buffer.from("x") });
 }
 
-// Completes like kvorumctl. For any other command, it records the last argument.
+// A stub that delegates completion to kvorumctl and records the last argument of any other command.
 const RECORD = join(folder, "arguments");
 writeFileSync(
   join(folder, "kvorumctl"),
@@ -50,7 +53,7 @@ async function scriptFor(shell: string): Promise<string> {
   return path;
 }
 
-/** The text typed after the program's name, and the last argument that it must become. */
+/** Pairs of the text typed after the command name and the expected last argument. */
 const CASES: readonly (readonly [string, string])[] = [
   ["get /my\\ dir/k\t", "/my dir/key"],
   ['get "/my d\tk\t', "/my dir/key"],
@@ -69,7 +72,7 @@ export function testShell(shell: string, args: readonly string[], setup = ""): v
     t.after(() => screen.close());
     rmSync(EVALUATED, { force: true });
     let count = 0;
-    // Waiting for each prompt keeps the keys from reaching a terminal that is not in raw mode yet.
+    // Wait for each prompt, so that keystrokes do not arrive before the terminal is in raw mode.
     const type = async (keys: string): Promise<void> => {
       screen.press(keys, `echo ready-${++count}\r`);
       await screen.shows(new RegExp(`^ready-${count}\\n.*\\S`, "m"));

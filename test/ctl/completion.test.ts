@@ -1,4 +1,7 @@
-/** Completion as shells ask for it: names that are in the cluster now, and silence when there is none. */
+/**
+ * Tests the completion requests that shells send: candidates come from the live cluster, and nothing is
+ * printed if it is unreachable.
+ */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect, startCluster } from "../client/connect.ts";
@@ -19,7 +22,7 @@ const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 for (const key of [...KEYS, "/app/bytes\n"]) await ctl.out("put", key, "x");
 
-/** The candidates for the last word. */
+/** Returns the candidates for the last word. */
 async function complete(...words: string[]): Promise<string[]> {
   const env = { ETCDCTL_ENDPOINTS: ctl.endpoints };
   const result = await runHere({ args: ["__complete", "--", ...words], env });
@@ -30,7 +33,7 @@ async function complete(...words: string[]): Promise<string[]> {
     .filter((line) => line !== "");
 }
 
-test("keys are completed folder by folder", async () => {
+test("keys are completed one path segment at a time", async () => {
   assert.deepEqual(await complete("get", ""), ["/app/", "/b", "c"]);
   assert.deepEqual(await complete("get", "/a"), ["/app/"]);
   const inside = ["/app/a:b/", "/app/db/", "/app/name", "/app/two cells"];
@@ -39,7 +42,7 @@ test("keys are completed folder by folder", async () => {
   assert.deepEqual(await complete("put", "/app/name", ""), []);
 });
 
-test("among too many keys, what was typed stays as it is", async () => {
+test("the typed text is left unchanged if too many keys match", async () => {
   const keys = Array.from({ length: 120 }, (_, i) => `/many/a${String(i).padStart(3, "0")}`);
   const file = keys.map((key) => `${JSON.stringify({ key, value: "" })}\n`).join("");
   const result = await ctl.run(["import", "-"], { input: file });
@@ -64,13 +67,13 @@ test("leases are completed as lease list prints them", async (t) => {
   await ctl.out("lease", "revoke", "000000000000005f");
 });
 
-test("without an answer there are no names, and no complaints", async () => {
+test("an unresponsive cluster yields no candidates and no errors", async () => {
   const [port] = await freePorts(1);
   assert.deepEqual(await complete(`--endpoints=127.0.0.1:${port}`, "get", "/"), []);
   assert.deepEqual(await complete("--cacert=/nonexistent", "get", "/"), []);
 });
 
-test("names that cannot be typed are left out", async () => {
+test("names that cannot be typed are omitted", async () => {
   await ctl.out("role", "add", "w\u001b]0;title\u0007\nforged");
   assert.deepEqual(await complete("role", "get", "w"), ["writer"]);
 });

@@ -29,7 +29,7 @@ compare("locks and elections", [
 ]);
 
 for (const name of ["etcdctl", "kvorumctl"] as const) {
-  test(`${name} holds a lock, or leads, until a signal comes`, async (t) => {
+  test(`${name} holds a lock or leadership until it receives a signal`, async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const opened = await openCtl(name, cluster.endpoints);
     if (opened.skip !== false) return t.skip(opened.skip);
@@ -55,7 +55,7 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
   });
 }
 
-test("a signal ends the wait for a lock at any time", async (t) => {
+test("a signal cancels the wait for a lock at any point", async (t) => {
   const silent = createServer();
   t.after(() => silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");

@@ -1,4 +1,4 @@
-/** `kvorumctl config`: settings for all members, while they serve and after restarts. */
+/** Tests `kvorumctl config`: cluster-wide settings, at run time and across restarts. */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
@@ -12,7 +12,7 @@ const QUOTA = "quota-backend-bytes";
 const OWN_BYTES = 500_000;
 const skip = serverKind() !== "kvorum" && "etcd has no settings of the cluster";
 
-/** How many calls of `config list` a member has had. */
+/** Returns the number of `config list` RPCs that a member has served. */
 async function listCalls({ clientUrl }: Member): Promise<number> {
   const page = await (await fetch(`${clientUrl}/metrics`)).text();
   const calls = /^grpc_server_started_total\{.*"List".*"kvorumpb\.Settings".*\} (\d+)$/m;
@@ -29,7 +29,7 @@ interface Listed {
   }[];
 }
 
-describe("settings of the cluster", { skip }, () => {
+describe("cluster settings", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
 
@@ -39,7 +39,7 @@ describe("settings of the cluster", { skip }, () => {
   });
   after(() => cluster.dispose());
 
-  /** Alone larger than the members' own quota. */
+  /** This value alone exceeds the members' own quota. */
   const put = async (member: Member) =>
     cluster.clientOf(member).put(member.name).value("x".repeat(OWN_BYTES));
   const quotaOf = async (member: Member): Promise<number> => {
@@ -53,7 +53,7 @@ describe("settings of the cluster", { skip }, () => {
     return settings.find(({ name }) => name === QUOTA);
   };
 
-  test("a cluster that is full goes on with a larger quota, and no restart", async () => {
+  test("raising the quota lets a full cluster accept writes without a restart", async () => {
     await assert.rejects(put(cluster.member(0)), /database space exceeded/);
     const said = await ctl.out("config", "set", QUOTA, "1GiB", "history-retention", "48h");
     assert.equal(
@@ -65,7 +65,7 @@ describe("settings of the cluster", { skip }, () => {
     }
   });
 
-  test("a restart keeps it, whatever the flag says, and doctor is content", async () => {
+  test("the setting survives a restart, overrides the flag, and passes doctor", async () => {
     const member = cluster.member(2);
     await member.stop();
     member.flags[QUOTA] = "600000";
@@ -79,7 +79,7 @@ describe("settings of the cluster", { skip }, () => {
     assert.deepEqual(await found(cluster.endpoints), []);
   });
 
-  test("each member is asked once for its settings", async () => {
+  test("each member is queried once for its settings", async () => {
     const asked = async () => Promise.all(cluster.members.map(listCalls));
     const before = await asked();
     await ctl.out("config", "list");
@@ -89,7 +89,7 @@ describe("settings of the cluster", { skip }, () => {
     );
   });
 
-  test("a wrong value changes nothing, and is explained in one line", async () => {
+  test("an invalid value changes nothing and gets a one-line error", async () => {
     const words = ["config", "set", "max-txn-ops", "7", "quota-backend", "8GiB"];
     const { stdout, stderr, code } = await ctl.run(words);
     const expected = `Error: a cluster has no setting "quota-backend": did you mean ${QUOTA}?\n`;
@@ -98,7 +98,7 @@ describe("settings of the cluster", { skip }, () => {
     assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, null);
   });
 
-  test("without it, each member goes by its own flag again", async () => {
+  test("once the setting is removed, each member uses its own flag", async () => {
     await ctl.out("config", "unset", QUOTA);
     const quotas = async () => Promise.all(cluster.members.map(quotaOf));
     const isBack = async () => (await quotas()).join() === "500000,500000,600000";
@@ -107,7 +107,7 @@ describe("settings of the cluster", { skip }, () => {
     assert.match(await ctl.out("config", "list"), line);
   });
 
-  test("with users, it takes the role root", async () => {
+  test("with auth enabled, the root role is required", async () => {
     await ctl.out("user", "add", "root:pw");
     await ctl.out("user", "add", "ann:pw");
     await ctl.out("auth", "enable");

@@ -1,4 +1,4 @@
-/** A read-only context protects its cluster, however a command reaches it, and no other cluster. */
+/** A read-only context protects its own cluster, however a command connects to it, and no other cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { ContextRunner, READ_ONLY } from "./context-runner.ts";
 
 const create = (): Promise<Cluster> => Cluster.create({ size: 1 });
 const [prod, sameId, other] = await Promise.all([create(), create(), create()]);
-// Clusters that are founded with the same flags have the same ids.
+// Clusters bootstrapped with the same flags have the same IDs.
 for (const name of ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"]) {
   sameId.member(0).flags[name] = prod.member(0).flags[name] ?? "";
 }
@@ -19,12 +19,12 @@ await Promise.all([prod, sameId, other].map((cluster) => cluster.startAll()));
 
 interface Tunnel {
   readonly endpoint: string;
-  /** "refuse" closes each connection, "hang" never answers. */
+  /** "refuse" closes each connection, and "hang" never responds. */
   target: Cluster | "refuse" | "hang";
   connections: number;
 }
 
-/** Another address for a cluster, which no comparison of texts can recognise. */
+/** Opens a second address for a cluster, which comparing endpoint strings cannot detect. */
 async function tunnelTo(t: TestContext, target: Tunnel["target"]): Promise<Tunnel> {
   const sockets: Socket[] = [];
   const keep = (socket: Socket): Socket => {
@@ -50,7 +50,7 @@ async function tunnelTo(t: TestContext, target: Tunnel["target"]): Promise<Tunne
 
 const at = ({ endpoints }: Cluster): string => `--endpoints=${endpoints}`;
 
-test("every way to write is refused at another address of the cluster", async (t) => {
+test("every kind of write is rejected at another address of the cluster", async (t) => {
   const ctl = new ContextRunner();
   await ctl.out(`put /app/a 1 ${at(prod)}`);
   await ctl.out(`put /app/a 2 ${at(other)}`);
@@ -104,7 +104,7 @@ test("every way to write is refused at another address of the cluster", async (t
   await ctl.out(`make-mirror --once --prefix /app/ --dest-prefix /copy/ ${other.endpoints}`);
 });
 
-test("a writable context that is named permits changes of its own cluster only", async (t) => {
+test("an explicit writable context allows writes only to its own cluster", async (t) => {
   const ctl = new ContextRunner();
   await ctl.useProd(at(prod));
   await ctl.out(`context add admin ${at(prod)}`);
@@ -119,7 +119,7 @@ test("a writable context that is named permits changes of its own cluster only",
   await ctl.refuses(mirror, READ_ONLY);
 });
 
-test("an unrelated cluster with the same id is not protected", async () => {
+test("an unrelated cluster with the same ID is not protected", async () => {
   const ctl = new ContextRunner();
   const idOf = async (cluster: Cluster): Promise<string | undefined> =>
     /"cluster_id":\d+/.exec(await ctl.out(`get a -w json ${at(cluster)}`))?.[0];
@@ -128,20 +128,20 @@ test("an unrelated cluster with the same id is not protected", async () => {
   await ctl.out(`put a 1 ${at(sameId)}`);
 });
 
-test("the id is learned when the cluster answers, and counts while it does not", async (t) => {
+test("the cluster ID is recorded when the cluster responds, and used while it is unreachable", async (t) => {
   const ctl = new ContextRunner();
   const tunnel = await tunnelTo(t, "refuse");
   await ctl.useProd(`--endpoints=${tunnel.endpoint}`);
   await ctl.out(`put a 1 ${at(other)}`);
   tunnel.target = prod;
-  // A command does not wait for the id, so it may end before the answer comes.
+  // A command does not wait for the ID, so it may exit before the response arrives.
   const hasLearned = (): Promise<boolean> =>
     ctl.out("get a").then(() => existsSync(`${ctl.file}.ids`));
   await waitFor(hasLearned, "the cluster id");
   tunnel.target = "hang";
   await ctl.refuses(`put a 1 ${at(prod)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(other)}`);
-  // After a restore, the same endpoints have a cluster with a new id.
+  // After a restore, the cluster at the same endpoints has a new ID.
   tunnel.target = other;
   await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(prod)}`);
@@ -154,7 +154,7 @@ test("the id is learned when the cluster answers, and counts while it does not",
   await ctl.refuses(`put a 1 ${at(other)}`, READ_ONLY);
 });
 
-test("only writes beside a read-only context cost another connection", async (t) => {
+test("only writes open an extra connection, and only if a read-only context exists", async (t) => {
   const ctl = new ContextRunner();
   const [target, own] = [await tunnelTo(t, other), await tunnelTo(t, prod)];
   await ctl.out(`put a 1 --endpoints=${target.endpoint}`);
@@ -165,7 +165,7 @@ test("only writes beside a read-only context cost another connection", async (t)
   assert.deepEqual([target.connections, own.connections], [2, 0]);
 });
 
-test("a named context sends nothing to endpoints outside its cluster", async (t) => {
+test("an explicit context sends nothing to endpoints outside its cluster", async (t) => {
   const ctl = new ContextRunner();
   const stranger = await tunnelTo(t, sameId);
   await ctl.out(`context add up ${at(prod)} --user=ops:secret`);
@@ -181,7 +181,7 @@ test("a named context sends nothing to endpoints outside its cluster", async (t)
   await ctl.out(`get a --context=up --endpoints=http://${prod.endpoints}/`);
 });
 
-test("--endpoints may name a tunnel to the cluster of a named context, but not a read-only one", async (t) => {
+test("--endpoints may be a tunnel to an explicit context's cluster, unless that is read-only", async (t) => {
   const ctl = new ContextRunner();
   await ctl.out(`context add up ${at(other)}`);
   await ctl.out(`context add down --endpoints=${(await tunnelTo(t, "refuse")).endpoint}`);
@@ -191,7 +191,7 @@ test("--endpoints may name a tunnel to the cluster of a named context, but not a
   await ctl.refuses(`put a 1 --context=down ${at(prod)}`, READ_ONLY);
 });
 
-test("a context that is added again stays read-only", async () => {
+test("a re-added context stays read-only", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(at(prod));
   assert.match(await ctl.out(`context add prod ${at(prod)}`), /stays read-only.*--read-only=false/);
@@ -200,7 +200,7 @@ test("a context that is added again stays read-only", async () => {
   await ctl.out("put a 1");
 });
 
-test("diff compares with a context, and --exit-code tells differences from errors", async () => {
+test("diff compares against a context, and --exit-code distinguishes differences from errors", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(at(prod));
   await ctl.out(`context add test ${at(other)}`);

@@ -11,7 +11,7 @@ export interface Result {
   readonly stderr: string;
 }
 
-/** Runs kvorumctl within this process, with a file of contexts of its own. */
+/** Runs kvorumctl in this process, with its own contexts file. */
 export class ContextRunner {
   readonly file: string = join(temporaryFolder("contexts"), "contexts.json");
 
@@ -33,7 +33,7 @@ export class ContextRunner {
     assert.match(stderr, why, `${line}: ${stdout}${stderr}`);
   }
 
-  /** Adds the read-only context prod and uses it. */
+  /** Adds the read-only context prod and makes it current. */
   async useProd(flags: string): Promise<void> {
     await this.out(`context add prod --read-only ${flags}`);
     await this.out("context use prod");

@@ -1,4 +1,4 @@
-/** Contexts on three members with mutual TLS and users. */
+/** Tests contexts on a three-member cluster with mTLS and auth. */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { after, test } from "node:test";
@@ -18,14 +18,14 @@ function tlsOf(user: string): string {
 }
 
 const at = (index: number): string => `--endpoints=https://${cluster.member(index).endpoint}`;
-// The certificate names no user, so only the password gives rights.
+// The certificate matches no user, so permissions come only from the password.
 const tls = tlsOf("nobody");
 const root = `${tls} --user=root:secret`;
 for (const line of ["user add root:secret", "user grant-role root root", "auth enable"]) {
   await new ContextRunner().out(`${line} ${at(0)} ${tls}`);
 }
 
-test("a context that keeps no password protects all members", async () => {
+test("a context without a saved password protects all members", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(`${at(0)} ${tls} --user=root`);
   rmSync(`${ctl.file}.ids`);
@@ -35,7 +35,7 @@ test("a context that keeps no password protects all members", async () => {
   await ctl.out(`put a 1 ${at(1)} ${root} --allow-changes`);
 });
 
-test("a named context goes with any member of its cluster", async () => {
+test("an explicit context works with any member of its cluster", async () => {
   const ctl = new ContextRunner();
   await ctl.useProd(`${at(0)} ${root}`);
   await ctl.out(`context add admin ${at(0)} ${root}`);
@@ -44,7 +44,7 @@ test("a named context goes with any member of its cluster", async () => {
   assert.equal(await ctl.out(`get a --print-value-only --context=prod ${at(1)}`), "2\n");
 });
 
-test("the other side of diff has the user and the certificates of its context alone", async () => {
+test("the other side of diff uses only its own context's user and certificates", async () => {
   const ctl = new ContextRunner();
   await ctl.out(`context add full ${at(1)} ${root}`);
   await ctl.out(`context add no-user ${at(1)} ${tls}`);
@@ -54,7 +54,7 @@ test("the other side of diff has the user and the certificates of its context al
   await ctl.refuses(`diff a --against no-certificate ${at(0)} ${root}`, /certificate/);
 });
 
-test("the other members are protected while the context's own is down", async () => {
+test("the other members stay protected while the context's endpoint is down", async () => {
   const [early, late] = [new ContextRunner(), new ContextRunner()];
   await early.useProd(`${at(0)} ${tls}`);
   await cluster.member(0).stop();

@@ -1,4 +1,4 @@
-/** Contexts: where clusters are, who asks them, and what must not be changed by mistake. */
+/** Tests contexts: saved endpoints, credentials and read-only protection. */
 import assert from "node:assert/strict";
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ async function refusal(line: string, env?: Record<string, string>): Promise<stri
   return stderr;
 }
 
-test("commands go to the context in use, unless they name another cluster", async () => {
+test("commands use the current context unless they specify another cluster", async () => {
   const there = other.endpoints;
   await out(`put where one --endpoints=${cluster.endpoints}`);
   await out(`put where two --endpoints=${there}`);
@@ -58,7 +58,7 @@ test("commands go to the context in use, unless they name another cluster", asyn
   assert.equal(await out("context remove one"), "context one removed; no context is in use\n");
 });
 
-test("a read-only context refuses every change that does not say so", async () => {
+test("a read-only context rejects every write that is not explicitly allowed", async () => {
   await out(`context add prod --read-only --endpoints=${cluster.endpoints}`);
   await out("context use prod");
   await out("put a 1 --allow-changes");
@@ -87,7 +87,7 @@ test("a read-only context refuses every change that does not say so", async () =
   await out("context use --none");
 });
 
-test("a user's password goes to no other cluster, and can be replaced", async () => {
+test("a saved password is never sent to another cluster, and can be replaced", async () => {
   const line = `context add secret --user=ops:old --endpoints=${cluster.endpoints}`;
   await out(line);
   assert.equal(statSync(file).mode & 0o777, 0o600);
@@ -104,7 +104,7 @@ test("a user's password goes to no other cluster, and can be replaced", async ()
   assert.equal(await debug(elsewhere), "ETCDCTL_PASSWORD= ETCDCTL_USER=");
 });
 
-test("a file that others can read, or that is damaged, is named in one sentence", async () => {
+test("a contexts file that is corrupt or readable by others gets a one-sentence error", async () => {
   chmodSync(file, 0o644);
   const open = await refusal("get a");
   assert.equal(
@@ -128,7 +128,7 @@ test("a file that others can read, or that is damaged, is named in one sentence"
   writeFileSync(file, whole);
 });
 
-test("without a home, or with a closed one, there are no contexts", async () => {
+test("there are no contexts if the home directory is missing or inaccessible", async () => {
   const at = `--endpoints=${cluster.endpoints}`;
   const folder = join(home, "file");
   writeFileSync(folder, "");

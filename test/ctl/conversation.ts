@@ -1,6 +1,6 @@
 /**
- * Compares kvorumctl with the real etcdctl. Both run the same command lines in turn, each on a cluster of
- * its own that has seen the same commands. Output and exit status must agree.
+ * Compares kvorumctl with the real etcdctl. Both run the same sequence of commands, each against its own
+ * cluster. Output and exit codes must match.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,24 +16,24 @@ import {
 } from "../harness/run-command.ts";
 
 export interface Step {
-  /** The command line. `{lease}` and `{member}` stand for ids from the output of earlier steps. */
+  /** The command line. `{lease}` and `{member}` are replaced by IDs captured in earlier steps. */
   readonly args: readonly string[];
   readonly input?: string;
   readonly env?: NodeJS.ProcessEnv;
   readonly pty?: boolean;
-  /** Leaves out the harness's --endpoints. */
+  /** Omits the harness's --endpoints flag. */
   readonly bare?: boolean;
-  /** Runs the command in a folder of the side's own, with the files of earlier steps. */
+  /** Runs the command in the side's own directory, which holds the files of earlier steps. */
   readonly inFolder?: boolean;
-  /** Names for parts of the output, which later steps can use: the first group of each expression. */
+  /** Captures parts of the output by name for later steps: the first group of each regular expression. */
   readonly learn?: Readonly<Record<string, RegExp>>;
-  /** The order of the lines depends on ids. */
+  /** Sorts the lines before comparing, because their order depends on IDs. */
   readonly sorted?: boolean;
-  /** Further differences that do not count. */
+  /** Additional replacements that mask irrelevant differences. */
   readonly same?: readonly (readonly [RegExp, string])[];
 }
 
-/** One of the two programs, with its cluster and the ids learned from it. */
+/** One of the two CLIs, with its cluster and the IDs captured from it. */
 interface Side {
   readonly cluster: Cluster;
   readonly ctl: Ctl;
@@ -50,7 +50,7 @@ function substitute(text: string, known: ReadonlyMap<string, string>): string {
   return text.replaceAll(/\{(\w+)\}/g, (whole, name: string) => known.get(name) ?? whole);
 }
 
-/** Log lines of Go's client that repeat the error line. */
+/** Log lines from the Go client that duplicate the error line. */
 const RETRY_LOG = /^\{"level":"warn",.*"retrying of unary invoker failed".*\}\r?\n/gm;
 const STANDARD: readonly (readonly [RegExp, string])[] = [
   [RETRY_LOG, ""],
@@ -94,15 +94,15 @@ async function runStep(side: Side, step: Step): Promise<RunResult> {
     : side.ctl.run(args, options));
   for (const [name, pattern] of Object.entries(step.learn ?? {})) {
     const value = pattern.exec(result.stdout)?.[1];
-    assert(value !== undefined, `${args.join(" ")} did not tell ${name}: ${result.stdout}`);
+    assert(value !== undefined, `${args.join(" ")} did not print ${name}: ${result.stdout}`);
     side.known.set(name, value);
   }
   return result;
 }
 
 /**
- * Starts a cluster whose ids all have 16 digits, so that they fill the columns of a table. One id in eight
- * is shorter.
+ * Starts a cluster whose IDs all have 16 hex digits, so that table columns have the same width. One cluster
+ * in eight has a shorter ID.
  */
 async function startCluster(): Promise<Cluster> {
   for (;;) {
@@ -134,9 +134,7 @@ async function openSide(name: CtlName): Promise<Side | string> {
 }
 
 export interface Needs {
-  /**
-   * A command that fails on servers without the feature in question. Its error is then the reason to skip.
-   */
+  /** A command that fails if the server lacks the feature under test. Its error becomes the skip reason. */
   readonly needs?: readonly string[];
 }
 
@@ -145,7 +143,7 @@ const commandLine = ({ env = {}, args }: Step): string =>
 
 function assertAlike(actual: RunResult, expected: RunResult, [ours, theirs]: Sides, step: Step) {
   if (step.args.includes("protobuf")) {
-    // The ids in the message are binary, so only its presence can be compared.
+    // The IDs in the message are binary, so only compare whether there is output.
     assert.equal(actual.stdout === "", expected.stdout === "");
   } else {
     const stdout = normalise(expected.stdout, theirs, step);
@@ -156,7 +154,7 @@ function assertAlike(actual: RunResult, expected: RunResult, [ours, theirs]: Sid
   assert.equal(actual.code, expected.code);
 }
 
-/** Runs a conversation as one test. */
+/** Runs the steps with both CLIs as one test. */
 export function compare(title: string, steps: readonly Step[], { needs }: Needs = {}): void {
   test(title, async (t) => {
     const [ours, theirs] = await Promise.all([openSide("kvorumctl"), openSide("etcdctl")]);

@@ -8,11 +8,11 @@ import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Background, inBackground } from "./background.ts";
 
-/** Writes its beginning and its end, with its name, to a file. */
+/** Appends its name to a file when it starts and when it exits. */
 const WORKER =
   'trap "echo $0 ended >> $1; exit" TERM; echo $0 runs >> $1; while :; do sleep 0.1; done';
 
-/** Commands, with the names that their keys begin with. */
+/** The commands, each with the name that prefixes its keys. */
 const COMMANDS = [
   ["lead job", "job"],
   ["semaphore slots 1", "slots"],
@@ -20,7 +20,7 @@ const COMMANDS = [
 ] as const;
 
 for (const [command, name] of COMMANDS) {
-  test(`kvorumctl ${command}: a machine that is cut off ends its program before another begins`, async (t) => {
+  test(`kvorumctl ${command}: a partitioned host stops its process before another host starts one`, async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const [hung, ...others] = cluster.members;
     assert.ok(hung !== undefined);

@@ -1,4 +1,4 @@
-/** Runs `kvorumctl doctor` for the tests, and gives members faults. */
+/** Helpers that run `kvorumctl doctor` and inject faults into members. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Cluster } from "../harness/cluster.ts";
@@ -18,7 +18,7 @@ export interface Report {
   readonly notChecked: readonly { readonly check: string; readonly reason: string }[];
 }
 
-/** The flag of Node.js that loads a module of `faults` first. */
+/** Returns the Node.js flag that preloads a module from `faults`. */
 export const faultFlag = (name: string): string =>
   `--import=${join(import.meta.dirname, "faults", name)}`;
 
@@ -27,7 +27,7 @@ export async function report(
   args: readonly string[] = [],
   options: RunOptions = {},
 ): Promise<Report> {
-  // On a busy machine, members that are well may take longer than usual.
+  // On a busy host, healthy members may respond more slowly than usual.
   const words = ["doctor", "-w", "json", "--command-timeout=60s", ...args];
   const { stdout, stderr, code } = await kvorumctl(endpoints).run(words, {
     timeoutMs: 90_000,
@@ -40,12 +40,12 @@ export async function report(
   return found;
 }
 
-/** What is found, each as "where check". */
+/** Returns each finding as "<where> <check>". */
 export async function found(...args: Parameters<typeof report>): Promise<readonly string[]> {
   return (await report(...args)).findings.map(({ where, check }) => `${where} ${check}`);
 }
 
-/** Restarts a member with other flags or another command. Returns how to undo that. */
+/** Restarts a member with different flags or a different command. Returns a function that reverts the change. */
 export async function restartWith(
   cluster: Cluster,
   member: Member,

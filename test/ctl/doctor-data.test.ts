@@ -1,4 +1,4 @@
-/** `kvorumctl doctor` against members whose data has a fault. */
+/** Tests `kvorumctl doctor` against members with data problems. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync } from "node:fs";
@@ -20,10 +20,10 @@ async function start(
   return { cluster, ctl: kvorumctl(cluster.endpoints) };
 }
 
-test("a damaged record that nobody has read", async (t) => {
+test("a corrupt record that has not been read yet", async (t) => {
   const { cluster, ctl } = await start(t);
   const member = cluster.member(0);
-  // Each value fills a block of the engine, so that no record of the member itself is damaged.
+  // Each value fills an engine block, so that none of the member's own metadata is corrupted.
   for (const key of ["filler", "lost", "other"]) await ctl.out("put", key, key.padEnd(5000, "."));
   await ctl.out("defrag");
   await member.stop();
@@ -54,7 +54,7 @@ test("members whose data differs", async (t) => {
   for (const member of cluster.members) {
     await restore(member === odd ? "wrong" : "right", member, member.dataDir);
   }
-  // The log holds the cluster id, so the log of the right restore gets the wrong store admitted.
+  // The WAL holds the cluster ID, so pairing it with the wrong store lets that store into the cluster.
   const donor = join(cluster.folder, "donor");
   await restore("right", odd, donor);
   cpSync(join(donor, "member/wal"), join(odd.dataDir, "member/wal"), { recursive: true });
@@ -63,7 +63,7 @@ test("members whose data differs", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), ["m2 hashes"]);
 });
 
-test("history that nobody compacts", async (t) => {
+test("history that is never compacted", async (t) => {
   const { cluster } = await start(t);
   const client = cluster.clientOf(cluster.member(0));
   for (let batch = 0; batch < 100; batch++) {
@@ -89,7 +89,7 @@ test("a database that is nearly full", async (t) => {
   assert.deepEqual(await found(cluster.endpoints), ["m0 space"]);
 });
 
-test("a certificate that ends soon", async (t) => {
+test("a certificate that expires soon", async (t) => {
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   t.after(() => cluster.dispose());
   const authority = new Authority();
@@ -107,7 +107,7 @@ test("a certificate that ends soon", async (t) => {
   assert.deepEqual(await found(url, [`--cacert=${ca}`]), ["m0 certificates"]);
 });
 
-test("a cluster with users, asked by nobody", async (t) => {
+test("an unauthenticated caller on a cluster with auth enabled", async (t) => {
   const { cluster, ctl } = await start(t);
   await ctl.out("user", "add", "root:pw");
   await ctl.out("auth", "enable");

@@ -1,4 +1,4 @@
-/** `kvorumctl doctor` against real clusters of three that are well, or have one fault each. */
+/** Tests `kvorumctl doctor` against real three-member clusters that are healthy or have a single fault. */
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { faultFlag, found, report, restartWith } from "./doctor-bench.ts";
 
 const tools = await goTools("etcd");
 
-/** What each kind of member does not tell soon after its start. */
+/** The data that each server kind does not report shortly after startup. */
 const UNKNOWN: Readonly<Record<ServerKind, string>> = {
   kvorum: "Not checked on m0, m1, m2 (known six hours after its start): growth\n",
   etcd: "Not checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
@@ -42,7 +42,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(await ask(), ["m2 down"]);
     });
 
-    test("a member with another quota", async (t) => {
+    test("a member with a different quota", async (t) => {
       t.after(
         await restartWith(cluster, cluster.member(2), { "quota-backend-bytes": "1000000000" }),
       );
@@ -53,13 +53,13 @@ for (const kind of ["kvorum", "etcd"] as const) {
       );
     });
 
-    test("a member that may open few files", async (t) => {
+    test("a member with a low file descriptor limit", async (t) => {
       const limited = ["sh", "-c", 'ulimit -n 400; exec "$0" "$@"', ...cluster.member(2).command];
       t.after(await restartWith(cluster, cluster.member(2), {}, limited));
       assert.deepEqual(await ask(), ["m2 files"]);
     });
 
-    test("a port on all interfaces, without TLS and users", async (t) => {
+    test("a port on all interfaces without TLS or auth", async (t) => {
       const all = `http://0.0.0.0:${cluster.member(2).clientPort}`;
       t.after(await restartWith(cluster, cluster.member(2), { "listen-client-urls": all }));
       assert.deepEqual(await ask(), ["m2 access"]);
@@ -81,14 +81,14 @@ for (const kind of ["kvorum", "etcd"] as const) {
       head.writeUInt32BE(message.length, 1);
       stream.write(Buffer.concat([head, message]));
       stream.pause();
-      // etcd keeps more than a hundred answers for it before it counts as slow.
+      // etcd buffers more than 100 responses for a watcher before it counts it as slow.
       const value = "x".repeat(20_000);
       const client = cluster.clientOf(cluster.member(0));
       for (let i = 0; i < 300; i++) await client.put("watched").value(value);
       assert.deepEqual(await ask(), ["m0 watchers"]);
     });
 
-    test("leases that nobody uses", async (t) => {
+    test("unused leases", async (t) => {
       const { leaseClient } = cluster.clientOf(cluster.member(0));
       const ids: string[] = [];
       t.after(async () => {
@@ -101,7 +101,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(await ask(), ["cluster leases"]);
     });
 
-    test("a learner that was forgotten", async () => {
+    test("a learner that was never promoted", async () => {
       const learner = await cluster.newMember("m3");
       const client = cluster.clientOf(cluster.member(0));
       await client.cluster.memberAdd({ peerURLs: [learner.peerUrl], isLearner: true });
@@ -114,7 +114,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
   });
 }
 
-describe("with faults of the machine", () => {
+describe("with host faults", () => {
   let cluster: Cluster;
   before(async () => {
     cluster = await Cluster.start({ size: 3, kind: "kvorum" });
@@ -132,8 +132,8 @@ describe("with faults of the machine", () => {
     assert.match(findings.map(({ problem }) => problem).join(), /^its clock is about 86\d s ahead/);
   });
 
-  test("a disk that is slow", async (t) => {
-    // A member that is alone cannot answer before its disk does.
+  test("a slow disk", async (t) => {
+    // A single member cannot respond until its own disk write completes.
     const alone = await startCluster(t, { size: 1, kind: "kvorum" });
     const member = alone.member(0);
     const [node = "", ...rest] = member.command;
@@ -142,7 +142,7 @@ describe("with faults of the machine", () => {
     assert.deepEqual(await found(alone.endpoints), ["m0 disk"]);
   });
 
-  test("no backup for a week, seen from a week later", async () => {
+  test("no backup for a week", async () => {
     const env = {
       NODE_OPTIONS: faultFlag("fast-clock.mjs"),
       CLOCK_AHEAD_DAYS: "8",

@@ -72,14 +72,14 @@ compare("the command line", [
   line(`g ${at} a`),
   line(`w`, {}),
   line(`mem li ${at}`),
-  // Our own commands that begin alike change no abbreviation of etcdctl's.
+  // Our own commands with the same prefix must not break etcdctl's abbreviations.
   line("s save -h"),
   line("do validate -h"),
   line(`endp heal ${at}`),
   line(`end s ${at} -w json`, {
     same: [
       [/"dbSize\w*":\d+,/g, ""],
-      // Members of Kvorum also say their release, which etcdctl doesn't print.
+      // Kvorum members also report their release, which etcdctl does not print.
       [/,"Kvorum":\{[^}]*\}/g, ""],
     ],
   }),

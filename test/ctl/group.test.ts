@@ -1,4 +1,4 @@
-/** `group` and `semaphore` with real processes, some of them killed. */
+/** Tests `group` and `semaphore` with real processes, some of which are killed. */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -13,7 +13,7 @@ const shows = (command: Background, text: string): Promise<boolean> =>
   waitFor(() => command.output() === text, JSON.stringify(text));
 
 describe("kvorumctl group", () => {
-  test("a member is there until its process ends, however that happens", async () => {
+  test("a member is listed until its process exits, for any reason", async () => {
     const watch = inBackground(ctl, "group", "members", "--watch", "web");
     const first = inBackground(ctl, "group", "join", "web/a", "10.0.0.1:80", "--ttl=3");
     await shows(first, "web/a\n10.0.0.1:80\n");
@@ -31,7 +31,7 @@ describe("kvorumctl group", () => {
     assert.equal(await watch.interrupt(), 0);
   });
 
-  test("a program knows its member's name, and its end is the command's", async () => {
+  test("the child process gets its member name, and the command exits with it", async () => {
     const script = 'echo "$ETCD_MEMBER_NAME $ETCD_MEMBER_KEY"; exit 7';
     const flags = ["--sequential", "jobs/worker", "--", "sh", "-c", script];
     const { code, stdout } = await ctl.run(["group", "join", ...flags]);
@@ -41,7 +41,7 @@ describe("kvorumctl group", () => {
   });
 });
 
-test("kvorumctl semaphore lets the next one in when a holder is killed", async () => {
+test("kvorumctl semaphore admits the next waiter when a holder is killed", async () => {
   const hold = (): Background => inBackground(ctl, "semaphore", "slots", "2", "--ttl=3");
   const holds = (command: Background): Promise<boolean> =>
     waitFor(() => /^slots\/[0-9a-f]+\n\n$/.test(command.output()), "the key");

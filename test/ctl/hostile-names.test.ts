@@ -1,4 +1,7 @@
-/** Every command that prints names, against a cluster whose names try to control the terminal and to forge lines. */
+/**
+ * Runs every command that prints names against a cluster whose names contain terminal escapes and forged
+ * lines.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -14,7 +17,7 @@ import { openCtl } from "../harness/ctl.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { Screen } from "./screen.ts";
 
-/** No colour of ours blinks (5). */
+/** None of our own styles uses blink (5). */
 const NAME = "evil\u001b[5m\u001b]0;t\u0007\r\nforged\u009b\u007f\u202e\u200f\t✅👨\u200d👩x";
 const KEY = `/k/${NAME}`;
 const OUR_COLOURS = /\p{Cc}\[(?:1|2|22|31|32|39)m/gu;
@@ -28,7 +31,7 @@ await member.start();
 const env = { KVORUMCTL_CONTEXTS: join(temporaryFolder("hostile-names"), "contexts.json") };
 const at = [`--endpoints=${cluster.endpoints}`];
 
-/** Both outputs of a command, as a person at a terminal or a pipe gets them. */
+/** Returns a command's stdout and stderr, as written to a terminal or a pipe. */
 async function printed(args: readonly string[], isTerminal = false): Promise<string> {
   const chunks: Buffer[] = [];
   const write = (data: string | Uint8Array): void => void chunks.push(Buffer.from(data));
@@ -102,18 +105,18 @@ function assertHarmless(text: string, args: readonly string[]): void {
   }
 }
 
-test("in a pipe, etcdctl's commands print etcdctl's bytes", async (t) => {
+test("in a pipe, etcdctl-compatible commands print the same bytes as etcdctl", async (t) => {
   assert.equal(await printed(["user", "list"]), `${NAME}\nroot\n`);
   const opened = await openCtl("etcdctl", cluster.endpoints);
   if (opened.skip !== false) return t.skip(opened.skip);
   for (const args of [...ETCDCTLS.slice(0, -1), ["member", "list", "-w", "table"]]) {
-    // etcdctl guesses the width of a tab from the project in its working folder.
+    // etcdctl infers the tab width from the project in its working directory.
     const theirs = await opened.ctl.run(args, { cwd: "/" });
     assert.equal(await printed(args), theirs.stdout);
   }
 });
 
-test("values stay exact, and JSON and YAML lose nothing", async () => {
+test("values are printed exactly, and JSON and YAML are lossless", async () => {
   for (const isTerminal of [false, true]) {
     const print = (...args: string[]): Promise<string> => printed(args, isTerminal);
     assert.equal(await print("get", "/value"), `/value\n${NAME}\n`);
@@ -129,8 +132,8 @@ test("values stay exact, and JSON and YAML lose nothing", async () => {
   }
 });
 
-test("no command lets a name through to a person, or into a format of ours", async () => {
-  // Changes have authors only while users are enabled, and each login takes time.
+test("every command escapes names on a terminal and in our own formats", async () => {
+  // Changes have authors only while auth is enabled, and each login is slow.
   await printed(["auth", "enable"]);
   await printed([`--user=${NAME}:p`, "put", "/authored", "v"]);
   await printed(["--user=root:r", "auth", "disable"]);
@@ -153,7 +156,7 @@ test("no command lets a name through to a person, or into a format of ours", asy
   assert.match(await printed(["status"], true), OUR_COLOURS);
 });
 
-test("no screen lets a name through", async (t) => {
+test("every screen escapes names", async (t) => {
   const open = (...args: string[]): Screen => {
     const screen = new Screen([...launcher("kvorumctl"), ...at, ...args], { columns: 200 });
     t.after(() => screen.close());

@@ -1,4 +1,4 @@
-/** What the commands for everyday work on keys promise, with Kvorum and with etcd behind them. */
+/** Tests the guarantees of the everyday key commands, against both Kvorum and etcd. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
@@ -25,7 +25,7 @@ const numbered = (count: number, prefix = "/n/"): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${String(i).padStart(5, "0")}`);
 
 async function openSide(kind: ServerKind): Promise<Side> {
-  // A server may allow fewer operations than usual.
+  // A server may allow fewer operations per transaction than the default.
   const cluster = await Cluster.start({ size: 1, kind, flags: { "max-txn-ops": "50" } });
   const client = createClient({ endpoints: [cluster.endpoints] });
   const ctl = kvorumctl(cluster.endpoints);
@@ -52,7 +52,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       operations: [putOp(key, `value of ${key}`)],
     });
 
-    test("a guarded writer makes many changes in few transactions", async () => {
+    test("a guarded writer batches many changes into few transactions", async () => {
       const { client, store } = side;
       const before = (await client.kv.range({ key: "x" })).header?.revision ?? 0;
       let written = 0;
@@ -69,7 +69,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(texts, ["/n/00999", "", ...numbered(200)]);
     });
 
-    test("a guarded writer names the key that somebody else has changed, and leaves it", async () => {
+    test("a guarded writer reports a concurrently modified key and leaves it unchanged", async () => {
       const { client, store } = side;
       await client.kv.put({ key: "/g/2", value: "theirs" });
       const writer = new GuardedWriter<Step>(store);
@@ -82,14 +82,14 @@ for (const kind of ["kvorum", "etcd"] as const) {
       );
     });
 
-    test("mv moves many keys with their leases, and moves the rest when it is run again", async () => {
+    test("mv moves many keys with their leases, and resumes when rerun", async () => {
       const { client, ctl, store } = side;
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       const writer = new GuardedWriter<Step>(store);
       for (const key of numbered(300, "/old/")) await writer.add(create(key));
       await writer.end();
       await client.kv.put({ key: "/old/held", value: "x", lease });
-      // As if an earlier run had been cut off after these.
+      // Simulate an earlier run that was interrupted after these keys.
       for (const key of numbered(3, "/new/")) {
         await client.kv.put({ key, value: `value of ${key.replace("new", "old")}` });
       }
@@ -99,7 +99,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.equal((await client.kv.get("/new/held"))?.lease, lease);
     });
 
-    test("an import that is cut off can be run again, and a broken line changes nothing", async () => {
+    test("an interrupted import can be rerun, and a malformed line changes nothing", async () => {
       const { client, ctl } = side;
       const lines = numbered(7100, "/i/").map((key) => JSON.stringify({ key, value: key }));
       const { revision } = (await client.kv.range({ key: "x" })).header ?? {};
@@ -116,7 +116,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.equal(whole.stdout, "4100 keys imported, 3000 unchanged\n");
     });
 
-    test("roles that cover one prefix are enough for work below it", async () => {
+    test("permissions on one prefix are enough to operate under it", async () => {
       const { client, ctl } = side;
       await client.kv.put({ key: "/own/a", value: "1" });
       await ctl.out("user", "add", "root:r");
@@ -146,7 +146,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       }
     });
 
-    test("del asks a person before it deletes more than 100 keys, and never a script", async () => {
+    test("del prompts before deleting more than 100 keys, but only on a terminal", async () => {
       const { ctl, store } = side;
       const writer = new GuardedWriter<Step>(store);
       for (const key of numbered(101, "/d/")) await writer.add(create(key));
@@ -164,7 +164,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.equal(await ctl.out("del", "--prefix", "/d/"), "101\n");
     });
 
-    test("edit keeps the lease, and leaves no file behind", async () => {
+    test("edit preserves the lease and removes its temporary file", async () => {
       const { client, ctl } = side;
       const { ID: lease } = await client.lease.grant({ TTL: 600 });
       await client.kv.put({ key: "/e/held", value: "old", lease });
@@ -176,7 +176,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       assert.deepEqual(readdirSync(env.TMPDIR), []);
     });
 
-    test("edit writes nothing over the change of somebody else, and keeps the text", async () => {
+    test("edit does not overwrite a concurrent change, and saves the edited text", async () => {
       const { client, ctl } = side;
       await client.kv.put({ key: "/e/conf.json", value: "old" });
       const other = [

@@ -1,4 +1,4 @@
-/** `lead`: the program runs where the lead is, and nowhere else. */
+/** Tests `lead`: the child process runs only on the current leader. */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -7,9 +7,9 @@ import { waitFor } from "../harness/wait-for.ts";
 import { type Background, inBackground } from "./background.ts";
 
 const WORK = 'echo "runs $$"; while :; do sleep 1; done';
-/** Stays until somebody ends it, and says so. */
+/** Runs until it is terminated, and prints a message when it is. */
 const WORKER = `trap "echo ended; exit" TERM; ${WORK}`;
-/** Does not care about SIGTERM, nor does what it starts. */
+/** Ignores SIGTERM, as do its children. */
 const STUBBORN = `trap "" TERM; ${WORK}`;
 
 function isRunning(pid: number): boolean {
@@ -20,7 +20,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Waits until the command has started its program `times` times. Resolves to the last one's process id. */
+/** Waits until the command has started its child `times` times. Resolves to the PID of the latest child. */
 async function program(command: Background, times = 1): Promise<number> {
   const started = (): string[] => [...command.output().matchAll(/runs (\d+)\n/g)].map(String);
   await waitFor(() => started().length === times, "the program to run");
@@ -34,7 +34,7 @@ describe("kvorumctl lead", () => {
   const lead = (name: string, script: string, ...flags: string[]): Background =>
     inBackground(ctl, "lead", name, "--grace=1", ...flags, "--", "sh", "-c", script);
 
-  test("when kvorumctl is killed, its program ends, and the next machine begins", async () => {
+  test("when kvorumctl is killed, its child exits and the next host takes over", async () => {
     const first = lead("killed", WORKER, "--ttl=3");
     await program(first);
     const second = lead("killed", WORKER);
@@ -47,7 +47,7 @@ describe("kvorumctl lead", () => {
     assert.equal(await ctl.out("get", "--prefix", "killed/"), "");
   });
 
-  test("a lost lead ends the program, and with --again the next lead starts it again", async () => {
+  test("losing leadership stops the child, and --again restarts it on reelection", async () => {
     const once = lead("lost", STUBBORN);
     const again = lead("regained", WORKER, "--again");
     const stubborn = await program(once);
@@ -66,7 +66,7 @@ describe("kvorumctl lead", () => {
     assert.equal(await again.interrupt(), 0);
   });
 
-  test("the program's end is the command's, and it knows its key", async () => {
+  test("the command exits with its child, which receives the leader key", async () => {
     const script = 'echo "$ETCD_LEADER_KEY $ETCD_LEADER_REV"; exit 7';
     const { code, stdout, stderr } = await ctl.run(["lead", "status", "--", "sh", "-c", script]);
     assert.deepEqual([code, stderr], [7, "Error: exit status 7\n"]);

@@ -1,11 +1,11 @@
-/** The write load of the checks on a real cluster. `check perf` itself would take a minute. */
+/** Tests the write load of the check commands on a real cluster. `check perf` itself would take a minute. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
 import { runWriteLoad } from "../../packages/ctl/src/commands/write-load.ts";
 import { connect, startCluster } from "../client/connect.ts";
 
-test("a load makes the wanted number of writes, with every client", async (t) => {
+test("a load performs the requested number of writes, using every client", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const clients = [1, 2, 3].map(() => connect(t, cluster));
   const told: number[] = [];
@@ -29,7 +29,7 @@ test("a load makes the wanted number of writes, with every client", async (t) =>
   assert.equal(keys, 30);
 });
 
-test("errors are counted, and an interrupted load starts no further write", async (t) => {
+test("errors are counted, and an interrupted load starts no more writes", async (t) => {
   const client = createClient({ endpoints: ["127.0.0.1:1"], commandTimeoutMs: 1 });
   t.after(() => client.close());
   const load = { clients: [client], prefix: "", keyBytes: 10, valueBytes: 1, count: 2 };

@@ -1,4 +1,4 @@
-/** `member add` of a voter that the cluster cannot do without: a person is asked, a script is not. */
+/** `member add` of a voter that would be needed for quorum prompts on a terminal, but not in a script. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -8,7 +8,7 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const PERSON = 'stty rows 24 cols 100; exec "$0" "$@"';
 
-test("a second voter is added after a question at a terminal, and at once by a script", async (t) => {
+test("adding a second voter prompts on a terminal, but not in a script", async (t) => {
   const cluster = await startCluster(t, { size: 1 });
   const at = `--endpoints=${cluster.endpoints}`;
   const add = [

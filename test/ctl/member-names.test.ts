@@ -1,4 +1,4 @@
-/** Members named by their name where etcdctl wants an id. */
+/** Commands accept a member name where etcdctl requires an ID. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -19,7 +19,7 @@ async function rename(index: number, name: string): Promise<void> {
   await member.start();
 }
 
-test("move-leader and member update take names", async () => {
+test("move-leader and member update accept names", async () => {
   const leader = await cluster.leader();
   const next = cluster.members.findIndex((member) => member !== leader);
   const { name, peerUrl } = cluster.member(next);
@@ -31,7 +31,7 @@ test("move-leader and member update take names", async () => {
   );
 });
 
-test("an unknown name lists the others, before the error that scripts know", async () => {
+test("an unknown name lists the valid names before the error that scripts match", async () => {
   for (const args of [
     ["member", "remove", "m7"],
     ["member", "promote", "m7"],
@@ -48,7 +48,7 @@ test("an unknown name lists the others, before the error that scripts know", asy
   assert.match(promoted.stderr, /^Error: etcdserver: can only promote a learner member\n$/);
 });
 
-test("a name of hexadecimal digits, and one that two members have, get a sentence", async () => {
+test("a hexadecimal name and an ambiguous name each get an explanation", async () => {
   await rename(1, "cafe");
   const hex = await ctl.run(["member", "remove", "cafe"]);
   assert.match(
@@ -66,11 +66,11 @@ test("a name of hexadecimal digits, and one that two members have, get a sentenc
   assert.equal((await ctl.json<{ members: object[] }>("member", "list")).members.length, 3);
 });
 
-test("a member is removed by its name", async () => {
+test("a member can be removed by name", async () => {
   await rename(2, "m2");
   const id = await idOf(2);
-  // The cluster refuses it until the members have been connected for some seconds. If the member leads, it may be gone
-  // before it can answer.
+  // The cluster rejects the removal until the members have been connected for a few seconds. If the member is
+  // the leader, it may exit before it responds.
   const isGone = async (): Promise<boolean> => {
     const { stdout } = await ctl.run(["member", "remove", "m2"]);
     if (stdout !== "") assert.match(stdout, new RegExp(`^Member +${id} removed from`));

@@ -1,4 +1,4 @@
-/** `make-mirror` when both ends are one cluster, or two that look like one. */
+/** Tests `make-mirror` when source and destination are the same cluster, or two clusters with the same ID. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -14,7 +14,7 @@ async function idOf(asked: Ctl): Promise<string | undefined> {
 }
 
 for (const flags of [[], ["--prefix=a/"], ["--prefix=a/", "--dest-prefix=a/copy/"]]) {
-  test(`a mirror ${flags.join(" ")} onto its own cluster is refused`, async () => {
+  test(`a mirror ${flags.join(" ")} onto its own cluster is rejected`, async () => {
     const { code, stderr } = await ctl.run(["make-mirror", ...flags, cluster.endpoints]);
     assert.match(stderr, /^Error: the destination is the same cluster, .* --dest-prefix .*\n$/);
     assert.equal(code, 128);
@@ -22,18 +22,18 @@ for (const flags of [[], ["--prefix=a/"], ["--prefix=a/", "--dest-prefix=a/copy/
   });
 }
 
-test("keys are copied to another place in the same cluster", async () => {
+test("keys are copied to another prefix in the same cluster", async () => {
   await ctl.out("make-mirror", "--once", "--prefix=a/", "--dest-prefix=b/", cluster.endpoints);
   assert.equal(await ctl.out("get", "b/key", "--print-value-only"), "value\n");
 });
 
-test("keys are copied once to a place below their own prefix", async () => {
+test("keys are copied only once to a destination under the source prefix", async () => {
   const flags = ["--once", "--prefix=a", "--dest-prefix=a-copy"];
   await ctl.out("make-mirror", ...flags, cluster.endpoints);
   assert.equal(await ctl.out("get", "a-copy", "--prefix", "--keys-only"), "a-copy/key\n\n");
 });
 
-test("a copy to where nobody answers ends within --command-timeout", async () => {
+test("mirroring to an unresponsive destination fails within --command-timeout", async () => {
   const { stderr } = await ctl.run([
     "make-mirror",
     "--once",
@@ -46,7 +46,7 @@ test("a copy to where nobody answers ends within --command-timeout", async () =>
   );
 });
 
-test("a cluster with the same id is another one all the same", async (t) => {
+test("a different cluster with the same ID is treated as different", async (t) => {
   const twin = await Cluster.create({ size: 1 });
   t.after(() => twin.dispose());
   const names = ["initial-advertise-peer-urls", "initial-cluster", "initial-cluster-token"];

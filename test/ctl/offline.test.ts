@@ -1,4 +1,4 @@
-/** Compares the commands on snapshot files with etcdutl's, on the same files. */
+/** Compares the snapshot file commands with etcdutl's on the same files. */
 import assert from "node:assert/strict";
 import {
   chmodSync,
@@ -23,7 +23,7 @@ const cwd = temporaryFolder("ctl-offline");
 const DIGEST_BYTES = 32;
 const formats = ["simple", "json", "fields", "table", "protobuf", "yaml"];
 
-/** Command lines, without the program. */
+/** Command lines, without the binary name. */
 const lines = [
   ...formats.map((format) => `snapshot status good.db -w ${format}`),
   "snapshot status",
@@ -42,14 +42,14 @@ const lines = [
   "snapshot restore good.db --data-dir {new} --initial-advertise-peer-urls=http://127.0.0.1:1",
 ];
 
-/** The error without the log lines before it, which have another layout. */
+/** Drops the log lines before the error, because their format differs. */
 function essence({ code, stdout, stderr }: RunResult): unknown {
   const error = stderr.split("\n").filter((line) => line.startsWith("Error: "));
   const text = error
     .join("\n")
     .replaceAll(/\[\d+(?: \d+)+\]/g, "[DIGEST]")
     .replace(/ \(resolved urls: .*\)$/, "");
-  // Each library has its own words for the fault of a file.
+  // The two tools word file errors differently.
   const isFile = text.includes("missing.db");
   return { code, stdout, error: isFile ? text.split(":")[0] : text };
 }
@@ -132,7 +132,7 @@ test("the data directory of a stopped member can be defragmented", async (t) => 
 
 const notRoot = process.getuid?.() !== 0 && "only root can work for others";
 
-test("what root writes into another user's data directory belongs to that user", {
+test("files that root writes into another user's data directory are owned by that user", {
   skip: notRoot,
 }, async (t) => {
   const SERVICE = 12_345;
@@ -147,14 +147,14 @@ test("what root writes into another user's data directory belongs to that user",
     const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
     return new Set(names.map((name) => lstatSync(join(directory, name)).uid));
   };
-  // A folder that the service's user can reach.
+  // Make the directory accessible to the service user.
   chmodSync(folder, 0o755);
   const [existing, created] = [join(folder, "existing"), join(folder, "home", "created")];
   for (const directory of [existing, join(folder, "home")]) {
     mkdirSync(directory, { mode: 0o700 });
     chownSync(directory, SERVICE, SERVICE);
   }
-  // Root alone can read the backup.
+  // Only root can read the backup.
   await run(`--endpoints=${cluster.endpoints}`, "snapshot", "save", "backup.db");
   for (const directory of [existing, created]) {
     const walDir = `${basename(directory)}.wal`;

@@ -1,4 +1,4 @@
-/** What `history` and `undo` do with many keys, and when somebody else gets in the way. */
+/** Tests `history` and `undo` with many keys and with concurrent writers. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { prefixRange } from "@kvorum/client";
@@ -44,7 +44,7 @@ async function ctl(args: readonly string[], options: RunOptions = {}): Promise<s
 
 const skip = serverKind() === "etcd" && "etcd forgets at each compaction, and knows no times";
 
-test("history outlives compactions, and knows times and authors", { skip }, async () => {
+test("history survives compaction and records times and authors", { skip }, async () => {
   await put("kept/a", "1");
   const start = Date.now();
   const revision = await put("kept/a", "2");
@@ -62,7 +62,7 @@ test("history outlives compactions, and knows times and authors", { skip }, asyn
   assert.equal(await ctl(["undo", "kept/a", "--to", changed.time]), "+ kept/a\n1 created\n");
 });
 
-test("before the first write of a cluster, there was nothing", { skip }, async () => {
+test("the keyspace is empty before a cluster's first write", { skip }, async () => {
   await put("young/a", "1");
   assert.equal(await ctl(["get", "young/a", "--at", "1w"]), "");
   assert.match(
@@ -72,7 +72,7 @@ test("before the first write of a cluster, there was nothing", { skip }, async (
   assert.equal(await ctl(["undo", "young/a", "--to", "1w"]), "- young/a\n1 deleted\n");
 });
 
-test("the past of a prefix is removed only if the person at the terminal agrees", {
+test("purging a prefix's history requires confirmation on a terminal", {
   skip,
 }, async () => {
   await put("secret/a", "password");
@@ -103,7 +103,7 @@ test("the past of a prefix is removed only if the person at the terminal agrees"
   assert.deepEqual(await contents("secret/"), { "secret/a": "x" });
 });
 
-test("undo takes back no change that was made while it looked for the last one", async () => {
+test("undo does not revert a change made while it was looking up the latest one", async () => {
   const revision = await put("race/a", "1");
   await put("race/a", "2");
   const range = oneKey("race/a");
@@ -115,7 +115,7 @@ test("undo takes back no change that was made while it looked for the last one",
   await assert.rejects(planned, ChangedMeanwhileError);
 });
 
-test("a large undo is written in parts", async () => {
+test("a large undo is written in batches", async () => {
   const names = Array.from({ length: KEYS }, (_, i) => `large/${i}`);
   await Promise.all(names.map((name) => put(name, name)));
   const revision = await put("large/last", "x");
@@ -133,7 +133,7 @@ test("a large undo is written in parts", async () => {
   assert.ok(parts.length > 1 && parts.every((length) => length <= 128), String(parts));
 });
 
-test("a key that somebody else has changed meanwhile is named, and nothing of its part is written", async () => {
+test("a concurrently modified key is reported, and its batch is not written", async () => {
   await put("shared/a", "1");
   const revision = await put("shared/b", "1");
   await put("shared/a", "2");
@@ -149,7 +149,7 @@ test("a key that somebody else has changed meanwhile is named, and nothing of it
   assert.deepEqual(await contents("shared/"), { "shared/a": "2", "shared/b": "theirs" });
 });
 
-test("of a history that begins later, everything is shown", { skip }, async () => {
+test("a history that starts after the requested point is shown in full", { skip }, async () => {
   await put("late/a", "1");
   const revision = await put("late/a", "2");
   await ctl(["config", "set", "history-retention", "0"]);

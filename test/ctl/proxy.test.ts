@@ -1,6 +1,6 @@
 /**
- * kvorumctl and etcdctl reach a member through a proxy when nothing else leads there, and connect directly
- * to this machine.
+ * kvorumctl and etcdctl use a proxy to reach an otherwise unreachable member, and connect directly to
+ * localhost.
  */
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
@@ -12,7 +12,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { type CtlName, openCtl } from "../harness/ctl.ts";
 import type { RunResult } from "../harness/run-command.ts";
 
-/** Only the proxy knows this host. */
+/** Only the proxy can resolve this host. */
 const HOST = "member.invalid";
 const folder = temporaryFolder("proxy");
 const authority = new Authority();
@@ -20,7 +20,7 @@ const ca = authority.writeFile(folder);
 let cluster: Cluster;
 const proxy = createServer();
 let proxyPort: number;
-/** The connections requested from the proxy, with their credentials. All of them lead to the member. */
+/** The connections requested from the proxy, with their credentials. All are forwarded to the member. */
 const asked: string[] = [];
 
 before(async () => {
@@ -58,7 +58,7 @@ async function put(name: CtlName, endpoint: string, env: NodeJS.ProcessEnv): Pro
 
 for (const name of ["kvorumctl", "etcdctl"] as const) {
   const { skip } = await openCtl(name, "");
-  test(`${name} obeys HTTPS_PROXY and NO_PROXY`, { skip }, async () => {
+  test(`${name} honors HTTPS_PROXY and NO_PROXY`, { skip }, async () => {
     asked.length = 0;
     const HTTPS_PROXY = `http://me:secret@127.0.0.1:${proxyPort}`;
     const through = await put(name, `https://${HOST}:2379`, { HTTPS_PROXY });
@@ -73,7 +73,7 @@ for (const name of ["kvorumctl", "etcdctl"] as const) {
   });
 }
 
-test("a proxy that is not there is named", async () => {
+test("an unreachable proxy is named in the error", async () => {
   const { stderr } = await put("kvorumctl", HOST, { HTTPS_PROXY: "127.0.0.1:1" });
   const [cause, ...others] = stderr.split("\n");
   assert.match(cause ?? "", /^Error: member\.invalid: proxy 127\.0\.0\.1:1: connection refused/);

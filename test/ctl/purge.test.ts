@@ -1,4 +1,4 @@
-/** `history purge` and the backfill of history, on three members with mutual TLS and authentication. */
+/** Tests `history purge` and history backfill on a three-member cluster with mTLS and auth. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -46,7 +46,7 @@ async function put(key: string, value: string): Promise<number> {
   return (await root.kv.put({ key, value })).header!.revision;
 }
 
-/** Stores a secret, and replaces it. */
+/** Stores a secret and then overwrites it. */
 async function leak(key: string): Promise<{ secret: string; revision: number }> {
   const secret = randomBytes(18).toString("hex");
   const revision = await put(key, secret);
@@ -58,7 +58,7 @@ async function compact(): Promise<void> {
   await root.kv.compact({ revision: await put("/clock", "tick"), physical: true });
 }
 
-/** A file's bytes; for a segment of the history, its records, which are compressed. */
+/** Returns a file's bytes or, for a history segment, its decompressed records. */
 function contentOf(path: string): Buffer {
   const bytes = readFileSync(path);
   if (!path.endsWith(".past")) return bytes;
@@ -69,7 +69,7 @@ function contentOf(path: string): Buffer {
   return Buffer.concat(records.map((block) => inflateRawSync(at(block.place))));
 }
 
-/** The names of the members that have the text in any file. */
+/** Returns the names of the members that have the text in any file. */
 function holders(text: string): string[] {
   const has = (path: string): boolean => {
     // Up to 64 MiB of random bytes.
@@ -102,7 +102,7 @@ async function historyOf(client: Client): Promise<string[]> {
   return found;
 }
 
-test("the name of a key means that key, and its past is hidden on all members at once", {
+test("purging a key affects only that key, and hides its history on all members at once", {
   skip,
 }, async (t) => {
   const { secret, revision } = await leak("/db/password");
@@ -124,7 +124,7 @@ test("the name of a key means that key, and its past is hidden on all members at
     /^3 old versions removed\nscope.*\n2 old values can still be read through etcd's API/,
   );
   assert.match(first.stderr, /only the key \/db\/password; --prefix includes/);
-  // No version of the key is left, and its name still must not turn into a prefix.
+  // Even with no versions left, the key must not be treated as a prefix.
   assert.match(
     await ctl.out("history", "purge", "/db/password"),
     /^0 old versions removed\nscope: the key /,
@@ -147,7 +147,7 @@ test("the name of a key means that key, and its past is hidden on all members at
   assert.equal((await ctl.run(["history", "purge", "--exact", "--prefix", "a"])).code, 128);
 });
 
-test("--erase leaves the value in no file of any member, while writes go on", {
+test("--erase removes the value from every member's files under write load", {
   skip,
 }, async () => {
   const archived = await leak("/erased");
@@ -192,7 +192,7 @@ test("a user may purge, and root's purge of compacted versions erases them", { s
   assert.deepEqual([result["removed"], result["erased"], holders(secret)], [0, true, []]);
 });
 
-test("a member that is down is named; it comes back without the value, and with the history", {
+test("a member that is down is reported, and rejoins with the history but without the value", {
   skip,
 }, async (t) => {
   const down = cluster.member(2);
@@ -223,7 +223,7 @@ test("a member that is down is named; it comes back without the value, and with 
   assert.deepEqual([holders(early.secret), holders(late.secret)], [[], []]);
 });
 
-test("all members are killed right after an erasure, and lose nothing", { skip }, async () => {
+test("no data is lost if all members are killed right after an erase", { skip }, async () => {
   const { secret } = await leak("/killed");
   await ctl.out("history", "purge", "/killed", "--erase");
   await put("/killed", "last");

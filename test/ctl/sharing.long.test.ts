@@ -1,4 +1,4 @@
-/** Work that machines share goes on when one of them dies. */
+/** Distributed queues, locks and barriers keep working when a participant dies. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -9,14 +9,14 @@ import { inBackground } from "./background.ts";
 const cluster = await startCluster({ after }, { size: 1 });
 const ctl = kvorumctl(cluster.endpoints);
 
-/** Starts a command, and kills it at once when it prints something. */
+/** Starts a command and kills it as soon as it prints anything. */
 async function dieAtFirstOutput(...args: readonly string[]): Promise<void> {
   const command = inBackground(ctl, ...args);
   await waitFor(() => command.output() !== "", "the command to begin");
   await command.interrupt("SIGKILL");
 }
 
-test("an item of a queue whose taker dies goes to the next one", async () => {
+test("a queue item goes to the next consumer if its consumer dies", async () => {
   await ctl.out("queue", "add", "jobs", "precious");
   const times = ["--ttl=2", "--grace=0"];
   await dieAtFirstOutput("queue", "take", "jobs", ...times, "--", "sh", "-c", "cat; sleep 100");
@@ -25,7 +25,7 @@ test("an item of a queue whose taker dies goes to the next one", async () => {
   assert.deepEqual([code, stderr], [1, "Error: the queue jobs is empty\n"]);
 });
 
-test("a taker that loses its item ends the program", async () => {
+test("a consumer that loses its item stops its child process", async () => {
   await ctl.out("queue", "add", "lost", "precious");
   const script = "echo begins; sleep 100";
   const taker = inBackground(ctl, "queue", "take", "lost", "--", "sh", "-c", script);
@@ -43,7 +43,7 @@ const HOLDERS = [
   { name: "barrier enter", args: ["barrier", "enter", "alone", "1"] },
 ];
 for (const { name, args } of HOLDERS) {
-  test(`${name} ends the program when its lease is lost`, async () => {
+  test(`${name} stops its child process when its lease is lost`, async () => {
     const holder = inBackground(ctl, ...args, "--", "sh", "-c", "echo begins; exec sleep 100");
     await waitFor(() => holder.output() !== "", "the program to begin");
     const [lease = ""] = (await ctl.out("lease", "list")).split("\n").slice(1);
@@ -53,12 +53,12 @@ for (const { name, args } of HOLDERS) {
   });
 }
 
-test("a reader that dies lets the writer in", async () => {
+test("a writer acquires the lock when a reader dies", async () => {
   await dieAtFirstOutput("rwlock", "read", "config", "--ttl=2");
   assert.equal(await ctl.out("rwlock", "write", "config", "--", "echo", "in"), "in\n");
 });
 
-test("who dies inside a double barrier is not waited for", async () => {
+test("a double barrier does not wait for a participant that died", async () => {
   const others = ctl.out("barrier", "enter", "meet", "2", "--", "echo", "in");
   await dieAtFirstOutput("barrier", "enter", "meet", "2", "--ttl=2", "--", "echo", "in");
   assert.equal(await others, "in\n");

@@ -1,4 +1,4 @@
-/** The snapshot commands in shell pipelines. */
+/** Tests the snapshot commands in shell pipelines. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -39,7 +39,7 @@ describe("snapshots in pipelines", () => {
     cluster = await Cluster.start({ size: 1 });
     await cluster.clientOf(cluster.member(0)).put("key").value("PRECIOUS".repeat(150_000));
     await shell("k compaction 2 --physical; k snapshot save good.db; gzip <good.db >good.gz");
-    // A private link stands in for /dev/stdout, which a regression would replace.
+    // Use a private symlink instead of /dev/stdout, which a regression would overwrite.
     await shell("ln -s /dev/fd/1 stdout; mkfifo fifo");
   });
   after(() => cluster.dispose());
@@ -53,14 +53,14 @@ describe("snapshots in pipelines", () => {
     "touch out; ln out same; k snapshot save /dev/fd/3 3>same",
     "echo secret | k --user=root snapshot save - >out",
   ]) {
-    test(`exactly the snapshot arrives: ${script}`, async () => {
+    test(`the output is exactly the snapshot: ${script}`, async () => {
       await shell(`rm -f out; ${script}`);
       const bytes = readFileSync(join(cwd, "out"));
       assert.deepEqual(sha256(bytes.subarray(0, -32)), bytes.subarray(-32));
     });
   }
 
-  test("a save fails if its reader leaves, or is a terminal", async () => {
+  test("a save fails if its reader exits or stdout is a terminal", async () => {
     await shell("k snapshot save - | head -c1", 141);
     assert.match((await shell("k snapshot save >(head -c1)", 5)).stderr, /broken pipe/);
     const { stdout } = await kvorumctl(cluster.endpoints).run(["snapshot", "save", "-"], {
@@ -78,13 +78,13 @@ describe("snapshots in pipelines", () => {
     "member list",
     "snapshot status good.db",
   ]) {
-    test(`output that the disk refuses is a failure: ${command}`, async () => {
+    test(`a write error on the output fails the command: ${command}`, async () => {
       const { stderr } = await shell(`k ${command} >/dev/full`, 6);
       assert.match(stderr, /^Error: write stdout: no space left on device\b.*\n$/);
     });
   }
 
-  test("output that fits only in part is a failure", async () => {
+  test("a partial write of the output fails the command", async () => {
     const { stderr } = await shell("trap '' XFSZ; ulimit -f 1024; k get key >out", 6);
     assert.match(stderr, /the output is incomplete/);
   });
@@ -112,7 +112,7 @@ describe("snapshots in pipelines", () => {
     const good = readFileSync(join(cwd, "good.db"));
     const changed = (at: number): Buffer => Buffer.from(good).fill("X", at, at + 1);
     writeFileSync(join(cwd, "value.db"), changed(good.indexOf("PRECIOUS")));
-    // The digest is right here, but the compaction revision lacks its separator.
+    // The digest is valid here, but the compaction revision lacks its separator.
     const image = changed(good.indexOf("_", good.indexOf("finishedCompactRev"))).subarray(0, -32);
     writeFileSync(join(cwd, "record.db"), Buffer.concat([image, sha256(image)]));
     for (const [producer, reason] of [

@@ -1,4 +1,4 @@
-/** `kvorumctl status` against real members that are well, stopped and hanging. */
+/** Tests `kvorumctl status` against real members that are healthy, stopped or hung. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "../client/connect.ts";
@@ -11,7 +11,7 @@ await cluster.leader();
 // One endpoint is enough to find the others.
 const ctl = kvorumctl(cluster.member(0).endpoint);
 
-/** Figures and releases vary. */
+/** Mask statistics and versions, which vary. */
 const steady = (text: string): string =>
   text
     .replaceAll(/(?:kvorum|etcd) \d+\.\d+\.\d+/g, "RELEASE")
@@ -20,7 +20,7 @@ const steady = (text: string): string =>
     .replaceAll(/leader|follower/g, "ROLE")
     .replaceAll(/ {2,}/g, "  ");
 
-test("a healthy cluster is a table of its members", async () => {
+test("a healthy cluster is shown as a table of its members", async () => {
   const result = await ctl.run(["status"]);
   assert.equal(
     steady(result.stdout),
@@ -35,7 +35,7 @@ test("a healthy cluster is a table of its members", async () => {
   assert.deepEqual([result.code, result.stderr], [0, ""]);
 });
 
-test("a stopped member is shown, with the next step", async (t) => {
+test("a stopped member is shown with a suggested next step", async (t) => {
   const stopped = cluster.member(2);
   await stopped.stop();
   t.after(() => stopped.start());
@@ -76,7 +76,7 @@ for (const [TERM, way] of [
   });
 }
 
-test("--watch without a terminal says what to do", async () => {
+test("--watch without a terminal prints a hint", async () => {
   const result = await ctl.run(["status", "--watch"]);
   assert.deepEqual([result.code, result.stdout], [4, ""]);
   assert.match(result.stderr, /^Error: status --watch needs a terminal, and .* is none; .*\n$/);

@@ -1,6 +1,6 @@
 /**
- * The output of kvorumctl when it cannot reach a member, or when a member cannot serve: the cause at once,
- * and at the end the last line of etcdctl. If these commands waited, they would never end.
+ * Tests kvorumctl's output when a member is unreachable or cannot serve: it prints the cause immediately, and
+ * ends with the same last line as etcdctl. These commands would hang forever if they waited.
  */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
@@ -24,7 +24,7 @@ function withPair({ certFile, keyFile }: IssuedFiles): string[] {
   return [`--cert=${certFile}`, `--key=${keyFile}`];
 }
 
-/** A member that serves https, and http as well if a port is given. */
+/** Starts a member that serves HTTPS, and also HTTP if a port is given. */
 async function startSecure(kind: ServerKind, pair: IssuedFiles, plainPort?: number) {
   const flags = { "cert-file": pair.certFile, "key-file": pair.keyFile };
   const cluster = await Cluster.create({ size: 1, kind, flags });
@@ -54,10 +54,10 @@ async function whyNot(kind: ServerKind): Promise<string | false> {
 
 for (const kind of ["kvorum", "etcd"] as const) {
   const skip = await whyNot(kind);
-  describe(`a member of ${kind} that cannot be reached is reported with the reason`, {
+  describe(`an unreachable ${kind} member is reported with the reason`, {
     skip,
   }, () => {
-    test("certificates of the server", async () => {
+    test("server certificates", async () => {
       const expired = authority.issueFiles(folder, "expired", { days: 0.5 });
       const elsewhere = authority.issueFiles(folder, "elsewhere", { hosts: ["node1.example"] });
       const clusters = await Promise.all([
@@ -72,7 +72,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await assertSays(get(other, CA), other, wrongName);
     });
 
-    test("certificates of the client, authorities, and TLS on one side only", async () => {
+    test("client certificates, CAs, and TLS on one side only", async () => {
       const [plainPort = 0] = await freePorts(1);
       const cluster = await startSecure(kind, authority.issueFiles(folder, "good"), plainPort);
       const ca = authority.writeFile(folder);
@@ -115,7 +115,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
   });
 }
 
-test("files that are not what the flags say", async () => {
+test("files of the wrong type for their flags", async () => {
   const { certFile, keyFile } = authority.issueFiles(folder, "mistaken");
   const other = authority.issueFiles(folder, "another").keyFile;
   const mistakes: [cert: string, key: string, explanation: string, message: RegExp][] = [
@@ -141,13 +141,13 @@ test("files that are not what the flags say", async () => {
   }
 });
 
-/** The output of the command on a terminal. */
+/** Returns the command's output on a terminal. */
 async function atTerminal(...words: string[]): Promise<RunResult> {
   const sized = ["-c", 'stty rows 24 cols 200; exec "$0" "$@"', node, program, ...words];
   return runCommand("sh", sized, { pty: true, env: bareEnvironment() });
 }
 
-test("people at a terminal get the cause alone", async () => {
+test("on a terminal, only the cause is printed", async () => {
   const [port = 0] = await freePorts(1);
   const at = `--endpoints=127.0.0.1:${port}`;
   const { code, stdout } = await atTerminal(at, "--command-timeout=500ms", "get", "a");
@@ -156,14 +156,14 @@ test("people at a terminal get the cause alone", async () => {
   assert.equal(code, 1);
 });
 
-test("people at a terminal get advice on errors of the server", async () => {
+test("on a terminal, server errors come with a hint", async () => {
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
   const { stdout } = await atTerminal(`--endpoints=${cluster.endpoints}`, "auth", "enable");
   assert.equal(stdout, "Error: etcdserver: root user does not exist; make one: user add root\r\n");
 });
 
-test("a command that waits without limit gives the reason, and continues when a member appears", async () => {
+test("a command without a timeout prints the reason, and continues when a member comes up", async () => {
   const cluster = await Cluster.create({ size: 1 });
   after(() => cluster.dispose());
   const at = `--endpoints=${cluster.endpoints}`;

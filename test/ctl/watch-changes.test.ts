@@ -1,4 +1,4 @@
-/** `watch` with --diff, --time and --resume-file. */
+/** Tests `watch` with --diff, --time and --resume-file. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -31,7 +31,7 @@ class Fixture {
     return (await this.store.client.kv.put({ key, value })).header?.revision ?? 0;
   }
 
-  /** One run of the watch, which ends after some events. `onStart` is called when it has begun. */
+  /** Runs the watch until it has received `count` events. Calls `onStart` once it has started. */
   async watch(count: number, onStart?: () => Promise<unknown>): Promise<string[]> {
     const stop = new AbortController();
     const responses = await resumedWatch({
@@ -55,7 +55,7 @@ class Fixture {
   }
 }
 
-test("a watch goes on where it stopped, also after a compaction", async (t) => {
+test("a watch resumes where it stopped, even after a compaction", async (t) => {
   const fixture = await Fixture.start(t);
   await fixture.put("w/before", "x");
   assert.deepEqual(await fixture.watch(1, () => fixture.put("w/a", "1")), ["w/a=1"]);
@@ -72,7 +72,7 @@ test("a watch goes on where it stopped, also after a compaction", async (t) => {
   assert.equal(fixture.warnings.length, isEtcd ? 1 : 0);
 });
 
-test("without history, all keys are listed anew after a compaction, and people are told", {
+test("without history, a compaction causes a relist of all keys and a warning", {
   skip: isEtcd,
 }, async (t) => {
   const fixture = await Fixture.start(t, { "history-retention": "0" });
@@ -80,7 +80,7 @@ test("without history, all keys are listed anew after a compaction, and people a
   assert.deepEqual(await stopped, ["w/a=1"]);
   await fixture.put("w/a", "2");
   const revision = await fixture.put("w/b", "1");
-  // Until the removal is complete, the past can still be read.
+  // The history stays readable until the compaction has physically finished.
   await fixture.store.client.kv.compact({ revision, physical: true });
   assert.deepEqual(await fixture.watch(2), ["w/a=2", "w/b=1"]);
   assert.match(
@@ -89,7 +89,7 @@ test("without history, all keys are listed anew after a compaction, and people a
   );
 });
 
-test("changes are shown line by line, with their time", async (t) => {
+test("changes are shown as line diffs with timestamps", async (t) => {
   const fixture = await Fixture.start(t);
   await fixture.put("w/a", "one\ntwo");
   await fixture.put("w/a", "one\n2");

@@ -1,7 +1,7 @@
 import { compare, type Step } from "./conversation.ts";
 
 const line = (text: string, more: Partial<Step> = {}): Step => ({ args: text.split(" "), ...more });
-/** A command that ends the watch after its first event. */
+/** A command that stops the watch after the first event. */
 const once = ["--", "sh", "-c", "env | grep ^ETCD_WATCH | sort; exit 3"];
 
 compare("watches", [

@@ -1,7 +1,8 @@
 /**
- * Starts a real member on damaged copies of a data directory. Two outcomes are right. The member serves
- * correct data, refuses reads of lost keys by name, and still does so after a compaction, a defragmentation
- * and a restart. Or it refuses to start, names the damaged file, and leaves the copy unchanged.
+ * Starts a real member on corrupted copies of a data directory. Two outcomes are acceptable. Either the
+ * member serves correct data and rejects reads of lost keys with an error that names them, including after a
+ * compaction, a defragmentation and a restart. Or it refuses to start, names the corrupt file, and leaves the
+ * copy unchanged.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -12,7 +13,7 @@ import { dataDirOf, type Member } from "../harness/member.ts";
 import type { Damage } from "./damages.ts";
 import { type Content, contentOf, type PreparedStore, storedKey } from "./prepared-store.ts";
 
-/** A member that neither serves nor ends within this time hangs. */
+/** A member that neither serves nor exits within this time is considered hung. */
 const START_MS = 60_000;
 
 export type Outcome = "served" | "refused" | "read refused";
@@ -23,7 +24,8 @@ export interface RoundOptions {
 }
 
 /**
- * Resolves to the count of each outcome. Rejects with everything that was lost, changed or not explained.
+ * Resolves to the count of each outcome. Rejects with a list of all cases of lost or changed data and
+ * unexplained failures.
  */
 export async function tryDamages(
   store: PreparedStore,
@@ -73,15 +75,15 @@ async function outcomeOf(
   );
   if (isServing) return checkServed(member, content, history);
   const { code, signal } = await member.exited();
-  assert.equal(code, 1, `it ended with ${code ?? signal}`);
+  assert.equal(code, 1, `the member exited with ${code ?? signal}`);
   assert.ok(member.hasLogged(nameToTell(damage.file)), "the message does not name the file");
   assert.deepEqual(digestsOf(dataDir), before, "the directory has changed");
   return "refused";
 }
 
 /**
- * A missing segment is noticed through the next one, or through the store. The message then names the
- * directory.
+ * Returns the name that the error must contain. A missing WAL segment is detected through the next segment or
+ * the store, so the error names the directory.
  */
 function nameToTell(file: string): string {
   return file.endsWith(".wal") ? "member/wal" : basename(file);
@@ -104,8 +106,8 @@ async function checkServed(member: Member, content: Content, history: number): P
 }
 
 /**
- * Uses a new client each time, because a client that has met a dead member or an error refuses calls for a
- * while.
+ * Uses a new client each time, because a client rejects calls for a while after a connection failure or an
+ * error.
  */
 async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = new Etcd3({ hosts: member.clientUrl });
@@ -116,7 +118,7 @@ async function withClient<T>(member: Member, use: (client: Etcd3) => Promise<T>)
   }
 }
 
-/** Reads all keys, except those that the member refuses by name. */
+/** Verifies all keys except those that the member reports as corrupt. */
 async function checkSound(client: Etcd3, content: Content): Promise<void> {
   const lost = await lostIn(client.getAll().exec());
   const bounds = ["\0", ...lost.toSorted().flatMap((key) => [key, `${key}\0`]), "\0"];
@@ -131,7 +133,7 @@ async function checkSound(client: Etcd3, content: Content): Promise<void> {
   assert.deepEqual(found, expected);
 }
 
-/** The keys that the error of a refused read names. */
+/** Returns the keys named in the error of a rejected read. */
 async function lostIn(read: Promise<unknown>): Promise<string[]> {
   try {
     await read;
@@ -144,7 +146,7 @@ async function lostIn(read: Promise<unknown>): Promise<string[]> {
   }
 }
 
-/** Digests of all files by path. */
+/** Returns the digests of all files, keyed by path. */
 function digestsOf(dataDir: string): Record<string, string> {
   const entries = readdirSync(dataDir, { recursive: true, withFileTypes: true });
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** A small part of `pnpm test:damage`. */
+/** A small subset of `pnpm test:damage`. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
@@ -8,7 +8,7 @@ import { prepareStore } from "./prepared-store.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd has other files";
 
-test("a damaged data directory is served correctly, or refused and left unchanged", {
+test("a corrupt data directory is either served correctly, or rejected and left unchanged", {
   skip,
 }, async (t) => {
   const store = await prepareStore({ isKilled: false });
@@ -26,7 +26,7 @@ test("a damaged data directory is served correctly, or refused and left unchange
   assert.ok((outcomes.get("served") ?? 0) > 0, "no damage was harmless");
 });
 
-test("a damaged log is named although work of the store was cut off with it", {
+test("a corrupt WAL is named in the error even if the failure also aborts store operations", {
   skip,
 }, async (t) => {
   const store = await prepareStore({ isKilled: true });
@@ -40,7 +40,7 @@ test("a damaged log is named although work of the store was cut off with it", {
   assert.equal(outcomes.get("refused"), damages.length);
 });
 
-test("a flipped bit in a store of one key costs at most that key", { skip }, async (t) => {
+test("a bit flip in a single-key store loses at most that key", { skip }, async (t) => {
   const store = await prepareStore({ keys: 1, isKilled: false });
   after(() => store.cluster.dispose());
   const files = store.files.filter((file) => file.includes("/store-"));

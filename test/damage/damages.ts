@@ -1,7 +1,4 @@
-/**
- * Ways to damage files: each file in turn is removed, truncated, or has bits flipped at places that a seed
- * determines.
- */
+/** A way to corrupt a file: remove it, truncate it, or flip a bit at a seeded random offset. */
 import { readFileSync, truncateSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Random } from "../diff/random.ts";
@@ -20,20 +17,17 @@ export function removals(files: readonly string[]): Damage[] {
   }));
 }
 
-/** Files without content cannot be truncated. */
+/** Truncates each file to half its size. Skips empty files. */
 export function cuts(dataDir: string, files: readonly string[]): Damage[] {
   return files.flatMap((file) => {
     const half = Math.floor(readFileSync(join(dataDir, file)).length / 2);
     if (half === 0) return [];
     const apply = (copy: string): void => truncateSync(join(copy, file), half);
-    return [{ file, what: `cut at ${half}`, apply }];
+    return [{ file, what: `truncated at ${half}`, apply }];
   });
 }
 
-/**
- * Flips `count` bits, about as many in each file. Leaves out the zeros at the end of a log, which have no
- * meaning.
- */
+/** Returns `count` bit flips, spread evenly over the files. Skips the zero padding at the end of a log. */
 export function flips(
   dataDir: string,
   files: readonly string[],

@@ -1,4 +1,4 @@
-/** What a crash or a start of etcd leaves in a data directory must not prevent a start. */
+/** Files left in a data directory by a crash or by starting etcd must not prevent startup. */
 import assert from "node:assert/strict";
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ function filesOf({ dataDir }: Member, pattern: RegExp): string[] {
   return names.filter((name) => pattern.test(name)).map((name) => join(dataDir, name));
 }
 
-test("a member starts with torn tails on all files that it appends to", async (t) => {
+test("a member starts with torn tails on all its append-only files", async (t) => {
   const member = await stoppedMember(t);
   const files = filesOf(member, /MANIFEST|\.log$|\.wal$/);
   assert.equal(files.length, 3);
@@ -41,7 +41,7 @@ test("a member starts with torn tails on all files that it appends to", async (t
   assert.ok(member.hasLogged("ignoring a torn write"));
 });
 
-test("an unreadable tail of LevelDB's log is replayed from the WAL, or refused once that is compacted", async (t) => {
+test("an unreadable LevelDB log tail is replayed from the WAL, or rejected if the WAL is compacted", async (t) => {
   const member = await stoppedMember(t);
   const overwriteLog = (): void => {
     for (const file of filesOf(member, /\.log$/)) writeFileSync(file, readFileSync(file).fill(7));
@@ -49,7 +49,7 @@ test("an unreadable tail of LevelDB's log is replayed from the WAL, or refused o
   overwriteLog();
   Object.assign(member.flags, { "snapshot-count": "1", "snapshot-catchup-entries": "1" });
   await assertServes(member);
-  // The WAL is compacted only after a checkpoint, and records that with its next write.
+  // The WAL is compacted only after a checkpoint, and records the compaction with its next write.
   await waitFor(async () => {
     await kvorumctl(member.endpoint).out("put", "other", "value");
     const { content } = await readWal(new NodeFileSystem(), join(member.dataDir, "member/wal"));
@@ -70,7 +70,7 @@ for (const walDirOf of ["neither", "both", "Kvorum only"]) {
     const [command, flags] = [member.command, { ...member.flags }];
     member.command = [tools.path.etcd];
     if (walDirOf === "Kvorum only") {
-      // etcd finds no log, so it bootstraps an empty cluster.
+      // etcd finds no WAL, so it bootstraps an empty cluster.
       delete member.flags["wal-dir"];
       await member.start();
       await member.stop();

@@ -1,6 +1,6 @@
 /**
- * Damages the data directory of a stopped member in every way of damages.ts, and starts a member on each
- * result.
+ * Applies every corruption in corruptions.ts to the data directory of a stopped member, and starts a member
+ * on each result.
  *
  * Usage: `pnpm test:damage [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
@@ -26,7 +26,7 @@ for (const isKilled of [false, true]) {
   const places = { count: Math.ceil(Number(values.flips) / 2), seed: Number(values.seed) };
   const others = values["flips-only"] ? [] : [...removals(files), ...cuts(dataDir, files)];
   const damages = [...others, ...flips(dataDir, files, places)];
-  log(`${damages.length} damages to a member that was ${isKilled ? "killed" : "stopped"}`);
+  log(`${damages.length} corruptions of a member that was ${isKilled ? "killed" : "stopped"}`);
   const counts = await tryDamages(store, damages, { atOnce: Number(values["at-once"]), log });
   log([...counts].map(([outcome, count]) => `${count} ${outcome}`).join(", "));
   await store.cluster.dispose();

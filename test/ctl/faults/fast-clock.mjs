@@ -1,4 +1,4 @@
-/** Loaded into a process before its program: its clock is ahead, by the days in `CLOCK_AHEAD_DAYS`. */
+/** Preloaded into a process to move its clock forward by `CLOCK_AHEAD_DAYS` days. */
 import { ServerResponse } from "node:http";
 
 const aheadMs = Number(process.env.CLOCK_AHEAD_DAYS) * 86_400_000;
@@ -15,7 +15,7 @@ globalThis.Date = class extends RealDate {
   }
 };
 
-// Node.js reads the real clock for the time in its answers.
+// Node.js uses the real clock for the Date header of HTTP responses.
 const writeHead = Reflect.get(ServerResponse.prototype, "writeHead");
 ServerResponse.prototype.writeHead = function (...args) {
   this.setHeader("date", new Date().toUTCString());

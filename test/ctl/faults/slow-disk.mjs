@@ -1,4 +1,4 @@
-/** Loaded into a member before its program: each write to a file takes longer than half a second. */
+/** Preloaded into a member to delay every file write by more than half a second. */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 
