@@ -26,7 +26,7 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   assert.ok((outcomes.get("served") ?? 0) > 0, "no damage was harmless");
 });
 
-test("a corrupt WAL is named in the error even if the failure also aborts store operations", {
+test("a corrupt WAL is named in the error even if the store was also killed mid-write", {
   skip,
 }, async (t) => {
   const store = await prepareStore({ isKilled: true });
