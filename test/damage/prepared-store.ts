@@ -1,14 +1,11 @@
-/**
- * The data directory of a stopped member that has run through compactions, and the content that the member
- * had.
- */
+/** Prepares the data directory of a stopped member that has gone through compactions, and records its content. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Etcd3, IKeyValue, IPutRequest } from "etcd3";
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 
-/** Number of transactions at the same time. */
+/** Number of concurrent transactions. */
 const BATCH = 100;
 /** Above this number of keys, puts are combined into transactions. */
 export const MANY_KEYS = 10_000;
@@ -28,9 +25,7 @@ type StoredKey = readonly [key: string, value: string, revision: string, lease: 
 export interface StoreShape {
   readonly keys?: number;
   readonly valueBytes?: number;
-  /**
-   * True for a member that was killed, so that its last checkpoint and the image of its index are missing.
-   */
+  /** True to kill the member instead of stopping it, so that its final checkpoint and index image are missing. */
   readonly isKilled: boolean;
 }
 
@@ -38,9 +33,9 @@ export interface PreparedStore {
   readonly cluster: Cluster;
   readonly dataDir: string;
   readonly content: Content;
-  /** How many revisions `content.before` lies back. */
+  /** How many revisions older `content.before` is. */
   readonly history: number;
-  /** Paths below the data directory: the files of the store and of the log. */
+  /** The store and WAL files, relative to the data directory. */
   readonly files: readonly string[];
 }
 
@@ -60,7 +55,7 @@ export async function prepareStore({
     const revision = String(Number(header.revision) - 2 * history);
     await client.kv.compact({ revision, physical: true });
     if (round === 0) await client.maintenance.defragment();
-    // The restart turns LevelDB's log into a table and begins a new one.
+    // The restart flushes LevelDB's log to a table and starts a new log.
     if (round === 1) await restart(member);
   }
   const content = await contentOf(client, history);
@@ -83,7 +78,7 @@ interface Round {
   readonly round: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** The number of keys that are deleted again. */
+  /** Number of keys that are written and then deleted. */
   readonly gone: number;
 }
 
@@ -109,7 +104,7 @@ async function write(client: Etcd3, { round, keys, valueBytes, gone }: Round): P
   await client.delete().prefix("gone/");
 }
 
-/** `history` is the number of revisions that `before` lies back. */
+/** Reads the member's content. `before` is read `history` revisions in the past. */
 export async function contentOf(client: Etcd3, history: number): Promise<Content> {
   const now = await client.getAll().exec();
   const revision = String(Number(now.header.revision) - history);

@@ -13,7 +13,7 @@ test("the container model merges entrypoint and command as Docker Engine does", 
   assert.deepEqual(commandLine(image, { entrypoint: [] }), ["default"]);
 });
 
-test("Compose services get no flags, which would conflict with their variables", () => {
+test("Compose services get no flags, which would conflict with their environment variables", () => {
   const lines = [...services().values()].map((service) => commandLine(imageSettings(), service));
   assert.deepEqual(lines, [["kvorum"], ["kvorum"], ["kvorum"]]);
 });

@@ -25,8 +25,8 @@ export function services(): Map<string, Service> {
 }
 
 /**
- * Starts three members. They must form a cluster, pass the image's health check, and find a member that
- * comes back.
+ * Starts three members. They must form a cluster, pass the image's health check, and reconnect to a restarted
+ * member.
  */
 export async function checkCompose(image: Image): Promise<void> {
   const host = await ContainerHost.start(image);

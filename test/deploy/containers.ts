@@ -1,6 +1,6 @@
 /**
- * Runs containers without a container engine. Each has its own root file system, network and processes, and
- * can reach only the others. Needs root on Linux.
+ * Runs containers without a container engine. Each has its own root file system, network namespace and PID
+ * namespace, and can reach only the other containers. Requires root on Linux.
  */
 import type { ChildProcess } from "node:child_process";
 import { chownSync } from "node:fs";
@@ -9,16 +9,16 @@ import { bareEnvironment, runCommand, type RunResult, start } from "../harness/r
 import { Hopeless, waitFor } from "../harness/wait-for.ts";
 import type { ImageSettings } from "./dockerfile.ts";
 
-/** Addresses reserved for documentation, which no real machine has. */
+/** TEST-NET-1, which is reserved for documentation and used by no real host. */
 const NETWORK = "192.0.2";
 const FIRST_HOST = 10;
 
-/** The reason why this machine cannot run containers; undefined if it can. */
+/** Returns why this host cannot run containers, or undefined if it can. */
 export async function noContainers(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
   const trial = "ip link add kvorum type bridge && mount -t tmpfs tmpfs /run";
   const { code } = await runCommand("unshare", ["--mount", "--net", "bash", "--norc", "-c", trial]);
-  return code === 0 ? undefined : "no namespaces, or no bridges, can be made here";
+  return code === 0 ? undefined : "cannot create namespaces or bridges on this host";
 }
 
 const NETWORK_OF_ALL = `
@@ -33,7 +33,7 @@ echo ready
 exec sleep infinity
 `;
 
-/** Connects a container to the network. After a restart it has another address, as in Kubernetes. */
+/** Connects a container to the network. As in Kubernetes, a restarted container gets a new address. */
 const OUTSIDE = `
 set -eu
 ip netns add "c$INDEX"
@@ -78,31 +78,31 @@ done <<<"$MOUNTS"
 exec chroot --userspec="$USER" --groups= . "$@"
 `;
 
-/** The files of a container, and the settings of its image. */
+/** A container's root file system and image settings. */
 export interface Image {
   readonly root: string;
   readonly settings: ImageSettings;
-  /** Folders of this machine that appear in each container. */
+  /** Host directories that are mounted in every container. */
   readonly mounts: Readonly<Record<string, string>>;
 }
 
 export interface ContainerOptions {
   readonly name: string;
-  /** Further names under which the others find it. */
+  /** Additional host names by which other containers can reach this one. */
   readonly aliases?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** See `commandLine` for how these two combine with those of the image. */
   readonly entrypoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
   readonly user?: string;
-  /** Folders of this machine, by their paths in the container. */
+  /** Host directories, keyed by their mount path in the container. */
   readonly volumes: Readonly<Record<string, string>>;
   readonly isReadOnly?: boolean;
 }
 
 /**
- * Follows `merge` in moby's daemon/commit.go: an empty command counts as none, and only a non-empty entrypoint
- * discards the command of the image.
+ * Follows `merge` in moby's daemon/commit.go: an empty command counts as unset, and only a non-empty
+ * entrypoint discards the image's command.
  */
 export function commandLine(
   image: Pick<ImageSettings, "entrypoint" | "command">,
@@ -122,7 +122,7 @@ export function newVolume(user: string): string {
 
 export class ContainerHost {
   readonly #process: ChildProcess;
-  /** The process whose end ends all containers, whatever user they run as. */
+  /** The init process of the PID namespace. When it exits, all containers are killed, whatever their user. */
   readonly #first: number;
   readonly #image: Image;
   #started = 0;
@@ -137,7 +137,7 @@ export class ContainerHost {
     const spaces = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
     const child = start("unshare", [...spaces, "bash", "--norc", "-c", NETWORK_OF_ALL]);
     const said = collect(child);
-    await waitFor(() => said().includes("ready"), "a network for containers");
+    await waitFor(() => said().includes("ready"), "the container network");
     return new ContainerHost(child, await onlyChildOf(child.pid!), image);
   }
 
@@ -174,7 +174,7 @@ export class ContainerHost {
     return new Container({ name: options.name, address, child, user, env });
   }
 
-  /** The status of a request from outside the containers; 0 if there is no answer in time. */
+  /** Returns the HTTP status of a request from outside the containers, or 0 if there is no response in time. */
   async statusOf(url: string, timeoutMs: number): Promise<number> {
     const answer = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
     const ask = `${answer}.then((a) => a.status, () => 0).then(console.log)`;
@@ -208,11 +208,11 @@ export class Container {
     this.#parts = parts;
   }
 
-  /** The id of the container's first process on this machine: nsenter's grandchild, through unshare. */
+  /** Returns the host PID of the container's init process, which is nsenter's grandchild via unshare. */
   #first(): Promise<number> {
     const { child } = this.#parts;
     return waitFor(async () => {
-      if (child.exitCode !== null) throw new Hopeless(`${this.name} has ended:\n${this.log()}`);
+      if (child.exitCode !== null) throw new Hopeless(`${this.name} has exited:\n${this.log()}`);
       return onlyChildOf(await onlyChildOf(child.pid!));
     }, `container ${this.name} to start`);
   }
@@ -235,7 +235,7 @@ export class Container {
     return runCommand("nsenter", into);
   }
 
-  /** Asks the first process to end, and resolves to its exit code. */
+  /** Sends SIGTERM to the init process and resolves to its exit code. */
   async stop(): Promise<number | null> {
     const { child } = this.#parts;
     const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
@@ -244,15 +244,15 @@ export class Container {
   }
 }
 
-/** The only child of a process. Rejects while there is none. */
+/** Returns the PID of a process's only child. Rejects if it has none. */
 async function onlyChildOf(pid: number): Promise<number> {
   const { stdout } = await runCommand("ps", ["-o", "pid=", "--ppid", String(pid)]);
   const child = Number(stdout.trim());
-  if (!(child > 0)) throw new Error(`process ${pid} has not one child: ${stdout}`);
+  if (!(child > 0)) throw new Error(`process ${pid} does not have exactly one child: ${stdout}`);
   return child;
 }
 
-/** Returns a function for the output of the process so far. */
+/** Returns a function that returns the process's output so far. */
 function collect(child: ChildProcess): () => string {
   let text = "";
   for (const output of [child.stdout, child.stderr]) {

@@ -1,4 +1,4 @@
-/** Carries out deploy/Dockerfile without Docker, in a Debian that debootstrap creates. */
+/** Executes deploy/Dockerfile without Docker, in a Debian root created by debootstrap. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
@@ -10,7 +10,7 @@ interface Instruction {
   readonly text: string;
 }
 
-/** The settings that a container gets from its image. */
+/** The settings that a container inherits from its image. */
 export interface ImageSettings {
   readonly env: Readonly<Record<string, string>>;
   /** uid:gid */
@@ -58,13 +58,10 @@ export function imageSettings(): ImageSettings {
   };
 }
 
-/** Instructions that change no files. `imageSettings` reads those that matter. */
+/** Instructions that do not change files. `imageSettings` reads the relevant ones. */
 const NO_FILES = new Set(["USER", "VOLUME", "EXPOSE", "HEALTHCHECK", "ENTRYPOINT", "CMD", "ENV"]);
 
-/**
- * Provides devices, name resolution and /proc while the image is built, like Docker, and removes them
- * afterwards.
- */
+/** Like Docker, mounts devices, resolv.conf and /proc for the duration of the build. */
 const BUILD = `
 set -eu
 mount --make-rprivate /
@@ -77,7 +74,7 @@ mount --bind /etc/resolv.conf "$ROOT/etc/resolv.conf"
 run() { chroot "$ROOT" /usr/bin/env -i PATH="${PATH}" DEBIAN_FRONTEND=noninteractive /bin/sh -c "$1"; }
 `;
 
-/** Creates the image's files in `root`. `context` has the files that the Dockerfile copies. */
+/** Builds the image's file system in `root`. `context` is the build context directory. */
 export async function buildImage(root: string, context: string): Promise<void> {
   const steps: string[] = [];
   for (const { name, text } of instructions()) {
@@ -88,7 +85,8 @@ export async function buildImage(root: string, context: string): Promise<void> {
       const [from = "", to = ""] = text.split(/\s+/);
       steps.push(`mkdir -p "$ROOT"${quote(to)}`);
       steps.push(`cp -a --no-preserve=ownership "$CONTEXT"/${quote(from)}/. "$ROOT"${quote(to)}/`);
-    } else if (!NO_FILES.has(name)) throw new Error(`this test does not know ${name} ${text}`);
+    } else if (!NO_FILES.has(name))
+      throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
   }
   const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
   await succeed("unshare", [...namespaces, "bash", "-c", BUILD + steps.join("\n")], {
@@ -99,14 +97,11 @@ export async function buildImage(root: string, context: string): Promise<void> {
 
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/**
- * Creates the equivalent of `debian:trixie-slim`: the release from debootstrap, without manuals and
- * translations.
- */
+/** Creates the equivalent of `debian:trixie-slim`: a debootstrap install without manuals and translations. */
 async function bootstrap(root: string, image: string): Promise<void> {
   const release = /^debian:(\w+)-slim$/.exec(image)?.[1];
-  if (release === undefined) throw new Error(`no debootstrap makes ${image}`);
-  // Uses the same package source as this machine.
+  if (release === undefined) throw new Error(`cannot build ${image} with debootstrap`);
+  // Use the same package mirror as the host.
   const format = ["--format", "$(REPO_URI)", "Created-By: Packages", "Origin: Debian"];
   const [mirror = ""] = (await succeed("apt-get", ["indextargets", ...format])).split("\n");
   await succeed("debootstrap", ["--variant=minbase", release, root, mirror]);
@@ -124,5 +119,5 @@ async function succeed(
   const options = { env: { ...process.env, ...env }, timeoutMs: 600_000 };
   const { code, stdout, stderr } = await runCommand(program, args, options);
   if (code === 0) return stdout;
-  throw new Error(`${program} ended with ${code}:\n${(stdout + stderr).slice(-4000)}`);
+  throw new Error(`${program} exited with ${code}:\n${(stdout + stderr).slice(-4000)}`);
 }

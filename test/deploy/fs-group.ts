@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-/** Changes a volume as the kubelet does when it mounts it for a pod with `fsGroup`. */
+/** Changes a volume's group and modes as the kubelet does when it mounts it for a pod with `fsGroup`. */
 export function applyFsGroup(volume: string, gid: number): void {
   for (const name of [".", ...readdirSync(volume, { recursive: true, encoding: "utf8" })]) {
     const path = join(volume, name);

@@ -1,10 +1,10 @@
-/** Tests the image alone, as `docker run` starts it. */
+/** Tests a single container, started as `docker run` would start it. */
 import assert from "node:assert/strict";
 import { expectOutput, healthy } from "./compose.ts";
 import { ContainerHost, type Image, newVolume } from "./containers.ts";
 
 /**
- * Starts a member with the image's own flags. It must serve, stop on request, and have its data after a
+ * Starts a member with the image's default flags. It must serve, stop cleanly, and retain its data across a
  * restart.
  */
 export async function checkImage(image: Image): Promise<void> {

@@ -1,4 +1,4 @@
-/** The files of a container: from deploy/Dockerfile, or this machine's own. */
+/** Provides container images, built either from deploy/Dockerfile or from the host's root file system. */
 import { chmodSync, copyFileSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { temporaryFolder } from "../harness/cleanup.ts";
@@ -8,7 +8,7 @@ import { buildImage, imageSettings } from "./dockerfile.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-/** Uses this machine's own files, with the programs of this repository in PATH. Needs no preparation. */
+/** Uses the host's root file system, with this repository's binaries in PATH. Needs no build. */
 export function machineAsImage(): Image {
   const programs = temporaryFolder("programs");
   chmodSync(programs, 0o755);
@@ -23,7 +23,10 @@ export function machineAsImage(): Image {
   };
 }
 
-/** Builds the image of deploy/Dockerfile with the package. Takes a minute, and downloads a Debian. */
+/**
+ * Builds the image from deploy/Dockerfile and the packed tarball. Takes a minute and downloads Debian
+ * packages.
+ */
 export async function dockerfileImage(): Promise<Image> {
   const [context, files] = [temporaryFolder("context"), temporaryFolder("image")];
   const installed = join(context, "image");

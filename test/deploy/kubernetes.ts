@@ -55,7 +55,7 @@ function statefulSet(): StatefulSet {
   return set!.toJS() as StatefulSet;
 }
 
-/** The arguments, with `$(NAME)` replaced as in Kubernetes. */
+/** Returns the arguments with `$(NAME)` expanded as in Kubernetes. */
 function argumentsOf({ args, env }: ContainerSpec, pod: string): string[] {
   const values = new Map(
     env.map(({ name, valueFrom }) => {
@@ -66,9 +66,7 @@ function argumentsOf({ args, env }: ContainerSpec, pod: string): string[] {
   return args.map((arg) => arg.replaceAll(/\$\((\w+)\)/g, (_, name: string) => values.get(name)!));
 }
 
-/**
- * Starts the pods. They must become live, and ready once two of them run. A replaced pod must join again.
- */
+/** Starts the pods. They must become live, and become ready once two are running. A replaced pod must rejoin. */
 export async function checkKubernetes(image: Image): Promise<void> {
   const { metadata, spec } = statefulSet();
   const { securityContext, containers } = spec.template.spec;
@@ -78,7 +76,7 @@ export async function checkKubernetes(image: Image): Promise<void> {
   const volumes = Array.from({ length: spec.replicas }, () => newVolume("0:0"));
   const run = (at: number): Container => {
     const name = `${metadata.name}-${at}`;
-    // Storage drivers may ignore fsGroupChangePolicy, so every mount is taken to change the permissions.
+    // Storage drivers may ignore fsGroupChangePolicy, so assume that every mount changes the permissions.
     applyFsGroup(volumes[at]!, securityContext.fsGroup);
     return host.run({
       name,
@@ -105,7 +103,11 @@ export async function checkKubernetes(image: Image): Promise<void> {
   try {
     const first = run(0);
     await passes("livenessProbe", first);
-    assert.notEqual(await probe(container.readinessProbe, first), 200, "one of three is ready");
+    assert.notEqual(
+      await probe(container.readinessProbe, first),
+      200,
+      "a pod is ready without a quorum",
+    );
     const others = Array.from({ length: spec.replicas - 1 }, (_, at) => run(at + 1));
     for (const pod of [first, ...others]) await passes("readinessProbe", pod);
     assert.equal(await others[0]!.stop(), 0, others[0]!.log());

@@ -1,10 +1,9 @@
 /**
- * Tests everything in deploy/: the service under a systemd, the image in a Debian that its Dockerfile
- * creates, three members as Compose and Kubernetes would run them, and alerts and dashboard with a
- * Prometheus.
+ * Tests everything in deploy/: the service under systemd, the image built from the Dockerfile, three members
+ * as Compose and Kubernetes would run them, and the alerts and dashboard against Prometheus.
  *
- * Usage: `pnpm test:deploy [part …]`, such as `pnpm test:deploy compose`. A part whose requirements this
- * machine lacks is reported and counts as skipped.
+ * Usage: `pnpm test:deploy [part …]`, such as `pnpm test:deploy compose`. A part whose prerequisites are
+ * missing on this host is reported as skipped.
  */
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +20,7 @@ import { checkAlerts, checkDashboard } from "./monitoring.ts";
 
 interface Part {
   readonly name: string;
-  /** The reason why the part cannot be tested here. */
+  /** Returns why the part cannot run on this host, or undefined if it can. */
   readonly missing: () => Promise<string | undefined> | string | undefined;
   readonly run: () => Promise<void>;
 }
@@ -36,7 +35,7 @@ function noProgram(name: string, debianPackage = name): string | undefined {
       return false;
     }
   });
-  return isThere ? undefined : `needs ${name}, of Debian's package ${debianPackage}`;
+  return isThere ? undefined : `needs ${name} (Debian package ${debianPackage})`;
 }
 
 const noDebian = async (): Promise<string | undefined> =>
@@ -51,7 +50,7 @@ async function succeed(program: string, args: readonly string[], env = {}): Prom
   if (code !== 0) throw new Error(`${program} ${args.join(" ")}:\n${stdout}${stderr}`);
 }
 
-/** Contains all schemas of its Kubernetes release. */
+/** This package bundles all schemas of its Kubernetes release. */
 const KUBERNETES_SCHEMAS = "kubernetes-validate==1.37.0";
 
 async function checkKubernetesSchema(): Promise<void> {

@@ -1,4 +1,4 @@
-/** Checks that all metrics of alerts and dashboard exist, and that the manual describes the same alerts. */
+/** Checks that all metrics used by the alerts and dashboard exist, and that the manual lists the same alerts. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { alertRules, dashboardQueries, OCCASIONAL_METRICS } from "./monitoring.t
 
 const withoutSelectors = (expr: string): string => expr.replaceAll(/\{[^}]*\}/g, "");
 
-test("members serve every metric that alerts and dashboard ask for", async () => {
+test("members export every metric that the alerts and dashboard use", async () => {
   const exprs = [...alertRules(), ...dashboardQueries()].map(({ expr }) => withoutSelectors(expr));
   const asked = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
   for (const metric of OCCASIONAL_METRICS) asked.delete(metric);
@@ -28,7 +28,7 @@ test("members serve every metric that alerts and dashboard ask for", async () =>
   }
 });
 
-test("the manual's alerts are those of the rules, in the same order", () => {
+test("the manual lists the same alerts as the rules file, in the same order", () => {
   const manual = readFileSync(join(import.meta.dirname, "../../docs/monitoring.md"), "utf8");
   const table = /^## What deserves an alert\n([\s\S]*?)^## /m.exec(manual)?.[1] ?? "";
   const rows = [...table.matchAll(/^\| `(Kvorum\w+)` \| ([^|]*) \|/gm)];

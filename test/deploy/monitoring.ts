@@ -1,4 +1,4 @@
-/** Tests alerts and dashboard with a Prometheus that scrapes a cluster under load. */
+/** Tests the alerts and the dashboard against a Prometheus that scrapes a cluster under load. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ export async function checkAlerts(): Promise<void> {
   }
 }
 
-/** These exist only while there is an alarm, or with TLS. */
+/** These metrics exist only while an alarm is active, or with TLS. */
 export const OCCASIONAL_METRICS = [
   "etcd_debugging_server_alarms",
   "kvorum_certificate_days_left",
@@ -55,7 +55,7 @@ export const OCCASIONAL_METRICS = [
 const SCRAPE_SECONDS = 1;
 const RATE_INTERVAL = "10s";
 
-/** Checks that every query of the dashboard, and the metrics of every alert, have data. */
+/** Checks that every dashboard query and every alert's metrics return data. */
 export async function checkDashboard(): Promise<void> {
   const cluster = await Cluster.start({ size: 3 });
   const isOver = new AbortController();
@@ -97,7 +97,7 @@ export async function checkDashboard(): Promise<void> {
   }
 }
 
-/** The usual work of a client until `signal` aborts: some hundred calls a second. */
+/** Runs a typical client workload, a few hundred requests per second, until `signal` aborts. */
 async function putAndGet(cluster: Cluster, signal: AbortSignal): Promise<void> {
   const client = cluster.newClient();
   const watcher = await client.watch().prefix("load/").create();
@@ -110,7 +110,7 @@ async function putAndGet(cluster: Cluster, signal: AbortSignal): Promise<void> {
   client.close();
 }
 
-/** Starts Prometheus and resolves to its URL. It ends with this process. */
+/** Starts Prometheus and resolves to its URL. It is killed when this process exits. */
 async function startPrometheus(cluster: Cluster): Promise<string> {
   const folder = temporaryFolder("prometheus");
   const config = {

@@ -1,9 +1,9 @@
-/** Stands in for the notification socket of a service manager. */
+/** A fake of a service manager's notification socket. */
 import type { ChildProcess } from "node:child_process";
 import { runCommand, start } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-/** Prints each line of each message behind the process id of its sender, which systemd checks too. */
+/** Prints each message line prefixed with the sender's PID, which systemd also checks. */
 const RECEIVER = `
 import re, socket, struct, sys
 receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -21,7 +21,7 @@ export interface NotifySocket {
   received(pid: number, line: string): Promise<unknown>;
 }
 
-/** The reason why no such socket can be opened here, or false. */
+/** Returns why the socket cannot be opened on this host, or false if it can. */
 export async function noNotifySocket(): Promise<string | false> {
   const python = await runCommand("python3", ["--version"]).catch(() => undefined);
   return (process.platform !== "linux" || python?.code !== 0) && "needs python3 on Linux";

@@ -1,4 +1,4 @@
-/** The features of a member under the seccomp filter of deploy/kvorum.service, and under stricter sandboxes. */
+/** Tests a member's features under the seccomp filter of deploy/kvorum.service and under stricter sandboxes. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -72,7 +72,7 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
     await member.waitForLog("applied snapshot");
   });
 
-  test("a backup is made at a low priority", async () => {
+  test("a backup runs at low priority", async () => {
     await ctl.out("snapshot", "save", join(cluster.folder, "backup.db"));
     const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
     assert.ok(threads.some((thread) => getPriority(Number(thread)) > 0));
@@ -84,7 +84,7 @@ describe("three members with mTLS and auth under the unit's filter", { skip }, (
     await ctl.out("endpoint", "hashkv", "--cluster");
   });
 
-  test("a clean stop, with no denied call in any log", async () => {
+  test("a clean stop, with no denied system call in any log", async () => {
     const { pid } = cluster.member(0);
     assert.equal((await cluster.member(0).stop()).signal, "SIGTERM");
     await socket.received(pid, "STOPPING=1");
@@ -172,7 +172,7 @@ test("a single member's features work under the unit's filter", { skip }, async 
   assert.doesNotMatch(member.log.join("\n"), DENIED);
 });
 
-test("they work without optional system calls, /proc and /sys", {
+test("the same features work without optional system calls, /proc and /sys", {
   skip: skip || (await noOwnNetwork()),
 }, async (t) => {
   const optional = [

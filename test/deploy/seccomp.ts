@@ -1,4 +1,7 @@
-/** The seccomp filter of deploy/kvorum.service: systemd expands its groups, and the kernel enforces it. */
+/**
+ * Applies the seccomp filter of deploy/kvorum.service. systemd expands its groups, and the kernel enforces
+ * it.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../harness/run-command.ts";
@@ -31,7 +34,7 @@ async function allowedCalls(): Promise<string[]> {
   return [...allowed];
 }
 
-/** The prefix of a command line that runs under the unit's filter, with the calls in `denied` failing as well. */
+/** Returns a command prefix that applies the unit's filter and also blocks the system calls in `denied`. */
 export async function underUnitFilter(denied: readonly string[] = []): Promise<string[]> {
   const policy = {
     calls: (await allowedCalls()).filter((call) => !denied.includes(call)),
@@ -48,7 +51,7 @@ lib.seccomp_init.restype = ctypes.c_void_p
 assert lib.seccomp_load(ctypes.c_void_p(lib.seccomp_init(0x7FFF0000))) == 0
 `;
 
-/** The reason why the filter cannot be applied here, or false. */
+/** Returns why the filter cannot be applied on this host, or false if it can. */
 export async function noSeccomp(): Promise<string | false> {
   const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
     runCommand(program, args).then(
@@ -56,7 +59,7 @@ export async function noSeccomp(): Promise<string | false> {
       () => false,
     );
   if (!(await succeeds("systemd-analyze", "syscall-filter"))) {
-    return "needs systemd-analyze, of Debian's package systemd";
+    return "needs systemd-analyze (Debian package systemd)";
   }
   return (
     !(await succeeds("python3", "-c", LOAD_EMPTY_FILTER)) &&

@@ -1,4 +1,4 @@
-/** Members restart after their platform has changed the modes or the owner of their files. */
+/** Members must restart after the platform has changed the modes or owner of their files. */
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
   await assert.rejects(first.start(), /set defaultMode: 0400/);
 });
 
-test("a pod that runs as another user of the group serves and rescues the data", {
+test("a pod running as another user in the same group can serve and rescue the data", {
   skip: (await noContainers()) ?? false,
 }, async (t) => {
   const image = machineAsImage();

@@ -1,4 +1,4 @@
-/** Compares users, roles and permissions with etcd's. */
+/** Compares the handling of users, roles and permissions with etcd's. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
@@ -19,8 +19,8 @@ const ROOT = { token: "<token 0>" };
 const ANN = { token: "<token 1>" };
 
 /**
- * Creates the users root and ann, enables authentication, and signs both in. Ann reads [a, c), writes [b,
- * d) and has all rights on x.
+ * Creates the users root and ann, enables auth, and authenticates both. Ann can read [a, c), write [b, d),
+ * and read and write x.
  */
 const signedIn: readonly Step[] = [
   call("UserAdd", { name: "root", password: "r" }),
@@ -55,7 +55,7 @@ async function compare(steps: readonly Step[]): Promise<void> {
   assert.equal(difference && script(programme, difference, OPTIONS), undefined);
 }
 
-/** Requests for each of the keys, and for ranges that cross the limits of the granted ones. */
+/** Returns requests for each key, and for ranges that cross the boundaries of the granted ranges. */
 function keyRequests(): [string, Fields][] {
   const ranges = [
     { key: "a" },
@@ -89,7 +89,7 @@ const nested = (...success: Fields[]): Fields => ({ request_txn: { success } });
 const equal = (key: string): Fields => ({ key, target: 0, result: 0, version: 0 });
 
 describe("users and roles", { skip: tools.skip }, () => {
-  test("are changed and listed alike, and refused with the same texts", () =>
+  test("are changed and listed as in etcd, with the same error messages", () =>
     compare([
       call("AuthStatus", {}),
       call("AuthEnable", {}),
@@ -132,7 +132,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("permissions of a role", () =>
+  test("role permissions", () =>
     compare([
       call("RoleAdd", { name: "r" }),
       call("RoleGrantPermission", { name: "r" }),
@@ -153,7 +153,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("sign-in and the life of tokens", () =>
+  test("authentication and token lifetime", () =>
     compare([
       call("UserAdd", { name: "certificate", options: { no_password: true } }),
       ...signedIn,
@@ -183,7 +183,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       call("AuthStatus", {}),
     ]));
 
-  test("every call by a user with some rights, by root, and without a user", () => {
+  test("every RPC as a restricted user, as root, and unauthenticated", () => {
     const calls: [string, Fields][] = [
       ["AuthStatus", {}],
       ["AuthEnable", {}],
@@ -231,7 +231,7 @@ describe("users and roles", { skip: tools.skip }, () => {
     ]);
   });
 
-  test("keys that may be read, and keys that may be written", () =>
+  test("read and write permissions on keys", () =>
     compare([
       ...signedIn,
       ...keyRequests().map(([name, request]) => by(ANN, name, request)),
@@ -244,7 +244,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       ]),
     ]));
 
-  test("a transaction needs the permissions of all its parts", () =>
+  test("a transaction requires the permissions of all its operations", () =>
     compare([
       ...signedIn,
       by(ANN, "Txn", {}),
@@ -264,7 +264,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       by(ROOT, "Range", { key: "\0", range_end: "\0" }),
     ]));
 
-  test("a lease needs the permission to write all of its keys", () =>
+  test("a lease requires write permission on all its keys", () =>
     compare([
       ...signedIn,
       ...[1, 2, 3, 77].flatMap((ID) => [
@@ -308,7 +308,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       ...["a", "b", "c", "x", "y"].map((key) => by(ROOT, "Put", { key, value: "seen" })),
     ]));
 
-  test("a watcher without a key starts at the smallest key, if its client may read that", () =>
+  test("a watcher without a key starts at the smallest key, if its client may read it", () =>
     compare([
       ...signedIn,
       by(ROOT, "RoleGrantPermission", {
@@ -321,7 +321,7 @@ describe("users and roles", { skip: tools.skip }, () => {
       by(ROOT, "Put", { key: "y", value: "seen" }),
     ]));
 
-  test("locks and elections need the permissions of the calling user", () =>
+  test("locks and elections use the caller's permissions", () =>
     compare([
       ...signedIn,
       by(ANN, "Lock", { name: "a", lease: 3 }),

@@ -1,8 +1,8 @@
 import type { Tree } from "./wire-tree.ts";
 
-/** A place where two answers differ. `undefined` means that this side has no value there. */
+/** A position at which two responses differ. `undefined` means that the side has no value there. */
 export interface Mismatch {
-  /** Path within the answer, such as "messages[0].kvs[2].lease". */
+  /** Path within the response, such as "messages[0].kvs[2].lease". */
   readonly path: string;
   readonly left: Tree | undefined;
   readonly right: Tree | undefined;
@@ -11,7 +11,7 @@ export interface Mismatch {
 const isMessage = (tree: Tree | undefined): tree is { readonly [name: string]: Tree } =>
   typeof tree === "object" && !Array.isArray(tree);
 
-/** Every place where the trees differ, in order. */
+/** Returns every position at which the trees differ, in order. */
 export function mismatches(left: Tree | undefined, right: Tree | undefined, path = ""): Mismatch[] {
   if (left === right) return [];
   if (Array.isArray(left) && Array.isArray(right)) {

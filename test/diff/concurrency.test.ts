@@ -1,6 +1,6 @@
 /**
- * Compares the Lock and Election services with etcd's: calls that wait for each other, and a call whose
- * lease ends. A watcher of all keys shows the changes of the queue.
+ * Compares the Lock and Election services with etcd's: calls that block on each other, and a call whose lease
+ * is revoked. A watcher on all keys shows how the wait queue changes.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -25,7 +25,7 @@ const beginning: readonly Step[] = [
   ...[FIRST, SECOND, THIRD].map((ID) => call("LeaseGrant", { ID, TTL: 5_000 })),
 ];
 
-/** A call that is answered only when its turn comes. */
+/** A call that blocks until it acquires the lock or leadership. */
 function waiting(stream: string, method: string, request: Fields): Step[] {
   return [
     { do: "open", stream, path: pathOf(method) },
@@ -42,11 +42,11 @@ async function compare(...steps: readonly Step[]): Promise<void> {
   assert.equal(difference && script(programme, difference, OPTIONS), undefined);
 }
 
-describe("the services for locks and elections", { skip: tools.skip }, () => {
+describe("the Lock and Election services", { skip: tools.skip }, () => {
   const lock = (lease: number): Fields => ({ name: "l", lease });
   const count = call("Range", { key: "\0", range_end: "\0" });
 
-  test("a lock passes from one client to the next in the order of their arrival", () =>
+  test("a lock is granted to clients in FIFO order", () =>
     compare(
       call("Lock", lock(FIRST)),
       call("Put", { key: "other", value: "1" }),
@@ -63,7 +63,7 @@ describe("the services for locks and elections", { skip: tools.skip }, () => {
       count,
     ));
 
-  test("a client whose lease ends while it waits does not get the lock", () =>
+  test("a client that loses its lease while waiting does not get the lock", () =>
     compare(
       call("Lock", lock(FIRST)),
       ...waiting("second", "Lock", lock(SECOND)),
@@ -102,7 +102,7 @@ describe("the services for locks and elections", { skip: tools.skip }, () => {
       count,
     ));
 
-  test("invalid requests are refused with the same texts", () =>
+  test("invalid requests are rejected with the same messages", () =>
     compare(
       call("Lock", { name: "l", lease: 99 }),
       call("Campaign", { name, lease: 99 }),

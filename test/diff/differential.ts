@@ -1,4 +1,4 @@
-/** Tests one seed: generates its programme, runs it, and shrinks and describes a difference. */
+/** Tests one seed: generates its operation sequence, runs it, and shrinks and describes any difference. */
 import { generateProgramme } from "./generate/programme.ts";
 import { type Programme, showStep } from "./programme.ts";
 import { type Difference, type RunOptions, runProgramme } from "./run-programme.ts";
@@ -9,20 +9,17 @@ const SHOWN_CHARACTERS_MAX = 2_000;
 export interface Verdict {
   readonly seed: number;
   readonly known: ReadonlyMap<string, number>;
-  /** The shortest programme that shows a difference, with that difference; undefined when there is none. */
+  /** The shortest sequence that reproduces a difference, and that difference. Undefined if there is none. */
   readonly found: { readonly programme: Programme; readonly difference: Difference } | undefined;
 }
 
 export interface SeedOptions extends RunOptions {
   readonly calls: number;
-  /** How many runs shrinking may take. */
+  /** Maximum number of runs for shrinking. */
   readonly shrinkRunsMax?: number;
 }
 
-/**
- * Identifies a difference. The same fault occurs at the same kind of step and at the same place of the
- * answer.
- */
+/** Identifies a difference by step type and response path, which stay the same while the sequence is shrunk. */
 function signature(difference: Difference): string {
   const { step, mismatches: found } = difference;
   const what = step.do === "call" ? step.path : step.do;
@@ -55,7 +52,7 @@ function shown(tree: unknown): string {
   return text.length <= SHOWN_CHARACTERS_MAX ? text : `${text.slice(0, SHOWN_CHARACTERS_MAX)}…`;
 }
 
-/** Describes a difference as a readable script, with both answers to its last step. */
+/** Formats a difference as a readable script, with both responses to its last step. */
 export function describe(programme: Programme, difference: Difference, names: RunOptions): string {
   const flags = Object.entries(programme.flags).map(([flag, value]) => ` --${flag}=${value}`);
   return [
@@ -68,7 +65,7 @@ export function describe(programme: Programme, difference: Difference, names: Ru
         `    ${names.left}: ${shown(left)}`,
         `    ${names.right}: ${shown(right)}`,
       ]),
-    `  all of ${names.left}: ${shown(difference.left)}`,
-    `  all of ${names.right}: ${shown(difference.right)}`,
+    `  full ${names.left} response: ${shown(difference.left)}`,
+    `  full ${names.right} response: ${shown(difference.right)}`,
   ].join("\n");
 }

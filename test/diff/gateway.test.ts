@@ -1,4 +1,4 @@
-/** Compares the JSON gateway with etcd's: the same requests must get the same answers. */
+/** Compares the JSON gateway with etcd's: the same requests must get the same responses. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientRequest, request as httpRequest } from "node:http";
@@ -16,7 +16,7 @@ interface Answer {
   readonly body: unknown;
 }
 
-/** Replaces ids, terms and sizes, which differ between servers. */
+/** Masks IDs, terms and sizes, which differ between servers. */
 function comparable(text: string): unknown {
   const own =
     /"(cluster_id|member_id|raft_term|leader|raftIndex|raftTerm|raftAppliedIndex|dbSize|dbSizeInUse|ID|hash)":\s?("\d+"|\d+)/g;
@@ -48,7 +48,7 @@ async function ask(
   };
 }
 
-/** The first lines of a call with a stream of answers. The client then disconnects. */
+/** Reads the first lines of a streaming response, then disconnects. */
 async function firstLines(cluster: Cluster, path: string, body: string, count: number) {
   const call: ClientRequest = httpRequest(`${cluster.member(0).clientUrl}${path}`, {
     method: "POST",
@@ -91,7 +91,7 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
   ],
   ["/v3/kv/txn", { success: [{ request_unknown: {} }] }],
   ["/v3/kv/deleterange", { key: b64("new") }],
-  // This id lies between two doubles.
+  // This ID cannot be represented as a double.
   ["/v3/lease/grant", '{"ID": 9007199254740993, "TTL": 100}'],
   ["/v3/lease/revoke", '{"ID": "9007199254740993"}'],
   ["/v3/lease/grant", { TTL: 500, ID: LEASE }],
@@ -126,7 +126,7 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
   ["/v3/kv/range", "", { method: "OPTIONS" }],
 ];
 
-/** A second message, which etcd ignores, and a comparison that etcd would turn into another one. */
+/** A second message, which etcd ignores, and a comparison that etcd would silently change. */
 const REFUSED: [path: string, body: string, reason: RegExp][] = [
   ["/v3/kv/put", '{"key":"YQ=="} {"key":"Yg=="}', /takes one message/],
   ["/v3/kv/put", '{"key":"YQ=="}, "value":"Yg=="', /takes one message/],
@@ -148,14 +148,14 @@ describe("the gateway", { skip }, () => {
   const text = (body: string | object): string =>
     typeof body === "string" ? body : JSON.stringify(body);
 
-  test("every request has the same answer", async () => {
+  test("every request gets the same response", async () => {
     for (const [path, body, headers] of REQUESTS) {
       const [theirs, ours] = await both((cluster) => ask(cluster, path, text(body), headers));
       assert.deepEqual(ours, theirs, `${path} ${text(body)}`);
     }
   });
 
-  test("requests that etcd would carry out in part are refused completely", async () => {
+  test("requests that etcd would partially execute are rejected", async () => {
     const [, ours] = clusters as [Cluster, Cluster];
     const before = await ask(ours, "/v3/kv/range", text({ key: "AA==", range_end: "AA==" }));
     for (const [path, body, reason] of REFUSED) {
@@ -177,7 +177,7 @@ describe("the gateway", { skip }, () => {
     assert.deepEqual(ours, theirs);
   });
 
-  test("a backup comes in pieces", async () => {
+  test("a snapshot is streamed in chunks", async () => {
     for (const line of await both((one) => firstLines(one, "/v3/maintenance/snapshot", "{}", 1))) {
       const { result } = (line as { result: { remaining_bytes: string; blob: string } }[])[0]!;
       assert.ok(Number(result.remaining_bytes) > 0 || result.blob.length > 0);

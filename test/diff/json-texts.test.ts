@@ -5,8 +5,8 @@ import { compareJsonTexts } from "./json-texts.ts";
 
 const { skip } = await goTools("etcd");
 
-describe("requests as JSON", { skip }, () => {
-  test("etcd and Kvorum interpret them alike, and refuse invalid ones with the same texts", async () => {
+describe("JSON requests", { skip }, () => {
+  test("etcd and Kvorum handle them alike, and reject invalid ones with the same messages", async () => {
     assert.deepEqual(await compareJsonTexts(1, 250), []);
   });
 });

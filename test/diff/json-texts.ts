@@ -1,7 +1,4 @@
-/**
- * Sends the same JSON texts to the gateways of etcd and Kvorum, and compares each answer and the stored
- * result.
- */
+/** Sends the same JSON bodies to the etcd and Kvorum gateways, and compares each response and the stored data. */
 import { Cluster } from "../harness/cluster.ts";
 import { type JsonCall, jsonCall } from "./generate/json-text.ts";
 import { Random } from "./random.ts";
@@ -18,17 +15,14 @@ export interface JsonDifference {
   readonly kvorum: string;
 }
 
-/**
- * The differences that docs/compatibility.md lists for JSON requests, by the text with which Kvorum refuses
- * them.
- */
+/** Kvorum's error messages for the JSON requests that docs/compatibility.md lists as differences. */
 const REFUSED_HERE: readonly RegExp[] = [
   /the call takes one message|after top-level value/,
   /invalid value for enum field (result|target): \\"/,
   // The number is followed by other text.
   /invalid value for u?int(32|64) field \w+: \\"-?\d[\d.eE+-]*[^\w.+\\-]/,
 ];
-/** The two servers disagree on how much of such a text they have read. */
+/** Errors for input that ends mid-character. The two servers differ in how much of it they consume. */
 const HALF_CHARACTER = /invalid escape code|proto: unexpected EOF/;
 const ALL = JSON.stringify({ key: "AA==", range_end: "AA==" });
 
@@ -37,8 +31,8 @@ async function ask(cluster: Cluster, path: string, body: string | Buffer): Promi
   const response = await fetch(cluster.member(0).clientUrl + path, init);
   const text = (await response.text())
     .replaceAll(/"(cluster_id|member_id|raft_term)":\s?"\d+"/g, '"$1":"<own>"')
-    // Go's library randomly writes one of two kinds of space here, so that programs do not depend on its
-    // texts.
+    // Go's protobuf library randomly uses one of two space characters here, to keep callers from matching its
+    // messages.
     .replaceAll("proto:\u00a0", "proto: ");
   return { status: response.status, text };
 }
@@ -90,7 +84,7 @@ async function compare(clusters: readonly Cluster[], { path, body }: JsonCall) {
   return { path, body: body.toString(), etcd: stored, kvorum: storedHere };
 }
 
-/** Sends `calls` texts. Resolves to those that the servers interpreted differently. */
+/** Sends `calls` JSON bodies. Resolves to those that the servers handled differently. */
 export async function compareJsonTexts(seed: number, calls: number): Promise<JsonDifference[]> {
   const random = new Random(seed);
   const flags = { "unsafe-no-fsync": "true" };

@@ -6,7 +6,7 @@ import { KNOWN_DIFFERENCES } from "./known-differences.ts";
 
 const document = join(import.meta.dirname, "../../docs/compatibility.md");
 
-/** Name and reason of each row of the document's table. */
+/** Returns the name and reason of each row in the document's table. */
 function documented(): string[][] {
   const text = readFileSync(document, "utf8");
   const section =
@@ -16,12 +16,12 @@ function documented(): string[][] {
   );
 }
 
-test("the known differences are those of docs/compatibility.md, for the same reasons", () => {
+test("the known differences and their reasons match docs/compatibility.md", () => {
   const known = KNOWN_DIFFERENCES.map(({ name, reason }) => [name, reason]);
   assert.deepEqual(documented(), known);
 });
 
-test("every known difference has a name of its own", () => {
+test("every known difference has a unique name", () => {
   const names = KNOWN_DIFFERENCES.map(({ name }) => name);
   assert.equal(new Set(names).size, names.length);
 });

@@ -1,6 +1,6 @@
 /**
- * Answers of Kvorum that differ from etcd 3.7.1 on purpose. Every other difference is a bug. Each entry has
- * a row under the same name in docs/compatibility.md.
+ * Intentional differences between Kvorum's responses and etcd 3.7.1's. Any other difference is a bug. Each
+ * entry has a row with the same name in docs/compatibility.md.
  */
 import type { Mismatch } from "./compare.ts";
 import type { Step } from "./programme.ts";
@@ -11,7 +11,7 @@ type Message = { readonly [name: string]: Tree };
 /** A mismatch with its context. Left is etcd, right is Kvorum. */
 export interface Sighting extends Mismatch {
   readonly step: Step;
-  /** The complete answers that contain the mismatch. */
+  /** The complete responses that contain the mismatch. */
   readonly answers: { readonly left: Tree; readonly right: Tree };
 }
 
@@ -29,10 +29,10 @@ const startsWith = (tree: Tree | undefined, text: string): boolean =>
 
 const INTERNAL = 13;
 const UNIMPLEMENTED = 12;
-/** The code of a call whose server is gone. */
+/** The status code used for a call whose server has died. */
 export const CONNECTION_LOST = "connection lost";
 
-/** The codes with which both calls or both streams ended. */
+/** Returns the final status codes of both calls or both streams. */
 function endCodes(sighting: Sighting): readonly (Tree | undefined)[] {
   if (sighting.path === "text") return codes(sighting);
   const log = /^(\w+, end)\[0\]\.text$/.exec(sighting.path)?.[1] ?? "";
@@ -43,7 +43,7 @@ function endCodes(sighting: Sighting): readonly (Tree | undefined)[] {
 const calls = ({ step }: Sighting, service: RegExp): boolean =>
   step.do === "call" && service.test(step.path);
 
-/** The innermost list that a path leads through. */
+/** Returns the list at `path`, or undefined if the value there is not a list. */
 function listAt(tree: Tree, path: string): readonly Tree[] | undefined {
   let at: Tree | undefined = tree;
   for (const part of path.match(/[^.[\]]+/g) ?? []) {
@@ -56,13 +56,13 @@ type KeyValues = readonly Message[];
 
 const SORT_TARGETS = ["version", "create_revision", "mod_revision", "value"];
 
-/** True when both lists are in the same order by the field that the request sorts by. */
+/** Reports whether both lists have the same order with respect to the request's sort field. */
 function isSameButForTies(left: KeyValues, right: KeyValues, request: string): boolean {
   if (left.length !== right.length) return false;
   return SORT_TARGETS.some((field, i) => {
     if (!request.includes(`"sort_target":${i + 1}`)) return false;
     const repeats = new Set(left.map((one) => one[field])).size < left.length;
-    // A limit may have cut the list between equal values.
+    // A limit may have truncated the list between equal values.
     if (!repeats && !request.includes('"limit":')) return false;
     return left.every((one, j) => one[field] === right[j]?.[field]);
   });
@@ -80,7 +80,7 @@ function isTieOfSort(sighting: Sighting): boolean {
   );
 }
 
-/** True when the log of a watch contains only the response to its cancellation. */
+/** Reports whether a watch's log contains only the response to its cancellation. */
 function isCancel(log: Tree | undefined): boolean {
   const [only, ...more] = (Array.isArray(log) ? log : []) as KeyValues;
   return more.length === 0 && only?.["canceled"] === true && !("events" in only);
@@ -106,8 +106,8 @@ function bytesOf(tree: Tree): number {
 }
 
 /**
- * True when the same events are split differently into responses or fragments, because there are so many of
- * them. After large responses, the other watchers of the stream fall behind a little and catch up.
+ * Reports whether the same large set of events was only split differently into responses or fragments. After
+ * large responses, the stream's other watchers briefly lag and then catch up.
  */
 function isSplitCatchUp({ path, answers }: Sighting): boolean {
   const [, log, stream] = /^((\w+), watch \d+)\b/.exec(path) ?? [];
@@ -184,7 +184,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
 ];
 
-/** The name of the known difference that explains a mismatch, if there is one. */
+/** Returns the name of the known difference that explains a mismatch, if any. */
 export function whyKnown(
   sighting: Sighting,
   table: readonly KnownDifference[] = KNOWN_DIFFERENCES,

@@ -1,14 +1,14 @@
 /**
- * Makes the same calls to etcd and to Kvorum, and compares every answer.
+ * Sends the same requests to etcd and Kvorum, and compares every response.
  *
- *   pnpm test:diff --calls 400 --seed 1 --seeds 50    50 programmes of 400 calls, seeds 1 to 50
- *   pnpm test:diff --calls 400 --seed 17 --no-shrink  the first difference of a seed, not shrunk
- *   --survey                                          every difference of a seed in one run, not shrunk
- *   --api v2                                          etcd 3.5's v2 API, which --enable-v2 switches on
- *   --transport                                       calls that break the rules of gRPC, not of etcd
- *   --json                                            texts to the JSON gateway instead of calls
- *   --left kvorum                                     Kvorum against itself
- *   --logs                                            what the servers logged, with each difference
+ *   pnpm test:diff --calls 400 --seed 1 --seeds 50    50 sequences of 400 calls, seeds 1 to 50
+ *   pnpm test:diff --calls 400 --seed 17 --no-shrink  the first difference for a seed, without shrinking
+ *   --survey                                          all differences for a seed in one run, without shrinking
+ *   --api v2                                          the v2 API of etcd 3.5 (--enable-v2)
+ *   --transport                                       calls that violate the gRPC protocol
+ *   --json                                            JSON gateway requests instead of gRPC calls
+ *   --left kvorum                                     compare Kvorum with itself
+ *   --logs                                            print the server logs with each difference
  *
  * The last line is `N passed, N failed`.
  */
@@ -66,7 +66,7 @@ async function survey(seed: number): Promise<void> {
 async function jsonTexts(seed: number): Promise<void> {
   const found = await compareJsonTexts(seed, options.calls);
   for (const difference of found) console.log(difference);
-  console.log(`seed ${seed}: ${found.length} texts are interpreted differently`);
+  console.log(`seed ${seed}: ${found.length} JSON requests are handled differently`);
   if (found.length > 0) failed++;
 }
 
@@ -82,7 +82,7 @@ for (const seed of seeds) {
   if (v2 !== undefined) {
     const { difference, ...verdict } = await v2.runSeed(seed, options.calls, options.shrinkRunsMax);
     count(verdict.known);
-    console.log(difference ?? `seed ${seed}: the same`);
+    console.log(difference ?? `seed ${seed}: no differences`);
     if (difference !== undefined) failed++;
     continue;
   }
@@ -99,12 +99,12 @@ for (const seed of seeds) {
   count(verdict.known);
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   if (verdict.found === undefined) {
-    console.log(`seed ${seed}: the same, ${seconds} s`);
+    console.log(`seed ${seed}: no differences, ${seconds} s`);
     continue;
   }
   failed++;
   const { programme, difference } = verdict.found;
-  console.log(`seed ${seed}: a difference, ${seconds} s`);
+  console.log(`seed ${seed}: found a difference, ${seconds} s`);
   console.log(describe(programme, difference, options));
   if (values.logs) console.log(difference.logs);
 }

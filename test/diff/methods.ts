@@ -12,7 +12,7 @@ import {
   Watch,
 } from "@kvorum/proto";
 
-/** A method without the types of its messages. */
+/** A method definition with untyped messages. */
 export type AnyMethod = MethodDefinition<unknown, unknown> & {
   readonly requestType: MessageType<unknown>;
   readonly responseType: MessageType<unknown>;
@@ -25,12 +25,12 @@ const methods = new Map<string, AnyMethod>(
   ),
 );
 
-/** The method with this `:path`, if the schema has it. */
+/** Returns the method with this `:path`, if the schema defines it. */
 export function methodAt(path: string): AnyMethod | undefined {
   return methods.get(path);
 }
 
-/** The path of the method with this name, such as "Range" or "LeaseGrant". */
+/** Returns the path of the method with this name, such as "Range" or "LeaseGrant". */
 export function pathOf(name: string): string {
   for (const path of methods.keys()) if (path.endsWith(`/${name}`)) return path;
   throw new Error(`no method ${name}`);

@@ -1,11 +1,11 @@
 /**
- * Replaces parts of answers that necessarily differ between two servers: ids, ports, Raft's terms and
- * indexes, sizes on disk, the remaining seconds of a lease. Each is replaced by a name, so that the value
- * must still exist at the same place on both.
+ * Masks the parts of a response that necessarily differ between two servers: IDs, ports, Raft terms and
+ * indexes, sizes on disk, and remaining lease TTLs. Each value is replaced by a placeholder, so it must still
+ * be present at the same path on both servers.
  */
 import type { Tree } from "./wire-tree.ts";
 
-/** Fields that each server counts for itself, whatever the message. */
+/** Fields with server-specific values, in any message. */
 const OWN_COUNTS = new Set([
   "raft_term",
   "raftTerm",
@@ -15,17 +15,17 @@ const OWN_COUNTS = new Set([
   "dbSizeInUse",
 ]);
 
-/** The longest run of a programme. A remaining time of a lease that differs by more is wrong. */
+/** The maximum duration of a run. A remaining TTL that is further from the granted TTL is an error. */
 const LEASE_SLACK_SECONDS = 120;
 
 type Message = { readonly [name: string]: Tree };
 
-/** Names for the values of one server. */
+/** Maps one server's values to placeholders. */
 export class Names {
   readonly #numbers = new Map<string, string>();
   readonly #texts = new Map<string, string>();
 
-  /** Names an integer, and its decimal form in texts. */
+  /** Registers a placeholder for an integer, and for its decimal form inside strings. */
   number(value: bigint, name: string): void {
     if (value === 0n) return;
     this.#numbers.set(String(value), name);

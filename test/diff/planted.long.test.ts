@@ -1,6 +1,6 @@
 /**
- * Tests the comparison itself. Two Kvorum servers answer alike. When an answer of one is altered, the run
- * must find that and shrink the programme to the call concerned and the steps that it needs.
+ * Tests the differential tester itself. Two Kvorum servers respond identically. If one response is altered,
+ * the run must detect it and shrink the sequence to the affected call and the steps that it depends on.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -22,12 +22,12 @@ function withoutVersion(step: CallStep, answer: Answer): Answer {
 }
 
 describe("a differential run", () => {
-  test("finds no difference between two servers of a kind", async () => {
+  test("finds no difference between two servers of the same kind", async () => {
     const { found } = await runSeed(3, { ...BOTH, calls: 100 });
     assert.equal(found, undefined);
   });
 
-  test("finds an altered answer and shrinks the programme to the steps that show it", async () => {
+  test("finds an altered response and shrinks the sequence to the steps that reproduce it", async () => {
     const options = { ...BOTH, calls: 120, plant: withoutVersion, shrinkRunsMax: 14 };
     const { found } = await runSeed(7, options);
     assert.ok(found !== undefined, "the programme has no range that finds a key");

@@ -1,17 +1,17 @@
 import type { Fields } from "./value.ts";
 
 /**
- * A request as fields, or as the bytes (hexadecimal) that a damaged client might send: those of the
- * message, or of all frames of the call.
+ * A request, given as fields or as raw hex that a broken client might send: either the message bytes or all
+ * frames of the call.
  */
 export type Request = Fields | { readonly $bytes: string } | { readonly $frames: string };
 
-/** The fields of a request that is made of fields. */
+/** Returns the request's fields, or undefined if it is raw bytes. */
 export function fieldsOf(request: Request): Fields | undefined {
   return "$bytes" in request || "$frames" in request ? undefined : request;
 }
 
-/** A call with one request, and one response or a stream of them. */
+/** A unary or server-streaming call. */
 export interface CallStep {
   readonly do: "call";
   readonly path: string;
@@ -19,7 +19,7 @@ export interface CallStep {
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** Opens a call with a stream of requests, under a name that later steps use. */
+/** Opens a client-streaming call under a name that later steps refer to. */
 export interface OpenStep {
   readonly do: "open";
   readonly stream: string;
@@ -29,32 +29,32 @@ export interface OpenStep {
 
 export interface SendStep {
   readonly do: "send";
-  /** Set when the run itself has added this cancellation, because only one server still has the watch. */
+  /** Set on a cancellation that the runner adds because only one server still has the watch. */
   readonly cleansUp?: true;
   readonly stream: string;
   readonly request: Request;
-  /** Ends the stream of requests with this one. */
+  /** Half-closes the stream after this request. */
   readonly isLast?: true;
 }
 
-/** Ends the requests of a stream, cancels the stream, or waits until the server has ended it. */
+/** Half-closes a stream, cancels it, or waits until the server closes it. */
 export interface CloseStep {
   readonly do: "halfClose" | "cancel" | "untilEnded";
   readonly stream: string;
 }
 
-/** Kills the server (SIGKILL) and starts it again. All streams are lost. */
+/** Kills the server with SIGKILL and restarts it. All streams are dropped. */
 export interface RestartStep {
   readonly do: "restart";
 }
 
-/** Steps that only make sense together, such as the grant of a short lease and its revocation. */
+/** Steps that must stay together, such as granting a short lease and revoking it. */
 export interface TogetherStep {
   readonly do: "together";
   readonly steps: readonly CallStep[];
 }
 
-/** The same call many times over. */
+/** Repeats the same call. */
 export interface RepeatStep {
   readonly do: "repeat";
   readonly times: number;
@@ -75,7 +75,7 @@ export type StreamStep = OpenStep | SendStep | CloseStep | RestartStep;
 
 export interface Programme {
   readonly seed: number;
-  /** Flags of both servers beyond the harness's own. */
+  /** Flags for both servers, in addition to the harness defaults. */
   readonly flags: Readonly<Record<string, string>>;
   readonly steps: readonly Step[];
 }
@@ -84,7 +84,7 @@ function options(metadata: Readonly<Record<string, string>> | undefined): string
   return metadata === undefined ? "" : `  with ${JSON.stringify(metadata)}`;
 }
 
-/** One step as a line of a script. */
+/** Formats a step as a script line. */
 export function showStep(step: Step): string {
   switch (step.do) {
     case "call":
@@ -92,13 +92,13 @@ export function showStep(step: Step): string {
     case "open":
       return `${step.stream} = open ${step.path}${options(step.metadata)}`;
     case "send":
-      return `${step.stream} <- ${JSON.stringify(step.request)}${step.isLast ? ", the last" : ""}`;
+      return `${step.stream} <- ${JSON.stringify(step.request)}${step.isLast ? ", then half-close" : ""}`;
     case "halfClose":
     case "cancel":
     case "untilEnded":
       return `${step.do} ${step.stream}`;
     case "restart":
-      return "kill -9 and start again";
+      return "kill -9 and restart";
     case "repeat":
       return `${step.times} times: ${showStep(step.step)}`;
     case "together":
@@ -106,7 +106,7 @@ export function showStep(step: Step): string {
   }
 }
 
-/** How many requests a programme sends. */
+/** Returns the number of requests that the steps send. */
 export function callCount(steps: readonly Step[]): number {
   let count = 0;
   for (const step of steps) {

@@ -1,21 +1,21 @@
 /**
- * A minimal gRPC client over node:http2. It passes on frames, headers and trailers as the server sent them,
- * and neither retries nor corrects anything.
+ * A minimal gRPC client over node:http2. It exposes frames, headers and trailers exactly as the server sent
+ * them, and never retries.
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
 
 const PREFIX_BYTES = 5;
-/** Larger than any answer, so that flow control does not influence when events arrive. */
+/** Larger than any response, so that flow control does not affect when events arrive. */
 const WINDOW_BYTES = 64 * 1024 * 1024;
 
-/** The end of a call, as the server reported it. */
+/** The final status of a call, as reported by the server. */
 export interface CallEnd {
   /** grpc-status, or a description if there was none. */
   readonly code: number | string;
   readonly text: string;
 }
 
-/** A message as gRPC frames it. */
+/** Adds the gRPC length prefix to a message. */
 export function frame(message: Uint8Array): Buffer {
   const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(message.length, 1);
@@ -35,7 +35,7 @@ function percentDecoded(text: string): string {
   }
 }
 
-/** A running call. Messages arrive in order, the end last. */
+/** An in-flight call. Messages are delivered in order, before the final status. */
 export class RawCall {
   readonly #stream: ClientHttp2Stream;
   #rest: Buffer = Buffer.alloc(0);
@@ -55,7 +55,7 @@ export class RawCall {
       this.#trailers = headers;
     });
     stream.on("data", (chunk: Buffer) => this.#take(chunk));
-    stream.on("error", () => undefined); // "close" follows and has the code.
+    stream.on("error", () => undefined); // The "close" event follows and carries the code.
     this.ended = new Promise((resolve) => stream.once("close", () => resolve(this.#end())));
   }
 
@@ -68,7 +68,7 @@ export class RawCall {
     if (!this.#stream.destroyed) this.#stream.write(bytes);
   }
 
-  /** Ends the requests. Responses may still arrive. */
+  /** Closes the request side. Responses may still arrive. */
   halfClose(): void {
     if (!this.#stream.destroyed) this.#stream.end();
   }
@@ -125,14 +125,14 @@ export class RawChannel {
     return new RawCall(stream, onMessage);
   }
 
-  /** Some requests make the server close the whole connection. The next call then opens another. */
+  /** Returns the current connection, or a new one: some requests make the server close the connection. */
   #connection(): ClientHttp2Session {
     const last = this.#connections.at(-1);
     if (last !== undefined && !last.closed && !last.destroyed) return last;
     const settings = { initialWindowSize: WINDOW_BYTES };
     const connection = connect(`http://${this.#authority}`, { settings });
     connection.on("connect", () => connection.setLocalWindowSize(WINDOW_BYTES));
-    connection.on("error", () => undefined); // Its calls report the lost connection.
+    connection.on("error", () => undefined); // The connection's calls report the error.
     this.#connections.push(connection);
     return connection;
   }

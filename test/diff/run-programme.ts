@@ -1,11 +1,10 @@
 /**
- * Runs a programme on two servers, one step at a time. Stops at the first step whose results differ, unless
- * the difference is known.
+ * Runs an operation sequence on two servers, one step at a time. Stops at the first step whose results
+ * differ, unless the difference is known.
  *
- * Answers to calls are compared at once. Servers send messages on streams at times of their own choice, so
- * these are compared repeatedly until both sides agree or a time limit ends. Steps that would race with
- * running events wait until the streams are quiet: the cancellation of a watcher, or a compaction under a
- * watcher that wants previous versions.
+ * Call responses are compared immediately. Stream messages arrive asynchronously, so they are compared
+ * repeatedly until both sides agree or a timeout expires. Steps that would race with in-flight events first
+ * wait until the streams are quiet: canceling a watcher, or compacting while a watcher needs previous values.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerKind } from "../harness/server-kind.ts";
@@ -25,9 +24,9 @@ import { isReference, resolve, type Value } from "./value.ts";
 import type { Tree } from "./wire-tree.ts";
 
 const QUIET_MS = 8;
-/** How long to wait for the answer to a request on a stream. Some requests get none. */
+/** How long to wait for the response to a stream request. Some requests get none. */
 const FIRST_ANSWER_MS = 60;
-/** How long both sides may take to send the same messages. etcd serves late watchers every 100 ms. */
+/** How long both sides may take to send the same messages. etcd syncs lagging watchers every 100 ms. */
 const AGREEMENT_MS = 2_500;
 const REPEATS_MAX = 12;
 
@@ -53,18 +52,16 @@ export interface Outcome {
 export interface RunOptions {
   readonly left: ServerKind;
   readonly right: ServerKind;
-  /** For tests: changes an answer of the right side, which the comparison must then find. */
+  /** Test hook that alters a response of the right side, to check that the comparison detects it. */
   readonly plant?: (step: CallStep, answer: Answer) => Answer;
   readonly knownDifferences?: readonly KnownDifference[];
-  /**
-   * Receives every difference, after which the run continues. Without it the first difference ends the run.
-   */
+  /** If set, receives every difference and the run continues. Otherwise the first difference stops the run. */
   readonly survey?: (difference: Difference) => void;
 }
 
 type Message = { readonly [name: string]: Tree };
 
-/** Methods whose first answer may not be final, because the server is still applying earlier requests. */
+/** Methods whose first response may be stale, because the server is still applying earlier requests. */
 const SETTLING = new Set([pathOf("HashKV"), pathOf("Status"), pathOf("MemberList")]);
 
 interface LeftoverWatch {
@@ -73,8 +70,8 @@ interface LeftoverWatch {
 }
 
 /**
- * Watches that only etcd still has, for a known reason: compaction ended them in Kvorum, or Kvorum refuses
- * their ids.
+ * Returns the watches that only etcd still has, for a known reason: Kvorum has canceled them on compaction or
+ * rejected their IDs.
  */
 function leftovers(logs: Tree): LeftoverWatch[] {
   return Object.entries(logs as Message).flatMap(([name, entries]) => {
@@ -90,7 +87,7 @@ class Run {
   readonly #sides: readonly [Side, Side];
   readonly #options: RunOptions;
   readonly #known = new Map<string, number>();
-  /** A known difference: nothing more to compare with. */
+  /** True once the left server has crashed (a known difference), which leaves nothing to compare with. */
   #leftIsGone = false;
   #shared: Shared = { revision: 1, compacted: 0 };
 
@@ -135,13 +132,13 @@ class Run {
     }
   }
 
-  /** A server that does not restart is a difference, too. */
+  /** Restarts both servers. A failure to restart counts as a difference. */
   async #restart(step: StreamStep): Promise<Found | undefined> {
     const started = await Promise.allSettled(
       this.#sides.map((side) => side.act(step, this.#shared)),
     );
     const [left, right] = started.map((one) =>
-      one.status === "fulfilled" ? "runs again" : String(one.reason),
+      one.status === "fulfilled" ? "restarted" : String(one.reason),
     );
     const found = this.#unexplained(step, left ?? "", right ?? "");
     return found.length === 0
@@ -150,8 +147,8 @@ class Run {
   }
 
   /**
-   * Cancels watches that only one server has, as their client could do. They would affect later answers,
-   * such as those to progress requests on their stream.
+   * Cancels the watches that only one server has, as a client could. They would otherwise affect later
+   * responses, such as those to progress requests on their stream.
    */
   async #cleanUp(ended: readonly LeftoverWatch[]): Promise<Found | undefined> {
     for (const { stream, watch_id } of ended) {
@@ -191,7 +188,7 @@ class Run {
     return [left, plant === undefined ? right : plant(step, right)];
   }
 
-  /** Stores the values that references in later requests stand for. */
+  /** Records the values that references in later requests resolve to. */
   #learn(step: CallStep, answer: Answer): void {
     const last = answer.messages.at(-1) as Message | undefined;
     const body = (last?.["range_response"] ?? last) as Message | undefined;
@@ -270,7 +267,7 @@ class Run {
   }
 }
 
-/** Runs the programme on two fresh servers. */
+/** Runs the sequence on two fresh servers. */
 export async function runProgramme(programme: Programme, options: RunOptions): Promise<Outcome> {
   const started = await Promise.allSettled([
     Side.start(options.left, programme.flags),
@@ -281,7 +278,7 @@ export async function runProgramme(programme: Programme, options: RunOptions): P
       if (one.status === "rejected") throw one.reason;
       return one.value;
     });
-    if (left === undefined || right === undefined) throw new Error("no two servers");
+    if (left === undefined || right === undefined) throw new Error("two servers are required");
     return await new Run([left, right], options).steps(programme);
   } finally {
     for (const one of started) if (one.status === "fulfilled") await one.value.dispose();

@@ -1,4 +1,4 @@
-/** A short differential run against real etcd. `pnpm test:diff` makes longer ones. */
+/** A short differential run against real etcd. `pnpm test:diff` runs longer ones. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
@@ -8,9 +8,9 @@ const OPTIONS = { left: "etcd", right: "kvorum", calls: 300, shrinkRunsMax: 40 }
 const tools = await goTools("etcd");
 
 describe("the same calls to etcd and to Kvorum", { skip: tools.skip }, () => {
-  // The servers of seed 3 have low limits.
+  // Seed 3 runs the servers with low limits.
   for (const seed of [2, 3]) {
-    test(`seed ${seed}: all answers agree, except for known differences`, async () => {
+    test(`seed ${seed}: all responses match, except for known differences`, async () => {
       const { found } = await runSeed(seed, OPTIONS);
       assert.equal(found && script(found.programme, found.difference, OPTIONS), undefined);
     });

@@ -1,6 +1,6 @@
 /**
- * Serves the PTR records of a pod on the loopback, and prints those of its arguments that are accepted as the DNS
- * name in the pod's certificate. ptr.test.ts runs it in a private network.
+ * Serves a pod's PTR records on loopback, and prints the arguments that are accepted as the DNS name in the
+ * pod's certificate. ptr.test.ts runs it in a private network namespace.
  */
 import { X509Certificate } from "node:crypto";
 import { createSocket } from "node:dgram";
