@@ -9,7 +9,7 @@ const TXN = "/etcdserverpb.KV/Txn";
 
 const isCall = (step: Step, path: string): boolean => step.do === "call" && step.path === path;
 
-/** True when a put comes before a transaction that contains a range with a limit. */
+/** Reports whether a put precedes a transaction that contains a range with a limit. */
 function showsPutThenLimit({ steps }: Programme): Promise<boolean> {
   const put = steps.findIndex((step) => isCall(step, PUT));
   const txn = steps.findLastIndex(
@@ -18,7 +18,7 @@ function showsPutThenLimit({ steps }: Programme): Promise<boolean> {
   return Promise.resolve(put >= 0 && put < txn && txn === steps.length - 1);
 }
 
-test("a programme is shrunk to the steps and arguments that matter", async () => {
+test("a sequence is shrunk to the steps and arguments that matter", async () => {
   const programme = generateProgramme(4, 200);
   const last: Step = {
     do: "call",
@@ -44,7 +44,7 @@ test("a programme is shrunk to the steps and arguments that matter", async () =>
   ]);
 });
 
-test("the budget of runs is kept", async () => {
+test("the run budget is respected", async () => {
   let runs = 0;
   const counted = (): Promise<boolean> => Promise.resolve(++runs < 0);
   await shrink(generateProgramme(1, 100), 50, counted, 7);

@@ -1,6 +1,6 @@
 /**
- * Shortens a programme that shows a difference: first removes steps, then simplifies arguments. `shows`
- * runs a candidate on new servers and tells if it still shows the difference.
+ * Shrinks a sequence that reproduces a difference, first by removing steps and then by simplifying arguments.
+ * `reproduces` runs a candidate on fresh servers and reports whether the difference still occurs.
  */
 import type { CallStep, Programme, Request, SendStep, Step } from "./programme.ts";
 import type { Value } from "./value.ts";
@@ -8,7 +8,7 @@ import type { Value } from "./value.ts";
 export type Shows = (programme: Programme) => Promise<boolean>;
 
 export interface Budget {
-  /** How many candidates may still be run. */
+  /** Number of candidate runs remaining. */
   left: number;
 }
 
@@ -22,9 +22,7 @@ async function tried<P>(
   return shows(candidate);
 }
 
-/**
- * Removes groups of steps, large groups first. Keeps the last step, because that is the one that differs.
- */
+/** Removes groups of steps, largest first. Always keeps the last step, which is the one that differs. */
 export async function fewerSteps<P extends { readonly steps: readonly unknown[] }>(
   programme: P,
   shows: (programme: P) => Promise<boolean>,
@@ -48,7 +46,7 @@ export async function fewerSteps<P extends { readonly steps: readonly unknown[] 
   return best;
 }
 
-/** Simpler forms of a value, the simplest first. */
+/** Returns simpler variants of a value, simplest first. */
 export function simplerValues(value: Value): Value[] {
   if (typeof value === "number") return value === 0 ? [] : [0];
   if (typeof value === "string") return value.length > 1 ? [value.slice(0, 1)] : [];
@@ -99,7 +97,7 @@ function simplerSteps(step: Step): Step[] {
   );
 }
 
-/** Repeatedly replaces a step by its first simpler form that still shows the difference. */
+/** Repeatedly replaces each step with its first simpler variant that still reproduces the difference. */
 async function simplerArguments(
   programme: Programme,
   shows: Shows,
@@ -123,8 +121,8 @@ async function simplerArguments(
 }
 
 /**
- * The shortest programme found within `runsMax` runs. `lastIndex` is the step that differs. Later steps are
- * removed without a run.
+ * Returns the shortest sequence found within `runsMax` runs. `lastIndex` is the step that differs. Later
+ * steps are dropped without a run.
  */
 export async function shrink(
   programme: Programme,

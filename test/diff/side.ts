@@ -1,4 +1,4 @@
-/** One of the two servers: a cluster of its own, a raw gRPC client, and the names of its ids. */
+/** One of the two compared servers: its own cluster, a raw gRPC client, and placeholders for its IDs. */
 import { createHash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import {
@@ -25,13 +25,13 @@ const HASH = pathOf("Hash");
 const LEASES = pathOf("LeaseLeases");
 const TIME_TO_LIVE = pathOf("LeaseTimeToLive");
 const SNAPSHOT = pathOf("Snapshot");
-/** A key that no programme writes. Its watcher only shows that the server has sent all history. */
+/** A key that no sequence writes. It is watched only to detect that the server has sent all history. */
 const SENTINEL_KEY = "\xff\xff\xff sentinel";
 
 /** Values that are the same on both servers. */
 export type Shared = Pick<Bindings, "revision" | "compacted">;
 
-/** The end of a call and its messages, as trees. */
+/** A call's final status and decoded messages. */
 export interface Answer {
   readonly code: number | string;
   readonly text: string;
@@ -55,7 +55,7 @@ function decoded(path: string, bytes: Buffer): Tree {
   }
 }
 
-/** The end of a call, which is cancelled if it takes too long. */
+/** Waits for a call's final status, and cancels the call on timeout. */
 async function endOf(call: RawCall): Promise<CallEnd> {
   const timer = setTimeout(() => call.cancel(), CALL_TIMEOUT_MS);
   const end = await call.ended;
@@ -63,15 +63,12 @@ async function endOf(call: RawCall): Promise<CallEnd> {
   return end;
 }
 
-/** Drops the text of a successful call, which clients do not show. */
+/** Drops the status message of a successful call, which clients ignore. */
 function ended({ code, text }: CallEnd): { code: number | string; text: string } {
   return { code, text: code === 0 ? "" : text };
 }
 
-/**
- * Reduces a snapshot to comparable facts: that it is complete, and how it is split. Its bytes differ
- * between servers.
- */
+/** Summarizes a snapshot by its completeness and chunking, because its bytes differ between servers. */
 function snapshotSummary(bodies: readonly Buffer[]): Tree[] {
   const trees = bodies.map((body) => decoded(SNAPSHOT, body) as Message);
   const blobs = bodies.map((body) => SnapshotResponse.decode(body));
@@ -168,16 +165,14 @@ export class Side {
     return { ...(await endOf(call)), bodies };
   }
 
-  /**
-   * Replaces `<token 0>` in metadata by the token that this server gave to the first client that signed in.
-   */
+  /** Replaces `<token n>` in the metadata with the token from this server's n-th Authenticate response. */
   #withTokens(metadata: Readonly<Record<string, string>> = {}): Record<string, string> {
     const own = (value: string): string =>
       value.replace(/<token (\d+)>/, (_name, index: string) => this.#tokens[Number(index)] ?? "");
     return Object.fromEntries(Object.entries(metadata).map(([key, value]) => [key, own(value)]));
   }
 
-  /** Makes a call. Resolves to its result, with this server's own ids replaced by names. */
+  /** Makes a call and resolves to its result, with this server's IDs replaced by placeholders. */
   async call(step: CallStep, shared: Shared): Promise<Answer> {
     const { bodies, ...end } = await this.#exchange(step, shared);
     const { code, text } = ended(end);
@@ -196,9 +191,9 @@ export class Side {
   #comparable(path: string, tree: Tree): Tree {
     if (path === HASH) return { ...(tree as Message), hash: "<hash of all of the backend>" };
     if (path === TIME_TO_LIVE) return unordered(tree, "keys");
-    // After a restart all leases have their full time again, and their order is random.
+    // A restart resets all leases to their full TTL, so their order is random.
     if (path === LEASES && this.#hasRestarted) return unordered(tree, "leases");
-    // Sorted by id, and ids are random.
+    // Members are sorted by ID, and IDs are random.
     if (CLUSTER.test(path)) return unordered(tree, "members");
     return tree;
   }
@@ -225,7 +220,7 @@ export class Side {
     }
   }
 
-  /** Carries out a step on a stream. The resulting messages appear in `logs`. */
+  /** Executes a stream step. The resulting messages appear in `logs`. */
   async act(step: StreamStep, shared: Shared): Promise<void> {
     if (step.do === "restart") return this.#restart();
     if (step.do === "open") return this.#open(step.stream, step.path, step.metadata ?? {});
@@ -240,7 +235,7 @@ export class Side {
     return undefined;
   }
 
-  /** Forgets the stream, because the end of a cancelled call says nothing about the server. */
+  /** Cancels and discards the stream, because the status of a canceled call does not depend on the server. */
   #cancel(name: string): void {
     this.#streams.get(name)?.call.cancel();
     this.#streams.delete(name);
@@ -273,8 +268,8 @@ export class Side {
   }
 
   /**
-   * Messages since the last `clearLogs`, by stream and watcher, because the order between watchers is
-   * random.
+   * Returns the messages since the last `clearLogs`, grouped by stream and watcher, because the order across
+   * watchers is nondeterministic.
    */
   logs(): Tree {
     return Object.fromEntries([...this.#logs].map(([name, entries]) => [name, [...entries]]));
@@ -293,8 +288,8 @@ export class Side {
   }
 
   /**
-   * Waits until the server has sent the history to all existing watchers. For that it creates one more
-   * watcher, which answers a progress request only after it has caught up.
+   * Waits until the server has sent the history to all existing watchers. It creates an extra watcher, whose
+   * progress request gets a response only once it has caught up.
    */
   async caughtUp(shared: Shared): Promise<void> {
     const seen: Message[] = [];
@@ -305,7 +300,7 @@ export class Side {
     const create = { create_request: { key: SENTINEL_KEY, start_revision } };
     call.send(this.#encode(WATCH, create, shared));
     try {
-      await waitFor(() => seen.length > 0, `${this.kind} to make a watcher`, { intervalMs: 2 });
+      await waitFor(() => seen.length > 0, `${this.kind} to create a watcher`, { intervalMs: 2 });
       await waitFor(
         async () => {
           if (seen.length > 1) return true;
@@ -313,7 +308,7 @@ export class Side {
           await pause(4);
           return seen.length > 1;
         },
-        `${this.kind} to catch its watchers up`,
+        `the watchers of ${this.kind} to catch up`,
         { intervalMs: 10, timeoutMs: 5_000 },
       );
     } finally {

@@ -1,6 +1,6 @@
 /**
- * A short comparison of the v2 API with that of etcd 3.5, which takes minutes to build for the first time.
- * `pnpm test:diff --api v2` makes longer ones.
+ * A short comparison of the v2 API with etcd 3.5, whose first build takes minutes. `pnpm test:diff --api v2`
+ * runs longer ones.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,7 +9,9 @@ import { goTools } from "../harness/go-tools.ts";
 
 const { skip } = await goTools("etcd35");
 
-test("the same calls get the same answers, except for known differences", { skip }, async (t) => {
+test("the same requests get the same responses, except for known differences", {
+  skip,
+}, async (t) => {
   const pair = await Pair.start("etcd", "kvorum");
   t.after(() => pair.dispose());
   for (const seed of [1, 2, 3]) {

@@ -1,27 +1,27 @@
 /**
- * Arguments of a programme's requests. They are plain JSON with the names of the schema, so that a
- * programme can be printed, shrunk and replayed. Values that only a run knows, such as the present revision
- * or the id of a member, are written as references. So are values that are too long to print.
+ * Request arguments of an operation sequence. They are plain JSON with the schema's field names, so that a
+ * sequence can be printed, shrunk and replayed. Values known only at run time, such as the current revision
+ * or a member ID, are written as references, as are values too long to print.
  */
 
-/** A placeholder for a number or text. Each run, and sometimes each server, has its own value. */
+/** A placeholder for a number or string. It is resolved per run, and sometimes per server. */
 export type Reference =
-  /** The newest revision that any answer has shown, plus this number. */
+  /** The latest revision seen in any response, plus this number. */
   | { readonly $rev: number }
   /** The revision of the last successful compaction (0 if there was none), plus this number. */
   | { readonly $compacted: number }
-  /** The id of the n-th lease whose id the server chose. */
+  /** The ID of the n-th lease with a server-assigned ID. */
   | { readonly $lease: number }
-  /** The id of the member that receives the request. */
+  /** The ID of the member that receives the request. */
   | { readonly $member: true }
-  /** The id of the n-th member added. */
+  /** The ID of the n-th added member. */
   | { readonly $added: number }
   /** An integer that a double cannot hold exactly, in decimal. */
   | { readonly $big: string }
   /** The text, repeated `count` times. */
   | { readonly $repeat: string; readonly count: number };
 
-/** Bytes are strings with a character for each byte. An object stands for a message. */
+/** Bytes are Latin-1 strings. An object represents a message. */
 export type Value = number | string | boolean | Reference | readonly Value[] | Fields;
 
 /** Fields by their names in the schema. `$raw` appends hexadecimal bytes unchanged. */
@@ -29,7 +29,7 @@ export interface Fields {
   readonly [name: string]: Value;
 }
 
-/** The values of references, on one server at one time. */
+/** The values that references resolve to, on one server at one point in a run. */
 export interface Bindings {
   readonly revision: number;
   readonly compacted: number;
@@ -46,7 +46,7 @@ export function isReference(value: Value): value is Reference {
   );
 }
 
-/** The value of a reference. The id of something that was never created is 404. */
+/** Resolves a reference. The ID of something that was never created resolves to 404. */
 export function resolve(reference: Reference, at: Bindings): bigint | string {
   if ("$rev" in reference) return BigInt(at.revision + reference.$rev);
   if ("$compacted" in reference) return BigInt(at.compacted + reference.$compacted);

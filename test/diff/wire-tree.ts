@@ -1,6 +1,6 @@
 /**
- * Encodes requests from values, and decodes answers field by field as they are on the wire. Fields that the
- * schema does not know, and default values that were written out, are therefore compared, too.
+ * Encodes requests from values, and decodes responses field by field as they appear on the wire. Unknown
+ * fields and explicitly encoded default values are therefore compared as well.
  */
 import { createHash } from "node:crypto";
 import {
@@ -12,7 +12,7 @@ import {
 } from "@kvorum/proto";
 import { type Bindings, type Fields, isReference, resolve, type Value } from "./value.ts";
 
-/** A message or a part of one. Bytes are strings with a character for each byte. */
+/** A message or part of one. Bytes are Latin-1 strings. */
 export type Tree = number | string | boolean | readonly Tree[] | { readonly [name: string]: Tree };
 
 const SHOWN_BYTES_MAX = 256;
@@ -23,7 +23,7 @@ function wireType(kind: FieldKind): number {
   return kind === "bytes" || kind === "string" || kind === "message" ? 2 : 0;
 }
 
-/** Encodes the fields in the order given, defaults too. */
+/** Encodes the fields in the given order, including default values. */
 export function encodeTree(type: MessageType<unknown>, fields: Fields, bindings: Bindings): Buffer {
   const writer = new BinaryWriter();
   for (const [name, value] of Object.entries(fields)) {

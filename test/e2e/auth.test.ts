@@ -1,5 +1,5 @@
 /**
- * Users of a real cluster. They sign in at one member and are known to all, and survive restarts and
+ * Tests auth on a real cluster: a token from one member is valid on all, and users survive restarts and
  * backups.
  */
 import assert from "node:assert/strict";
@@ -29,10 +29,7 @@ async function ctl(name: CtlName, { endpoints }: { readonly endpoints: string })
   return opened.ctl;
 }
 
-/**
- * Creates the users root and ann, then enables authentication. Ann may read and write keys that begin with
- * `a`.
- */
+/** Creates the users root and ann, then enables auth. Ann may read and write keys with the prefix `a`. */
 async function addUsers({ out }: { readonly out: (...args: string[]) => Promise<unknown> }) {
   await out("user", "add", "root:r");
   await out("user", "add", "ann:a");
@@ -58,7 +55,7 @@ const refusedWith =
   (error: unknown): boolean =>
     error instanceof EtcdError && error.is(status);
 
-describe("users of three members", () => {
+describe("auth on three members", () => {
   let cluster: Cluster;
   before(async () => {
     cluster = await Cluster.start({ size: 3, flags: CHEAP });
@@ -67,7 +64,7 @@ describe("users of three members", () => {
   });
   after(() => cluster.dispose());
 
-  test("a user who signs in at one member is known to the others at once", async () => {
+  test("a token issued by one member is immediately valid on the others", async () => {
     const clients = cluster.members.map((member) => clientOf(member));
     for (let round = 0; round < PAIRS; round++) {
       const token = await signIn(clients[round % 3]!, "ann", "a");
@@ -77,7 +74,7 @@ describe("users of three members", () => {
     }
   });
 
-  test("users survive a restart of their members; their tokens do not", async () => {
+  test("users survive a restart, but their tokens do not", async () => {
     const client = clientOf(cluster.member(0));
     const token = await signIn(client, "ann", "a");
     for (const member of cluster.members) await member.stop();
@@ -90,7 +87,7 @@ describe("users of three members", () => {
 
   for (const name of ["etcdctl", "kvorumctl"] as const) {
     const skip = name === "etcdctl" ? noEtcdctl : false;
-    test(`${name} signs in, and reports refused calls`, { skip }, async () => {
+    test(`${name} authenticates, and reports rejected requests`, { skip }, async () => {
       const command = await ctl(name, cluster);
       const run = async (...args: string[]): Promise<string> => {
         const { code, stdout, stderr } = await command.run(args);
@@ -105,7 +102,7 @@ describe("users of three members", () => {
   }
 });
 
-test("without a user every call but the sign-in is refused", async () => {
+test("without credentials, every RPC except Authenticate is rejected", async () => {
   const cluster = await Cluster.start({ size: 1, flags: CHEAP });
   after(() => cluster.dispose());
   const command = await ctl("kvorumctl", cluster);
@@ -131,7 +128,7 @@ interface Store {
   readonly restore: readonly string[];
 }
 
-test("users move between Kvorum and etcd with a backup", { skip: await noEtcd() }, async () => {
+test("users move between Kvorum and etcd in a snapshot", { skip: await noEtcd() }, async () => {
   const tools = await goTools("etcdutl");
   assert.ok(tools.skip === false);
   const ofKvorum: Store = { kind: "kvorum", restore: launcher("kvorumctl") };
@@ -203,7 +200,7 @@ test("signed tokens are valid at every member that has the key", async () => {
       refusedWith(EtcdErrors.invalidAuthToken),
     );
   }
-  // The token has the revision of the rules under which it was issued, and the rules have changed since.
+  // The token carries the auth revision at which it was issued, and that revision is now stale.
   await command.out("--user=root:r", "role", "add", "another");
   await assert.rejects(
     clientOf(cluster.member(1), token).kv.range({ key: "a" }),
@@ -211,7 +208,7 @@ test("signed tokens are valid at every member that has the key", async () => {
   );
 });
 
-test("a certificate's common name is a user's, where certificates are asked for", async () => {
+test("with client certificate auth, the common name identifies the user", async () => {
   const authority = new Authority();
   const ca = authority.writeFile(folder);
   const { certFile, keyFile } = authority.issueFiles(folder, "server");

@@ -1,6 +1,6 @@
 /**
- * A daemon with wrong input: bad flags, a taken port, another cluster's data, a damaged disk. It must
- * report the error in one clear line, exit with a code other than zero, and leave the data unchanged.
+ * Starts the server with bad input: invalid flags, a port in use, another cluster's data, corrupt files. It
+ * must report the error in one clear line, exit with a nonzero code, and leave the data unchanged.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -23,7 +23,7 @@ interface Refusal {
   readonly said: string;
 }
 
-/** Runs a daemon that is expected to end by itself. */
+/** Runs a server that is expected to exit on its own. */
 async function refused(argv: readonly string[]): Promise<Refusal> {
   const [program = "", ...args] = argv;
   const result = await runCommand(program, args, { env: bareEnvironment(), timeoutMs: 20_000 });
@@ -39,7 +39,7 @@ async function refused(argv: readonly string[]): Promise<Refusal> {
   return { code: result.code, said: lines.join("\n") };
 }
 
-/** A member's command line with some flags set otherwise. */
+/** Returns a member's command line with some flags overridden. */
 function argvWith(member: Member, changes: Readonly<Record<string, string | undefined>>): string[] {
   const changed = new Map<string, string | undefined>([
     ...Object.entries(member.flags),
@@ -52,7 +52,7 @@ function argvWith(member: Member, changes: Readonly<Record<string, string | unde
   return command;
 }
 
-/** A digest of all files below a folder, which shows if any has changed. */
+/** Returns a digest of all files under a directory, to detect any change. */
 function fingerprint(folder: string): string {
   const hash = createHash("sha256");
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -73,7 +73,7 @@ function newestWal(member: Member): string {
   return join(member.dataDir, newest);
 }
 
-/** The end of the written part of a file, which may be preallocated with zeros. */
+/** Returns the length of the written part of a file, which may be preallocated with zeros. */
 function writtenBytes(file: string): number {
   const bytes = readFileSync(file);
   let end = bytes.length;
@@ -82,8 +82,8 @@ function writtenBytes(file: string): number {
 }
 
 /**
- * Removes the end of the last write, like a crash during that write. A file of etcd may simply end early. A
- * segment of Kvorum has its full size from the beginning, and an unwritten sector contains zeros.
+ * Simulates a torn write by removing the end of the last write. An etcd file can simply be truncated. A
+ * Kvorum segment is preallocated, so an unwritten sector contains zeros.
  */
 function tear(wal: string): void {
   const end = writtenBytes(wal);
@@ -158,9 +158,9 @@ const FLAGS: readonly {
   },
 ];
 
-describe("a daemon", () => {
+describe("the server", () => {
   for (const { name, flags, code, says } of FLAGS) {
-    test(`refuses ${name}`, async () => {
+    test(`rejects ${name}`, async () => {
       const cluster = await Cluster.create({ size: 1 });
       const result = await refused(argvWith(cluster.member(0), flags));
       assert.match(result.said, says);
@@ -168,14 +168,14 @@ describe("a daemon", () => {
     });
   }
 
-  test("refuses a positional argument", async () => {
+  test("rejects a positional argument", async () => {
     const cluster = await Cluster.create({ size: 1 });
     const result = await refused([...cluster.member(0).argv, "extra"]);
     assert.match(result.said, /\\"extra\\" is not a valid flag/);
     assert.equal(result.code, 1, result.said);
   });
 
-  test("refuses a flag that is also set in the environment", async () => {
+  test("rejects a flag that is also set in the environment", async () => {
     const cluster = await Cluster.create({ size: 1 });
     const [program = "", ...args] = cluster.member(0).argv;
     const env = bareEnvironment({ ETCD_NAME: "other" });
@@ -185,7 +185,7 @@ describe("a daemon", () => {
   });
 
   for (const role of ["client", "peer"] as const) {
-    test(`refuses a ${role} port in use`, async () => {
+    test(`fails if its ${role} port is in use`, async () => {
       const cluster = await Cluster.create({ size: 1 });
       const member = cluster.member(0);
       const port = role === "client" ? member.clientPort : member.peerPort;
@@ -200,7 +200,7 @@ describe("a daemon", () => {
     });
   }
 
-  test("refuses a data directory that it cannot write to", async () => {
+  test("rejects a data directory that it cannot write to", async () => {
     const cluster = await Cluster.create({ size: 1 });
     const file = join(cluster.folder, "a-file");
     writeFileSync(file, "");
@@ -209,7 +209,7 @@ describe("a daemon", () => {
     assert.equal(result.code, 1, result.said);
   });
 
-  test("does not join a cluster that does not know it", async () => {
+  test("does not join a cluster that it is not a member of", async () => {
     const cluster = await Cluster.start({ size: 1 });
     after(() => cluster.dispose());
     const stranger = await cluster.newMember("stranger");
@@ -222,8 +222,8 @@ describe("a daemon", () => {
   });
 });
 
-describe("a daemon on a read-only disk", () => {
-  test("says so and ends", async (t) => {
+describe("the server on a read-only disk", () => {
+  test("reports the error and exits", async (t) => {
     const cluster = await Cluster.create({ size: 1 });
     const member = cluster.member(0);
     mkdirSync(member.dataDir, { mode: 0o700 });
@@ -240,7 +240,7 @@ describe("a daemon on a read-only disk", () => {
   });
 });
 
-describe("a daemon with changed data", () => {
+describe("the server with modified data", () => {
   async function killedMember(): Promise<{ cluster: Cluster; member: Member }> {
     const cluster = await Cluster.start({ size: 1 });
     const member = cluster.member(0);
@@ -250,7 +250,7 @@ describe("a daemon with changed data", () => {
     return { cluster, member };
   }
 
-  test("drops the torn end of its WAL, which was never acknowledged", async () => {
+  test("drops the torn tail of its WAL, which was never acknowledged", async () => {
     const { cluster, member } = await killedMember();
     after(() => cluster.dispose());
     const wal = newestWal(member);
@@ -263,7 +263,7 @@ describe("a daemon with changed data", () => {
     await cluster.clientOf(member).put("and").value("on");
   });
 
-  test("refuses a WAL that was changed in its middle, and leaves all files unchanged", async () => {
+  test("rejects a WAL corrupted in the middle, and leaves all files unchanged", async () => {
     const { cluster, member } = await killedMember();
     after(() => cluster.dispose());
     const wal = newestWal(member);
@@ -279,7 +279,7 @@ describe("a daemon with changed data", () => {
     assert.equal(fingerprint(join(wal, "..")), before, "the WAL was changed");
   });
 
-  test("does not mix with a cluster whose data it does not hold", async () => {
+  test("does not join a cluster with another cluster's data", async () => {
     const cluster = await Cluster.start({ size: 3 });
     after(() => cluster.dispose());
     const leader = await cluster.leader();

@@ -1,4 +1,4 @@
-/** Invitations that cannot be used: each gets one sentence, and changes neither the cluster nor the machine. */
+/** An unusable invitation produces a one-sentence error, and changes neither the cluster nor the joining host. */
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,13 +14,13 @@ import { listed, promoted, refusal, remove, typed } from "./invited.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
 
-/** The fields of the token in a printed line. */
+/** Decodes the token in a printed command line. */
 function contentOf(line: string): object {
   const [, packed = ""] = line.trim().split("kvorum1_");
   return JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
 }
 
-describe("an invitation that cannot be used", { skip }, () => {
+describe("an unusable invitation", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
   const invite = (...flags: string[]): Promise<string> => ctl.out("member", "invite", ...flags);
@@ -31,7 +31,7 @@ describe("an invitation that cannot be used", { skip }, () => {
   });
   after(() => cluster.dispose());
 
-  /** The line is refused with this reason, and neither the cluster nor the folder has anything new. */
+  /** Asserts that the line is rejected with this reason, and that the cluster and the directory are unchanged. */
   async function refuses(line: string, reason: RegExp, folder = temporaryFolder("refused")) {
     const members = await listed(ctl);
     const files = readdirSync(folder, { recursive: true });
@@ -79,12 +79,12 @@ describe("an invitation that cannot be used", { skip }, () => {
     await remove(ctl, announced);
   });
 
-  test("is not whole", async () => {
+  test("is truncated", async () => {
     const line = (await invite()).trim();
     await refuses(line.slice(0, -9), /^--join: the token "kvorum1_.*" is not whole; copy the line/);
   });
 
-  test("has a name that is taken", async () => {
+  test("has a name that is already in use", async () => {
     const { name } = cluster.member(0);
     const { code, stderr } = await ctl.run(["member", "invite", `--name=${name}`]);
     assert.notEqual(code, 0);
@@ -93,7 +93,7 @@ describe("an invitation that cannot be used", { skip }, () => {
     await refuses(`${line} --name=${name}`, /has a member with the name "m0": choose another/);
   });
 
-  test("comes from a machine whose clock is a year off", async () => {
+  test("comes from a host whose clock is off by a year", async () => {
     const client = createClient({ endpoints: [cluster.endpoints] });
     after(() => client.close());
     const yearMs = 365 * 24 * 3600 * 1000;
@@ -116,7 +116,7 @@ describe("an invitation that cannot be used", { skip }, () => {
     assert.deepEqual(await listed(ctl), members);
   });
 
-  test("meets a data directory that has a member already", async () => {
+  test("is used with a data directory that already has a member", async () => {
     const line = (await invite()).trim();
     const folder = temporaryFolder("used");
     mkdirSync(join(folder, "own/member/wal"), { recursive: true });

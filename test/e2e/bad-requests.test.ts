@@ -1,8 +1,8 @@
 /**
- * Requests that no client should send, sent by a Go program over plain gRPC. Every answer must be the same
- * as etcd's. etcd's answers are in `testdata/bad-requests.jsonl`. Record them again with:
+ * A Go program sends invalid requests over plain gRPC. Every response must match etcd's, as recorded in
+ * `testdata/bad-requests.jsonl`. To record them again, run:
  *
- * KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/bad-requests.test.ts
+ *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/bad-requests.test.ts
  */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -35,7 +35,7 @@ async function ask(program: string, endpoint: string, ...flags: string[]): Promi
   return asked.stdout;
 }
 
-describe("requests no client should send", { skip: tools.skip }, async () => {
+describe("invalid requests", { skip: tools.skip }, async () => {
   if (tools.skip !== false) return;
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
@@ -49,13 +49,13 @@ describe("requests no client should send", { skip: tools.skip }, async () => {
 
   for (const group of new Set(expected.map((one) => one.group))) {
     const of = (all: Answer[]): Answer[] => all.filter((one) => one.group === group);
-    test(`${group}: the codes, the texts and the answers are etcd's`, () => {
+    test(`${group}: status codes, messages and responses match etcd's`, () => {
       assert.deepEqual(of(answers), of(expected));
     });
   }
 
   const etcdDies = cluster.kind === "etcd" && "etcd itself ends on these";
-  test("requests that crash etcd do no harm here", { skip: etcdDies }, async () => {
+  test("requests that crash etcd do not crash Kvorum", { skip: etcdDies }, async () => {
     for (const answer of parse(await ask(tools.path.badrequests, member.endpoint, "-deadly"))) {
       assert.notEqual(answer.code, "Unavailable");
       assert.doesNotMatch(answer.answer ?? "", /CHANGED/);

@@ -1,6 +1,6 @@
 /**
- * After a clean stop, a member starts from the index that it has saved. After a kill, it reads all keys.
- * Either way it must have all its data, and the next start must follow the latest stop.
+ * After a clean stop, a member starts from its persisted index. After a kill, it rebuilds the index from all
+ * keys. Either way it must have all its data, and each start must reflect the most recent stop.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";

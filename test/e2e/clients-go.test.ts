@@ -1,7 +1,6 @@
 /**
- * A program with etcd's own Go client uses the cluster for all its purposes (keys, transactions, watches,
- * leases, locks, elections, software transactional memory) while a member, and then the leader, is killed
- * and restarted. The program itself checks the results.
+ * A program built on etcd's Go client exercises keys, transactions, watches, leases, locks, elections and STM
+ * while a follower, and then the leader, is killed and restarted. The program checks the results itself.
  */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
@@ -30,7 +29,7 @@ class Program {
     this.#child.stderr?.on("data", (chunk: Buffer) => (this.#complaint += chunk.toString()));
   }
 
-  /** Waits until every scenario has done `ROUNDS` more rounds. */
+  /** Waits until every scenario has completed `ROUNDS` more rounds. */
   async goOn(while_: string): Promise<void> {
     const before = new Map(this.#rounds);
     const wentOn = (scenario: string): boolean =>

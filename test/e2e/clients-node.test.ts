@@ -1,6 +1,4 @@
-/**
- * npm's etcd3, the usual client of Node services, with its everyday calls while a member dies and returns.
- */
+/** Tests common calls of npm's etcd3, the usual Node.js client, while a member is killed and restarted. */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { type Etcd3, isRecoverableError } from "etcd3";
@@ -10,7 +8,7 @@ import { Hopeless, waitFor } from "../harness/wait-for.ts";
 /** etcd3 can leave a timer of this length behind when a lock is released while its lease is being renewed. */
 const LOCK_SECONDS = 5;
 
-/** Repeats an idempotent call over errors that etcd3 itself calls recoverable. */
+/** Retries an idempotent call on errors that etcd3 classifies as recoverable. */
 async function retry<T>(call: () => Promise<T>): Promise<T> {
   const answer = await waitFor(async () => {
     try {
@@ -62,7 +60,7 @@ describe("npm's etcd3", () => {
     assert.equal(await client.get(key).string(), "new");
   });
 
-  test("refuses what etcd refuses, with its words", async () => {
+  test("rejects what etcd rejects, with the same messages", async () => {
     await assert.rejects(client.put("").value("x").exec(), /key is not provided/);
     await assert.rejects(client.get("a").revision(999_999).exec(), /future revision/);
   });
@@ -76,7 +74,7 @@ describe("npm's etcd3", () => {
     assert.equal(await client.get("leased").string(), null);
   });
 
-  test("excludes with a lock", async () => {
+  test("provides mutual exclusion with a lock", async () => {
     const other = cluster.newClient();
     await client
       .lock("mutex")
@@ -89,7 +87,7 @@ describe("npm's etcd3", () => {
     other.close();
   });
 
-  test("elects", async () => {
+  test("elects a leader", async () => {
     const election = client.election("boss", 10);
     const campaign = election.campaign("me");
     const observer = await election.observe();
@@ -98,7 +96,7 @@ describe("npm's etcd3", () => {
     await campaign.resign();
   });
 
-  test("watches while a member dies and returns", async () => {
+  test("watches while a member is killed and restarted", async () => {
     const seen: string[] = [];
     const watcher = await client.watch().prefix("watched/").create();
     watcher.on("put", (kv) => seen.push(kv.value.toString()));

@@ -1,4 +1,4 @@
-/** A Go program with etcd's own stubs competes for locks and in elections, at all members at once. */
+/** A Go program built on etcd's stubs contends for locks and elections through all members at once. */
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";

@@ -6,8 +6,8 @@ import { call } from "./kv.ts";
 import { extreme } from "./parts.ts";
 
 /**
- * Never adds a voter, which would leave the only member without a quorum, and never removes that member,
- * which would end it.
+ * Never adds a voter, which would cost the single-member cluster its quorum, and never removes the only
+ * member, which would shut it down.
  */
 function memberChange(random: Random): CallStep {
   const unknown = (): Value => (random.chance(0.3) ? extreme(random) : random.pick([0, 99]));
@@ -60,7 +60,7 @@ function alarm(random: Random): CallStep {
   ])();
 }
 
-/** Raises an alarm and usually disarms it soon, because writes are refused meanwhile. */
+/** Raises an alarm and disarms it a few calls later, because writes are rejected while it is active. */
 function alarmAndBack(random: Random): Step {
   const raised: Fields = { memberID: { $member: true }, alarm: random.pick([1, 2]) };
   const between = [
@@ -140,7 +140,7 @@ function authentication(random: Random): CallStep {
   return call(name, {});
 }
 
-/** Uses a separate lock and election for each lease, so that no call waits. */
+/** Uses a separate lock and election for each lease, so that no call blocks. */
 function concurrency(random: Random): CallStep {
   const leader = { name: "e8", key: "e8/8", rev: { $rev: 0 }, lease: 8 };
   return random.pick([

@@ -1,6 +1,6 @@
 /**
- * Generates JSON texts for the gateway: mostly valid messages, written in every possible way, and some
- * broken ones.
+ * Generates JSON bodies for the gateway: mostly valid messages in every permitted notation, and some
+ * malformed ones.
  */
 import {
   AuthRoleGetRequest,

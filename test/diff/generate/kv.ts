@@ -58,7 +58,7 @@ function streamedRange(random: Random): Fields {
   return Object.fromEntries(plain);
 }
 
-/** Enough keys for responses of many chunks, and for limits that take effect. */
+/** Puts enough keys for multi-chunk responses and for limits to take effect. */
 function manyPuts(random: Random): Fields {
   const prefix = random.pick(["m/", "a/"]);
   const size = random.pick([1, 1, 40, 3_000, 14_000]);

@@ -6,7 +6,8 @@ import { call, leaseId } from "./kv.ts";
 import { extreme, FIXED_LEASES } from "./parts.ts";
 
 /**
- * Times to live far apart, so that leases expire in the same order on both servers, and long after the run.
+ * The TTLs are far apart and much longer than a run, so that leases have the same expiry order on both
+ * servers.
  */
 const TTLS: readonly number[] = [4_000, 20_000, 100_000, 3_000_000, 9_000_000_000];
 const KEEP_ALIVES = "k0";
@@ -20,7 +21,7 @@ function grant(random: Random): CallStep {
   return call("LeaseGrant", { TTL: random.pick(TTLS), ...id });
 }
 
-/** Grants a short lease and revokes it at once, because it would expire during the run. */
+/** Grants a short lease and revokes it immediately, because it would otherwise expire during the run. */
 function shortGrant(random: Random): Step {
   const TTL = random.chance(0.4)
     ? extreme(random)

@@ -1,4 +1,4 @@
-/** Requests that no client library would send: damaged bytes, unknown fields, sizes over the limits. */
+/** Requests that no client library would send: corrupt bytes, unknown fields and oversized messages. */
 import { methodAt, pathOf } from "../methods.ts";
 import type { CallStep } from "../programme.ts";
 import type { Random } from "../random.ts";
@@ -7,7 +7,7 @@ import { encodeTree } from "../wire-tree.ts";
 import { call, deleteRequest, putRequest, rangeRequest } from "./kv.ts";
 import { txnRequest } from "./txn.ts";
 
-/** Placeholder values for references. Damaged requests are encoded in advance, when no run exists yet. */
+/** Dummy values for references, because corrupt requests are encoded before any run exists. */
 const NOTHING: Bindings = { revision: 9, compacted: 3, memberId: 1n, leases: [], added: [] };
 
 function damaged(random: Random, bytes: Buffer): Buffer {
@@ -44,7 +44,7 @@ function damagedStep(random: Random): CallStep {
   return call(name, { $bytes: bytes.toString("hex") });
 }
 
-/** Fields of every wire type that the schema does not know, groups and empty ones among them. */
+/** Unknown fields of every wire type, including groups and empty fields. */
 const FOREIGN = [
   "f80101", // 31: varint
   "f9010102030405060708", // 31: 64 bit
@@ -52,17 +52,17 @@ const FOREIGN = [
   "fd0101020304", // 31: 32 bit
   "fb01fc01", // 31: empty group
   "fb010801fc01", // 31: group with a field
-  "fb01", // a group without end
-  "fc01", // an end without group
-  "fb01f401", // a group with another's end
+  "fb01", // unterminated group
+  "fc01", // end of group without a start
+  "fb01f401", // mismatched end of group
   "f801ffffffffffffffffff01", // the longest varint
   "f801ffffffffffffffffff02", // one bit too many
-  "f80180808080808080808000", // zero, at length
+  "f80180808080808080808000", // overlong zero
   "00", // field 0
   "07", // wire type 7
-  "feffffff0f01", // a field number at the edge
-  "f8ffffffff0f01", // and beyond
-  "80808080808080808080", // no end
+  "feffffff0f01", // largest field number
+  "f8ffffffff0f01", // field number out of range
+  "80808080808080808080", // unterminated varint
 ];
 
 function foreignStep(random: Random): CallStep {
@@ -78,7 +78,7 @@ function foreignStep(random: Random): CallStep {
   ]);
 }
 
-/** A repeated field, and a union with two members set. The last one counts. */
+/** Sends a field twice, or a oneof with two members set. The last one wins. */
 function twiceStep(random: Random): CallStep {
   const both: Fields = { request_range: { key: "a" }, request_put: { key: "b", value: "u" } };
   const merged: Fields = { $raw: "12040a020a62", request_put: { value: "m" } };
@@ -93,7 +93,7 @@ function twiceStep(random: Random): CallStep {
   ]);
 }
 
-/** Values around the maximum size of a proposal and around the size that gRPC accepts. */
+/** Uses value sizes around the maximum proposal size and the gRPC message size limit. */
 function largeStep(random: Random, requestBytesMax: number): CallStep {
   const size = random.pick([
     requestBytesMax - 40,

@@ -1,7 +1,4 @@
-/**
- * The keys, values and numbers of generated programmes. There are only a few, so that requests affect each
- * other.
- */
+/** Keys, values and numbers for generated sequences. The sets are small so that requests interact. */
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
 
@@ -44,7 +41,7 @@ export function value(random: Random): Value {
   ])();
 }
 
-/** The end of a range, in every form. */
+/** Returns a range end in any of its forms. */
 export function rangeEnd(random: Random, start: string): string {
   return random.weighted<() => string>([
     [5, () => ""],
@@ -56,7 +53,7 @@ export function rangeEnd(random: Random, start: string): string {
   ])();
 }
 
-/** The end of the range of all keys that begin with `prefix`. */
+/** Returns the range end that covers all keys with this prefix. */
 function successor(prefix: string): string {
   const last = prefix.charCodeAt(prefix.length - 1);
   if (prefix === "" || last === 255) return "\0";
@@ -83,7 +80,7 @@ export function extreme(random: Random): Value {
   return random.pick(EXTREMES);
 }
 
-/** A revision to read or watch from: mostly one that exists. */
+/** Returns a revision to read or watch from, usually one that exists. */
 export function revision(random: Random): Value {
   return random.weighted<() => Value>([
     [3, () => 0],
@@ -95,7 +92,7 @@ export function revision(random: Random): Value {
   ])();
 }
 
-/** A random selection of the fields. */
+/** Returns a random subset of the fields. */
 export function some(
   random: Random,
   optional: Readonly<Record<string, [number, () => Value]>>,

@@ -11,25 +11,26 @@ import { txnStep } from "./txn.ts";
 import { watchStep } from "./watch.ts";
 
 const DEFAULT_REQUEST_BYTES_MAX = 1_572_864;
-/** Every third seed runs the servers with low limits, which programmes reach often. */
+/** Every third seed runs the servers with low limits, which sequences often hit. */
 const SMALL_LIMITS_EVERY = 3;
 const SMALL_REQUEST_BYTES_MAX = 20_000;
 const RESTART_CHANCE = 0.002;
 const DISARM_CHANCE = 0.03;
 const SCENE_CHANCE = 0.008;
 
-/** Opens streams and grants leases first. Without them most steps would have no effect. */
+/** Opens streams and grants leases, without which most steps would have no effect. */
 function beginning(): Step[] {
   return [
     ...["w0", "w1", "w2"].map((stream): Step => ({ do: "open", stream, path: pathOf("Watch") })),
     { do: "open", stream: "k0", path: pathOf("LeaseKeepAlive") },
-    // Apart from one another: a server whose process stood still may grant both at the same moment of its leases' clock.
+    // Space the TTLs apart, because a stalled server may grant two leases at the same time on its lease
+    // clock.
     ...FIXED_LEASES.map((ID, i) => call("LeaseGrant", { ID, TTL: 30_000 + 10_000 * i })),
     { do: "send", stream: "w0", request: { create_request: { key: "\0", range_end: "\0" } } },
   ];
 }
 
-/** Generates the programme of a seed. It is always the same, until the generator changes. */
+/** Generates the sequence for a seed. It is deterministic for a given version of the generator. */
 export function generateProgramme(seed: number, calls: number): Programme {
   const random = new Random(seed);
   const small = seed % SMALL_LIMITS_EVERY === 0;

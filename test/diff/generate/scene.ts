@@ -1,4 +1,4 @@
-/** Groups of related steps that random choices would hardly ever produce. */
+/** Scenarios: groups of related steps that random generation would rarely produce. */
 import type { Random } from "../random.ts";
 import type { Fields, Value } from "../value.ts";
 import type { CallStep, SendStep, Step } from "../programme.ts";
@@ -6,7 +6,7 @@ import { call } from "./kv.ts";
 import { disarm } from "./cluster.ts";
 
 const STREAM = "w1";
-/** More revisions than etcd sends to a late watcher in one response. */
+/** More revisions than etcd sends to a lagging watcher in one response. */
 const LONG_HISTORY_REVISIONS = 1_050;
 
 function watch(random: Random, request: Fields): SendStep {
@@ -27,7 +27,7 @@ function longHistory(random: Random): Step[] {
   return [puts(LONG_HISTORY_REVISIONS, 1), watch(random, { key: "c", start_revision })];
 }
 
-/** A history with enough bytes for fragmented responses when requests are limited to a small size. */
+/** A history large enough to cause fragmented responses when the request size limit is low. */
 function fatHistory(random: Random): Step[] {
   const times = 35 + random.below(20);
   return [puts(times, 15_000), watch(random, { key: "c", start_revision: { $rev: -times } })];
@@ -42,7 +42,7 @@ function fatTxn(prefix: string): CallStep {
   });
 }
 
-/** One revision whose events are too large for one response if previous versions are requested. */
+/** One revision whose events exceed one response if previous values are requested. */
 function fatDeletion(random: Random): Step[] {
   return [
     fatTxn("m/"),
@@ -56,7 +56,7 @@ function fatDeletion(random: Random): Step[] {
   ];
 }
 
-/** Revokes a lease with many keys: one revision, with its events in the order of the keys. */
+/** Revokes a lease with many keys, which produces one revision with events in key order. */
 function leaseWithKeys(random: Random): Step[] {
   const ID = 77;
   const count = 5 + random.below(30);
@@ -73,7 +73,7 @@ function leaseWithKeys(random: Random): Step[] {
   ];
 }
 
-/** Many watchers on one stream, and writes that all of them see. */
+/** Many watchers on one stream, and writes that all of them receive. */
 function crowdOfWatchers(random: Random): Step[] {
   const watchers = random.list(40, () =>
     watch(random, { key: random.pick(["a", "b", "\0"]), range_end: random.pick(["", "c", "\0"]) }),
@@ -88,7 +88,7 @@ function crowdOfWatchers(random: Random): Step[] {
   ];
 }
 
-/** A history with gaps: keys are deleted and created again around the compacted revision. */
+/** A history with gaps: keys are deleted and recreated around the compaction revision. */
 function compactedHistory(random: Random): Step[] {
   const back = { $rev: -random.below(8) };
   return [

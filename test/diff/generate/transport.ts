@@ -1,4 +1,4 @@
-/** Calls that break the rules of gRPC over HTTP/2 rather than those of etcd. */
+/** Calls that violate the gRPC-over-HTTP/2 protocol rather than the etcd API. */
 import { pathOf } from "../methods.ts";
 import type { CallStep, Programme, Request } from "../programme.ts";
 import { frame } from "../raw-grpc.ts";
@@ -59,7 +59,7 @@ const STEPS: readonly CallStep[] = [
   call({ $bytes: "ffff" }),
 ];
 
-/** A programme with each of these calls once. */
+/** Returns a sequence that makes each of these calls once. */
 export function transportProgramme(): Programme {
   return { seed: 0, flags: {}, steps: STEPS };
 }

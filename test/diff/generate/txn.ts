@@ -14,7 +14,7 @@ const UNIONS: readonly ((random: Random) => Fields)[] = [
 
 function compare(random: Random): Fields {
   const target = random.below(5);
-  // Sometimes the union does not match the target or is missing, or the numbers are undefined.
+  // Occasionally the oneof is missing or does not match the target, or the enum values are out of range.
   const union = random.chance(0.08) ? random.pick(UNIONS) : UNIONS[target];
   const odd = random.chance(0.03);
   return {
@@ -50,8 +50,8 @@ export function txnRequest(random: Random, depth = 0): Fields {
 }
 
 /**
- * Removes a combination that crashes etcd: a put that keeps the value or lease of a key which the same
- * transaction has deleted. etcd accepts it only after a deletion without an end.
+ * Removes a combination that crashes etcd: a put with ignore_value or ignore_lease on a key that the same
+ * transaction has deleted. etcd accepts that only after an open-ended range deletion.
  */
 function survivable(request: Fields): Fields {
   const deletesOpenRange = /"request_delete_range":\{[^{}]*"range_end":"\\u0000"/;
@@ -60,7 +60,7 @@ function survivable(request: Fields): Fields {
   return JSON.parse(text.replaceAll(/,"ignore_(?:value|lease)":true/g, "")) as Fields;
 }
 
-/** Transactions at and over the limit of operations, in each of the lists that count. */
+/** Transactions at and above the operation limit, in each list that counts toward it. */
 function crowdedTxn(random: Random): Fields {
   const many = random.pick([127, 128, 129, 200]);
   const gets = random.list(many, () => ({ request_range: { key: "a" } }));

@@ -38,7 +38,7 @@ function send(random: Random, request: Fields): SendStep {
   return { do: "send", stream: random.pick(STREAMS), request };
 }
 
-/** Bytes that are not a request, or form an odd one. */
+/** Sends bytes that are an invalid or unusual request. */
 function damaged(random: Random): SendStep {
   const $bytes = random.pick([
     "ff",

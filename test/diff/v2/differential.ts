@@ -1,4 +1,4 @@
-/** Runs programmes against etcd 3.5 and Kvorum, and shortens those that show a difference. */
+/** Runs v2 sequences against etcd 3.5 and Kvorum, and shrinks those that reproduce a difference. */
 import type { Cluster } from "../../harness/cluster.ts";
 import type { ServerKind } from "../../harness/server-kind.ts";
 import { startV2Cluster } from "../../harness/v2-cluster.ts";
@@ -15,7 +15,7 @@ export interface Verdict {
   readonly difference: string | undefined;
 }
 
-/** Two servers that answer v2's API, for many programmes. */
+/** Two servers that serve the v2 API, reused across sequences. */
 export class Pair {
   readonly #clusters: readonly [Cluster, Cluster];
   readonly #names: readonly [ServerKind, ServerKind];
@@ -67,7 +67,7 @@ export class Pair {
     return [
       `seed ${seed}`,
       ...steps.map(showStep),
-      `step ${step.number} is answered differently:`,
+      `the responses to step ${step.number} differ:`,
       ...mismatches.slice(0, 10).flatMap((one) => [`  ${one.path}`, ...both(one.left, one.right)]),
       "  all",
       ...both(left, right),
@@ -75,7 +75,7 @@ export class Pair {
   }
 }
 
-/** Identifies a difference: the same kind of step, and the same place of the answer. */
+/** Identifies a difference by step type and response path. */
 function signature({ step, mismatches }: Difference): string {
   const what = step.do === "expire" ? step.do : `${step.do} ${step.call.method}`;
   return `${what} ${(mismatches[0]?.path ?? "").replaceAll(/\d+/g, "#")}`;

@@ -1,6 +1,6 @@
 /**
- * Answers of Kvorum's v2 API that differ from those of etcd 3.5 on purpose. Every other difference is a bug.
- * docs/v2.md tells them to users.
+ * Intentional differences between Kvorum's v2 responses and etcd 3.5's. Any other difference is a bug.
+ * docs/v2.md documents them for users.
  */
 import type { Mismatch } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
@@ -20,14 +20,14 @@ export interface KnownDifference {
 
 type Fields = { readonly [name: string]: Tree | undefined };
 
-/** What a path such as `body.node.nodes[0]` leads to. */
+/** Returns the value at a path such as `body.node.nodes[0]`. */
 function at(tree: Tree, path: string): Fields {
   let found: Tree | undefined = tree;
   for (const part of path.match(/[^.[\]]+/g) ?? []) found = (found as Fields | undefined)?.[part];
   return (found ?? {}) as Fields;
 }
 
-/** True if the mismatch is within the event that a request has waited for. */
+/** Reports whether the mismatch is inside the event returned to a watch request. */
 function isInEvent({ step, path, answers }: Sighting): boolean {
   return (
     step.do === "wait" && path.startsWith("body.") && at(answers.left, "body.node") !== undefined
@@ -39,50 +39,50 @@ function isOfDirectory({ path, answers }: Sighting): boolean {
   return at(answers.left, node)["dir"] === true && at(answers.right, node)["dir"] === true;
 }
 
-/** True for a directory that the path leads through. */
+/** Reports whether the node is an ancestor directory of `path`. */
 function isAbove({ dir, key }: Fields, path: string): boolean {
   return dir === true && typeof key === "string" && path.startsWith(`${key}/`);
 }
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
-    name: "the id of the cluster",
-    reason: "Every answer has it. etcd leaves it out when it refuses a method.",
+    name: "cluster ID header",
+    reason: "Kvorum sets it on every response. etcd omits it when it rejects the method.",
     matches: ({ path }) => path === "x-etcd-cluster-id",
   },
   {
     name: "createdIndex after a set",
-    reason: "A text that `set` replaces keeps its createdIndex, as every key does in v3.",
+    reason: "A value that `set` replaces keeps its createdIndex, as every key does in v3.",
     matches: ({ path }) => /\.createdIndex$/.test(path),
   },
   {
-    name: "indexes of directories",
-    reason: "A directory is made of the keys in it, and has the index of one of them.",
+    name: "directory indexes",
+    reason: "A directory is derived from its keys, and has the index of one of them.",
     matches: (sighting) => /\.modifiedIndex$/.test(sighting.path) && isOfDirectory(sighting),
   },
   {
-    name: "actions of events",
-    reason: "v3 tells only that a key has a new value, is gone or has expired.",
+    name: "event actions",
+    reason: "v3 reports only that a key was set, deleted or expired.",
     matches: (sighting) =>
       isInEvent(sighting) &&
       sighting.path === "body.action" &&
       (sighting.right === "set" || sighting.right === "delete"),
   },
   {
-    name: "times to live in events",
+    name: "TTLs in events",
     reason:
-      "The lease of a former value may be gone when the event is told. A node in a directory that expires shows the directory's.",
+      "The lease of a previous value may no longer exist when the event is delivered. A node in an expiring directory shows the directory's TTL.",
     matches: (sighting) => isInEvent(sighting) && /\.(ttl|expiration)$/.test(sighting.path),
   },
   {
-    name: "hidden nodes in the past",
-    reason: "etcd tells of a hidden node if a wait begins in the past, and otherwise not.",
+    name: "hidden nodes in history",
+    reason: "etcd reports a hidden node only if the watch starts at a past index.",
     matches: ({ step, answers }) =>
       step.do === "wait" && /\/_/.test(JSON.stringify(at(answers.left, "body.node")["key"] ?? "")),
   },
   {
-    name: "the end of a directory without the node",
-    reason: "Who waits for a node that is not there is not told when its directory ends.",
+    name: "deletion of a missing node's directory",
+    reason: "A watcher on a nonexistent node is not notified when its parent directory is removed.",
     matches: ({ step, left, right }) => {
       const node = at(left ?? "", "body.node");
       return step.do === "wait" && right === "pending" && isAbove(node, step.call.path);
@@ -90,7 +90,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
 ];
 
-/** The name of the known difference that explains a mismatch, if there is one. */
+/** Returns the name of the known difference that explains a mismatch, if any. */
 export function whyKnown(sighting: Sighting): string | undefined {
   return KNOWN_DIFFERENCES.find((one) => one.matches(sighting))?.name;
 }

@@ -1,9 +1,9 @@
-/** Random calls of etcd v2's API over a few paths. */
+/** Generates random etcd v2 API requests over a small set of paths. */
 import { Random } from "../random.ts";
 
-/** An index, which each server numbers in its own way. */
+/** A reference to an index, because each server numbers its indexes differently. */
 export interface IndexReference {
-  /** The server's index after the step with this number, or after the last one before it that is left. */
+  /** The server's index after the step with this number, or after the nearest earlier step if it was removed. */
   readonly $after: number;
   /** Added to the index. */
   readonly plus: number;
@@ -14,7 +14,7 @@ export type Parameters = Readonly<Record<string, Parameter>>;
 
 export interface Call {
   readonly method: string;
-  /** Below `/v2/keys` and the folder of the run. */
+  /** Relative to the run's directory under `/v2/keys`. */
   readonly path: string;
   readonly query: Parameters;
   /** Sent as a form; undefined for a request without a body. */
@@ -23,12 +23,12 @@ export interface Call {
 
 type Action =
   | { readonly do: "call"; readonly call: Call }
-  /** Asks for an event, which may be there already or come with a later step. */
+  /** Watches for an event, which may already exist or be caused by a later step. */
   | { readonly do: "wait"; readonly call: Call }
-  /** Creates a node for a second, and waits until it is gone. */
+  /** Creates a node with a one-second TTL and waits until it expires. */
   | { readonly do: "expire"; readonly path: string };
 
-/** Keeps its number when other steps are left out. */
+/** A step keeps its number when other steps are removed. */
 export type Step = Action & { readonly number: number };
 
 export interface Programme {
@@ -48,15 +48,15 @@ const PATHS = [
   "/a/below",
   "/Übung/1 %",
 ] as const;
-/** None is a number, so that numbers in error texts are indexes. */
+/** No value is numeric, so any number in an error message is an index. */
 const VALUES = ["one", "two", "a b&c=d", "grüße\n", "", "x".repeat(40)] as const;
-/** Seconds. Nothing expires while later programmes run on the same servers. */
+/** In seconds. Long enough that nothing expires while later sequences run on the same servers. */
 const TTLS = ["10000", "20000", "100000"] as const;
 const REFRESH_SECONDS = 200_000;
 const DIRECTORY_SECONDS = 50_000_000;
 const WAITS_MAX = 8;
 
-/** Parameters that no request may have. */
+/** Parameters that are invalid in any request. */
 const INVALID: readonly Parameters[] = [
   { ttl: "soon" },
   { ttl: "-1" },
@@ -119,7 +119,7 @@ class Generator {
     return { do: "call", call: { method, path, query } };
   }
 
-  /** Clients send what they change as a form. curl's users often write it into the URL. */
+  /** Client libraries send write parameters as a form, while curl users often put them in the URL. */
   #change(method: string, path: string, parameters: Parameters): Action {
     if (this.#random.chance(0.3)) return this.#call(method, path, parameters);
     return { do: "call", call: { method, path, query: {}, form: parameters } };
@@ -134,7 +134,7 @@ class Generator {
     return this.#call(method, path, query);
   }
 
-  /** Kvorum gives the same time again without a new index. So each refresh has a time of its own. */
+  /** Uses a distinct TTL for each refresh, because Kvorum does not advance the index if the TTL is unchanged. */
   #refresh(path: string): Action {
     const ttl = String(REFRESH_SECONDS + this.#steps * 100);
     const parameters = { refresh: "true", ttl, prevExist: "true" };
@@ -152,7 +152,7 @@ class Generator {
   #invalid(path: string): Action {
     const wrong = this.#random.pick(INVALID);
     if (this.#random.chance(0.1)) return this.#call("PATCH", path, {});
-    // A GET with `wait` is valid, and would wait.
+    // A GET with `wait` is valid and would block.
     return this.#call(
       wrong["wait"] === undefined && this.#random.chance(0.4) ? "GET" : "PUT",
       path,
@@ -165,8 +165,8 @@ class Generator {
   }
 
   /**
-   * Longer than that of any node in it. In Kvorum, a node that would live longer than its directory shows no time
-   * of its own.
+   * Uses a TTL longer than that of any child node, because Kvorum shows no TTL of its own for a node that
+   * would outlive its directory.
    */
   #directoryTtl(): Parameters {
     const ttl = String(DIRECTORY_SECONDS - this.#steps * 100);
@@ -189,7 +189,7 @@ class Generator {
     return this.#random.pick<Parameters>([{ prevValue }, { prevIndex }, { prevValue, prevIndex }]);
   }
 
-  /** Mostly a recent one, because the node may still have it. */
+  /** Returns an index reference, usually a recent one that the node may still have. */
   #index(plus: number): IndexReference {
     const back = this.#random.below(this.#random.chance(0.7) ? 5 : this.#steps);
     return { $after: Math.max(0, this.#steps - 1 - back), plus };
@@ -201,7 +201,7 @@ export function generateProgramme(seed: number, length: number): Programme {
   return { seed, steps: Array.from({ length }, () => generator.step()) };
 }
 
-/** A step as somebody would type it. */
+/** Formats a step like a curl command line. */
 export function showStep(step: Step): string {
   const name = String(step.number).padStart(4);
   if (step.do === "expire") return `${name}  expire ${step.path}`;

@@ -1,4 +1,4 @@
-/** Makes the calls of a programme to two servers, and stops at the first answers that differ. */
+/** Sends a sequence's requests to two servers, and stops at the first responses that differ. */
 import { setTimeout as pause } from "node:timers/promises";
 import { type Mismatch, mismatches } from "../compare.ts";
 import type { Tree } from "../wire-tree.ts";
@@ -12,9 +12,9 @@ const EXPIRY_MS = 20_000;
 const POLL_MS = 5;
 
 export interface Difference {
-  /** The step whose answers differ. */
+  /** The step whose responses differ. */
   readonly step: Step;
-  /** The last step that was made. An answer may have waited for it. */
+  /** The last step executed. It may have triggered the response to an earlier watch. */
   readonly last: Step;
   readonly mismatches: readonly Mismatch[];
   readonly left: Tree;
@@ -27,7 +27,7 @@ export interface Outcome {
   readonly known: ReadonlyMap<string, number>;
 }
 
-/** The same request to both servers. */
+/** The same watch request on both servers. */
 interface WaitPair {
   readonly step: Step;
   readonly waits: readonly [Wait, Wait];
@@ -75,15 +75,15 @@ class Run {
   }
 
   /**
-   * etcd 3.5 cannot update a directory, and answers with an internal error. Kvorum can. Such calls are left out,
-   * because the servers would have different trees afterwards.
+   * etcd 3.5 returns an internal error when a directory is updated, while Kvorum supports it. Such requests
+   * are skipped, because the servers' trees would diverge.
    */
   async #updatesDirectory({ method, path, query, form }: Call): Promise<boolean> {
     const { prevExist, value = "" } = { ...query, ...form };
     if (method !== "PUT" || prevExist !== "true" || value !== "") return false;
     const found = await this.#sides[0].call({ method: "GET", path, query: {} }, 0);
     if (!isDirectory(found)) return false;
-    this.#count("updates of directories");
+    this.#count("directory updates");
     return true;
   }
 
@@ -113,7 +113,7 @@ class Run {
     return Promise.all([work(left), work(right)]);
   }
 
-  /** A request that waits is answered by both servers or by none. */
+  /** Checks that each pending watch gets a response from both servers or from neither. */
   async #waitsAgree(): Promise<Found | undefined> {
     const deadline = performance.now() + AGREEMENT_MS;
     const left: WaitPair[] = [];
@@ -151,14 +151,14 @@ const statusOf = (answer: Tree): number => (answer as { readonly status: number 
 
 let runs = 0;
 
-/** Runs the programme in a folder of its own. */
+/** Runs the sequence in a directory of its own. */
 export async function runProgramme(
   programme: Programme,
   endpoints: readonly [string, string],
 ): Promise<Outcome> {
   const folder = `/run-${++runs}`;
   const [left, right] = endpoints.map((endpoint) => new Side(endpoint, folder));
-  if (left === undefined || right === undefined) throw new Error("two servers are needed");
+  if (left === undefined || right === undefined) throw new Error("two servers are required");
   const run = new Run([left, right]);
   const start: Call = { method: "PUT", path: "/", query: { dir: "true" } };
   try {

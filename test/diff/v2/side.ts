@@ -1,27 +1,27 @@
-/** One of the two servers, with the names of its indexes. */
+/** One of the two compared servers, with placeholders for its indexes. */
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import type { Tree } from "../wire-tree.ts";
 import type { Call, IndexReference, Parameters } from "./programme.ts";
 
 const TIMEOUT_MS = 15_000;
 const CLOCK_MS = 3_000;
-/** No run takes longer. */
+/** Upper bound on the duration of a run. */
 const RUN_MS = 90_000;
-/** Times to live are rounded up to multiples of this. */
+/** TTLs are rounded up to a multiple of this. */
 const TTL_SECONDS = 50;
-/** Names of nodes in order have the index, with zeros in front. */
+/** Matches the name of an in-order node, which is its zero-padded index. */
 const IN_ORDER = /(?<=\/)\d{20}(?=$|\/)/g;
 const INDEX_FIELDS = new Set(["index", "modifiedIndex", "createdIndex"]);
 
 interface RawAnswer {
-  /** True if the client has asked for nodes in order. Otherwise any order will do. */
+  /** True if the client requested sorted nodes. Otherwise any order is accepted. */
   readonly isSorted: boolean;
   readonly status: number;
   readonly headers: IncomingMessage["headers"];
   readonly body: string;
 }
 
-/** A request whose answer may take long. */
+/** A long-polling watch request. */
 export class Wait {
   #answer: RawAnswer | undefined;
   readonly #side: Side;
@@ -36,7 +36,7 @@ export class Wait {
     );
   }
 
-  /** The answer, or "pending". */
+  /** The response, or "pending". */
   get answer(): Tree {
     return this.#answer === undefined ? "pending" : this.#side.comparable(this.#answer);
   }
@@ -50,10 +50,10 @@ export class Side {
   readonly #endpoint: string;
   readonly #folder: string;
   readonly #agent = new Agent({ keepAlive: true });
-  /** The index after each step that has changed it. */
+  /** The index after each step that changed it. */
   readonly #indexes: { readonly step: number; readonly index: number }[] = [];
 
-  /** All paths are below `folder`, which must be new. */
+  /** All paths are relative to `dir`, which must not exist yet. */
   constructor(endpoint: string, folder: string) {
     this.#endpoint = endpoint;
     this.#folder = folder;
@@ -66,7 +66,7 @@ export class Side {
     return this.comparable(whole);
   }
 
-  /** Resolves when the server has begun its answer: from then on it sees every change. */
+  /** Resolves when the response headers arrive. From then on, the watch sees every change. */
   async wait(call: Call): Promise<Wait> {
     const { sent, begun, answer } = this.#send(call, new Agent());
     const wait = new Wait(this, sent, answer);
@@ -91,7 +91,7 @@ export class Side {
       headers: body === undefined ? {} : { "content-type": type },
     });
     const begun = new Promise<IncomingMessage>((resolve, reject) => {
-      const late = () => sent.destroy(new Error(`${method} ${path}: no answer`));
+      const late = () => sent.destroy(new Error(`${method} ${path}: no response`));
       const timer = setTimeout(late, TIMEOUT_MS);
       sent.once("response", resolve).once("error", reject);
       sent.once("close", () => clearTimeout(timer));
@@ -121,7 +121,7 @@ export class Side {
     if (index > (this.#indexes.at(-1)?.index ?? 0)) this.#indexes.push({ step, index });
   }
 
-  /** The step that has led to the index. */
+  /** Returns a placeholder that names the step that produced the index. */
   #nameOf(index: number): string {
     if (index === 0) return "none";
     const last = this.#indexes.findLast((one) => one.index <= index);
@@ -130,7 +130,7 @@ export class Side {
     return `step ${last.step}${more === 0 ? "" : ` + ${more}`}`;
   }
 
-  /** The answer without what differs between any two servers. */
+  /** Returns the response with server-specific values masked. */
   comparable({ isSorted, status, headers, body }: RawAnswer): Tree {
     const comparable = this.#normalised(parse(body));
     const has = (name: string): string => (headers[name] === undefined ? "missing" : "there");
@@ -176,7 +176,7 @@ async function readWhole(response: IncomingMessage, isSorted: boolean): Promise<
   return { isSorted, status, headers, body: Buffer.concat(chunks).toString() };
 }
 
-/** The tree with the nodes of each directory in order of their keys. */
+/** Returns the tree with each directory's nodes sorted by key. */
 function inOrder(tree: Tree): Tree {
   if (typeof tree !== "object") return tree;
   if (!Array.isArray(tree)) {
@@ -195,7 +195,7 @@ function parse(body: string): Tree {
   }
 }
 
-/** True if the node expires when its time to live has passed. An event from the past may be some seconds old. */
+/** Reports whether the expiration time matches the node's TTL. A historical event may be some seconds old. */
 function isDue(expiration: string, node: Tree): boolean {
   const { ttl = 0 } = node as { readonly ttl?: number };
   const early = Date.now() + ttl * 1000 - Date.parse(expiration);
