@@ -1,9 +1,8 @@
 /**
- * One long session of a command line with three members. It is recorded and compared with the session of
- * etcdctl with etcd (`testdata/ctl-session.txt`). It runs with etcdctl and with kvorumctl. Record the
- * reference again with:
+ * Runs a long CLI session against three members, with etcdctl or kvorumctl, and compares the transcript with
+ * a recording of etcdctl against etcd (`testdata/ctl-session.txt`). To update the recording, run:
  *
- * KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/etcdctl.test.ts
+ *     KVORUM_TEST_SERVER=etcd REWRITE=1 node --conditions=source --import tsx test/e2e/etcdctl.test.ts
  */
 import assert from "node:assert/strict";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
@@ -97,7 +96,7 @@ async function leases(t: Transcript, ctl: Ctl): Promise<void> {
   t.title("leases");
   const granted = await ctl.out("lease", "grant", "600");
   const id = /^lease ([0-9a-f]{16}) granted with TTL\(600s\)\n$/.exec(granted)?.[1];
-  assert.ok(id, `unexpected answer to lease grant: ${granted}`);
+  assert.ok(id, `unexpected output of lease grant: ${granted}`);
   t.nameId(BigInt(`0x${id}`), "<lease>");
   await t.all(
     ["put", "leased", "v", `--lease=${id}`],
@@ -115,7 +114,7 @@ async function leases(t: Transcript, ctl: Ctl): Promise<void> {
   );
 }
 
-/** Runs a command that does not end by itself until it has printed `until`, then interrupts it. */
+/** Runs a long-running command until it prints `until`, then interrupts it. */
 async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string> {
   const [program = "", ...before] = ctl.command;
   const child = start(program, [...before, `--endpoints=${ctl.endpoints}`, ...args], {
@@ -130,7 +129,7 @@ async function watchFor(ctl: Ctl, args: string[], until: string): Promise<string
     throw new Error(`${String(error)}; it printed:\n${shown}${complaints}`);
   });
   child.kill("SIGINT");
-  await waitFor(() => child.exitCode ?? child.signalCode, "the end of the watch");
+  await waitFor(() => child.exitCode ?? child.signalCode, "the watch to exit");
   return shown;
 }
 
@@ -185,7 +184,7 @@ async function sameHashes(t: Transcript, ctl: Ctl): Promise<void> {
   await t.all(["endpoint", "hashkv"], ["endpoint", "hashkv", "-w", "table"]);
 }
 
-/** Compares only the columns and their meaning, because sizes and indexes differ between servers. */
+/** Compares only selected columns, because sizes and indexes differ between servers. */
 async function statusTable(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void> {
   const table = await ctl.out("endpoint", "status", "-w", "table");
   const rows = table.split("\n").map((line) => line.split("│").map((cell) => cell.trim()));
@@ -193,11 +192,11 @@ async function statusTable(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<v
   const leader = await cluster.leader();
   for (const member of cluster.members) {
     const row = rows.find((cells) => cells[1] === member.endpoint);
-    assert.ok(row, `no row of ${member.endpoint} in\n${table}`);
+    assert.ok(row, `no row for ${member.endpoint} in\n${table}`);
     assert.equal(row[9], String(member === leader), "is leader");
     assert.match(row[5] ?? "", /^\d+(\.\d+)? [kM]?B$/, "db size");
     assert.match(row[7] ?? "", /^\d+%$/, "percentage not in use");
-    assert.ok(Number(row[12]) >= Number(row[13]), "applied index over the raft index");
+    assert.ok(Number(row[12]) >= Number(row[13]), "the applied index exceeds the raft index");
     t.note(`${[1, 2, 3, 8, 10, 14, 15, 16].map((column) => row[column]).join(" | ")}\n`);
   }
 }
@@ -215,7 +214,7 @@ async function leadership(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<vo
     `Leadership transferred from ${await id(leader)} to ${await id(next)}\n`,
     "move-leader",
   );
-  await waitFor(async () => (await cluster.leader()) === next, `${next.name} to lead`);
+  await waitFor(async () => (await cluster.leader()) === next, `${next.name} to become leader`);
   const refused = await ctl.at(leader.endpoint).run(["move-leader", await id(leader)]);
   assert.equal(refused.code, 128);
   t.note(
@@ -276,7 +275,7 @@ async function snapshot(t: Transcript, ctl: Ctl, cluster: Cluster): Promise<void
   single.name(file, "<file>");
   await single.run(["snapshot", "save", file]);
   t.note(single.text);
-  assert.equal(statSync(file).size % 512, 32, "a snapshot ends with a checksum of 32 bytes");
+  assert.equal(statSync(file).size % 512, 32, "a snapshot ends with a 32-byte checksum");
 }
 
 async function session(name: CtlName): Promise<string> {
@@ -300,7 +299,10 @@ async function session(name: CtlName): Promise<string> {
   return t.text;
 }
 
-/** etcd's own tests drive the command line through a terminal without HOME, LANG and TERM. */
+/**
+ * Checks that output stays plain on a terminal without HOME, LANG and TERM, which is how etcd's tests run the
+ * CLI.
+ */
 async function plainOnTerminals(ctl: Ctl): Promise<void> {
   const onTerminal = async (...args: string[]): Promise<string> =>
     (await ctl.run(args, { pty: true })).stdout;
@@ -309,11 +311,11 @@ async function plainOnTerminals(ctl: Ctl): Promise<void> {
   assert.equal(await onTerminal("get", "missing"), "");
 }
 
-/** The session as a test, for one of the command lines. */
+/** Defines the session test for one of the CLIs. */
 export async function describeSession(name: CtlName): Promise<void> {
   const opened = await openCtl(name, "");
   describe(`a session with ${name}`, { skip: opened.skip }, () => {
-    test("is word for word the one etcdctl has with etcd", async () => {
+    test("matches the recorded session of etcdctl with etcd", async () => {
       const text = await session(name);
       const rewrite = process.env["REWRITE"] !== undefined && name === "etcdctl";
       if (rewrite && serverKind() === "etcd") writeFileSync(recorded, text);

@@ -1,4 +1,4 @@
-/** A bit of one record has flipped in a table of a real member's storage engine. */
+/** Flips a bit in one record of a real member's storage engine table. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -16,15 +16,15 @@ async function start(t: TestContext, size: number): Promise<{ cluster: Cluster; 
   const cluster = await Cluster.start({ size, kind: "kvorum" });
   t.after(() => cluster.dispose());
   const ctl = kvorumctl(cluster.endpoints);
-  // The first block of values also contains records without which no member starts. This value fills it up.
+  // The first block of values also holds records that a member needs to start. This value fills that block.
   await ctl.out("put", "filler", ".".repeat(5000));
   return { cluster, ctl };
 }
 
-/** Long enough that each value fills a block of the engine. */
+/** Long enough that each value fills an engine block. */
 const valueOf = (key: string): string => `the value of ${key}`.padEnd(2500, ".");
 
-/** Damages the value on the member's disk and restarts the member. */
+/** Corrupts the value on the member's disk and restarts the member. */
 async function damage(ctl: Ctl, member: Member, value: string): Promise<void> {
   await ctl.at(member.endpoint).out("defrag");
   await member.stop();
@@ -37,7 +37,7 @@ function refused({ code, stdout, stderr }: RunResult): string {
   return stderr;
 }
 
-test("a single member serves and backs up everything except a damaged record, even after compactions", async (t) => {
+test("a single member serves and backs up everything except a corrupt record, even after compactions", async (t) => {
   const { cluster, ctl } = await start(t, 1);
   const member = cluster.member(0);
   await ctl.out("put", "lost", "an older value");
@@ -54,7 +54,7 @@ test("a single member serves and backs up everything except a damaged record, ev
   const swap = 'val("lost") = "x"\n\nput before new\n\n\n';
   assert.ok(refused(await ctl.run(["txn"], { input: swap })).includes(LOST));
 
-  // The compaction reaches the damaged record now, and after each start.
+  // The compaction hits the corrupt record now, and again after each restart.
   await ctl.out("compact", "6", "--physical");
   await member.stop();
   await member.start();
@@ -85,7 +85,7 @@ test("a single member serves and backs up everything except a damaged record, ev
   );
 });
 
-test("a new value and a compaction remove the damage", async (t) => {
+test("overwriting the key and compacting removes the corruption", async (t) => {
   const { cluster, ctl } = await start(t, 1);
   for (const key of ["lost", "other"]) await ctl.out("put", key, valueOf(key));
   await damage(ctl, cluster.member(0), "the value of lost");
@@ -101,13 +101,13 @@ test("a new value and a compaction remove the damage", async (t) => {
   assert.doesNotMatch(await ctl.out("endpoint", "status"), /damaged/);
 });
 
-test("a member stops rather than apply an entry differently from the others, and joins again", async (t) => {
+test("a member stops rather than apply an entry differently from the others, and can rejoin", async (t) => {
   const { cluster, ctl } = await start(t, 3);
   const [damaged, ...others] = cluster.members as [Member, Member, Member];
   const rest = ctl.at(others.map(({ endpoint }) => endpoint).join(","));
   for (const key of ["lost", "other"]) await ctl.out("put", key, valueOf(key));
   await damage(ctl, damaged, "the value of lost");
-  // The member refuses a request that it could not apply, so that the request has no effect.
+  // The member rejects a request that it could not apply, so the request has no effect.
   const swap = `val("lost") = "${valueOf("lost")}"\n\nput other swapped\n\n\n`;
   assert.ok(refused(await ctl.at(damaged.endpoint).run(["txn"], { input: swap })).includes(LOST));
   assert.equal(
@@ -133,7 +133,7 @@ test("a member stops rather than apply an entry differently from the others, and
     .find((line) => line.includes(damaged.name))!
     .split(",")[0]!;
   await rest.out("member", "remove", id);
-  // The cluster grows only after its members have been connected for some seconds.
+  // A member can be added only after the others have been connected for a few seconds.
   const add = ["member", "add", damaged.name, `--peer-urls=${damaged.peerUrl}`];
   await waitFor(async () => (await rest.run(add)).code === 0, "the member to be added");
   damaged.wipe();

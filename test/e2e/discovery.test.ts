@@ -1,4 +1,4 @@
-/** Members that do not know each other form a cluster with the help of another cluster. */
+/** Members bootstrap a cluster through another cluster that acts as the discovery service. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";

@@ -1,6 +1,6 @@
 /**
- * Two of three members are lost for good. The last one continues alone with all its data and accepts new
- * members. The lost ones cannot join again if they come back.
+ * Two of three members are lost permanently. The last one continues alone with all its data and accepts new
+ * members. The lost members cannot rejoin.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -33,7 +33,7 @@ test("the last member of a cluster continues alone, and the others stay out", as
   await last.start();
   assert.ok(!last.hasLogged("forced a new cluster"));
 
-  // With etcd a removed member that comes back keeps asking for votes in vain.
+  // With etcd, a removed member that comes back keeps requesting votes without success.
   second.spawn();
   if (serverKind() === "kvorum") await second.exited();
   const joined = await cluster.newMember("joined");

@@ -1,6 +1,6 @@
 /**
- * The disk has no room for data that the kernel's cache has accepted. The next start reads this data from
- * the cache. If it builds on the data, it must get them to the disk.
+ * The disk has no space for data that the page cache has already accepted. The next start reads that data
+ * from the cache, and must get it onto the disk before relying on it.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const disk = serverKind() === "kvorum" ? ThinDisk.create() : "only Kvorum promis
 const skip = typeof disk === "string" && disk;
 const value = "x".repeat(300_000);
 
-/** Asks with a new client, because one that has met a dead member is slow to connect again. */
+/** Uses a new client, because a client is slow to reconnect after a member has died. */
 async function ask<T>(cluster: Cluster, question: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = cluster.newClient();
   try {
@@ -26,9 +26,7 @@ async function ask<T>(cluster: Cluster, question: (client: Etcd3) => Promise<T>)
   }
 }
 
-/**
- * Starts a member with a key on the disk, and ends it after `write`, for which the disk has no room.
- */
+/** Starts a member with one key on disk, runs `write` while the disk is full, and then terminates the member. */
 async function failAndLoseCache(
   flags: Readonly<Record<string, string>>,
   write: (put: (key: string) => Promise<void>) => Promise<unknown>,
@@ -46,7 +44,7 @@ async function failAndLoseCache(
   await put("before");
   disk.fill();
   await write(put);
-  // The store may find another place on the disk that takes its data.
+  // The store may find other disk blocks that accept its data.
   const hasRecovered = (): boolean => member.hasLogged("the disk has room again");
   await waitFor(() => hasRecovered() || !member.running, "the end of the member");
   if (member.running) await member.kill();
@@ -55,13 +53,14 @@ async function failAndLoseCache(
 
   await member.start();
   const seen = await getKeys();
-  // If the member has raised the alarm NOSPACE, this lasts some seconds longer than its cause.
+  // If the member has raised the NOSPACE alarm, the alarm stays active for a few seconds after space is
+  // freed.
   await waitFor(() => put("after").then(() => true), "the end of the alarm");
   await member.kill();
   disk.loseCache();
 
   await member.start();
-  // One at a time, because all values together can be longer than a client accepts.
+  // Read one key at a time, because all values together can exceed the client's message size limit.
   for (const key of new Set([...acknowledged, ...seen])) {
     const kept = await ask(cluster, (client) => client.get(key).string());
     assert.ok(kept === value, `${key} is lost`);
@@ -71,13 +70,13 @@ async function failAndLoseCache(
 
 const inside = (name: string): string => (disk instanceof ThinDisk ? join(disk.folder, name) : "");
 
-test("a failed write to the log", { skip }, () =>
+test("a failed WAL write", { skip }, () =>
   failAndLoseCache({ "data-dir": inside("all") }, (put) => assert.rejects(put("during"))),
 );
 
 test("a failed checkpoint", { skip }, () => {
   const flags = { "data-dir": inside("store"), "wal-dir": join(temporaryFolder("wal"), "wal") };
-  // The store may have room for a little more. Once a checkpoint has failed, puts are refused.
+  // The store may have a little space left. Once a checkpoint has failed, puts are rejected.
   const putMany = async (put: (key: string) => Promise<void>): Promise<void> => {
     for (let number = 0; number < 100; number++) await put(`during ${number}`);
   };

@@ -1,4 +1,4 @@
-/** HTTP of real members: on separate ports, over TLS, and the pages for diagnosis. */
+/** Tests the HTTP endpoints of real members: separate ports, TLS, and the debug pages. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -27,7 +27,7 @@ async function startMember(flags: Record<string, string>): Promise<[Cluster, Mem
   return [cluster, cluster.member(0)];
 }
 
-/** The HTTP status that curl reports; 0 when there is none. */
+/** Returns the HTTP status that curl reports, or 0 if there is none. */
 async function statusOf(url: string, ...args: string[]): Promise<number> {
   const output = ["-o", join(folder, "answer"), "-w", "%{http_code}"];
   const { stdout } = await runCommand("curl", ["-s", "--cacert", ca, ...output, ...args, url]);
@@ -54,7 +54,7 @@ test("HTTP can have its own ports, and the others serve gRPC only", { skip: curl
   assert.match(refused.stderr, /unknown service etcdserverpb\.KV/);
 });
 
-/** The types of a profile, and the functions in it. */
+/** Returns a profile's sample types and functions. */
 async function readProfile(answer: Response): Promise<{ types: string[]; functions: string[] }> {
   const profile = Profile.decode(gunzipSync(Buffer.from(await answer.arrayBuffer())));
   const textAt = (index: number): string => profile.stringTable[index]!;
@@ -64,7 +64,7 @@ async function readProfile(answer: Response): Promise<{ types: string[]; functio
   };
 }
 
-test("a member shows its state, but no password", async () => {
+test("a member exposes its state, but no passwords", async () => {
   const [cluster, member] = await startMember({ "log-level": "debug" });
   const client = cluster.clientOf(member);
   await client.user("root").create("changeme123");

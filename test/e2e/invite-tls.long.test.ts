@@ -1,6 +1,6 @@
 /**
- * Invitations where members and clients need certificates, and clients a user as well. The first member has
- * the authority's key; the others get everything by their line.
+ * Tests invitations with mTLS and auth. The first member has the CA key, and the others get everything
+ * through their join command.
  */
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
@@ -44,14 +44,14 @@ async function secureMember(flags: Readonly<Record<string, string>>): Promise<Cl
   return cluster;
 }
 
-/** kvorumctl with the operator's certificate and user. */
+/** Returns kvorumctl with the operator's certificate and credentials. */
 async function operator(endpoint: string, ...more: string[]): Promise<Ctl> {
   const { name, command, endpoints } = kvorumctl(`https://${endpoint}`);
   const pair = [`--cert=${ofAdmin.certFile}`, `--key=${ofAdmin.keyFile}`, `--cacert=${ca}`];
   return new Ctl(name, [...command, ...pair, ...more], endpoints);
 }
 
-describe("invitations with certificates and users", { skip }, () => {
+describe("invitations with TLS and auth", { skip }, () => {
   let cluster: Cluster;
   let ctl: Ctl;
   before(async () => {
@@ -69,7 +69,7 @@ describe("invitations with certificates and users", { skip }, () => {
   });
   after(() => cluster.dispose());
 
-  test("one member becomes three and one again under steady puts", async () => {
+  test("the cluster grows to three members and shrinks back to one under write load", async () => {
     const client = createClient({
       endpoints: [`https://${cluster.member(0).endpoint}`],
       tls: {
@@ -93,7 +93,7 @@ describe("invitations with certificates and users", { skip }, () => {
       assert.match(clientURLs[0] ?? "", /^https:/);
       await puts.more(20);
     }
-    // Every member can invite: the last one signs for the next.
+    // Any member can invite: the newest member signs the certificate of the next.
     const [last] = (await listed(ctl)).filter(({ name }) => name === "m3");
     const endpoint = (last?.clientURLs[0] ?? "").replace("https://", "");
     const fromLast = await operator(
@@ -114,7 +114,7 @@ describe("invitations with certificates and users", { skip }, () => {
     await puts.stop();
   });
 
-  test("a token for another authority is refused before anything secret is sent", async () => {
+  test("a token for another CA is rejected before any secret is sent", async () => {
     const line = (await ctl.out("member", "invite")).trim();
     const [start = "", packed = ""] = line.split("kvorum1_");
     const token = JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
@@ -123,14 +123,14 @@ describe("invitations with certificates and users", { skip }, () => {
     assert.match(reason, /^another authority than the invitation's answers at https:/);
   });
 
-  test("a member without an invitation is refused", async () => {
+  test("a member without an invitation is rejected", async () => {
     const plain = `kvorum --name=x --join=https://${cluster.member(0).endpoint}`;
     const own = `--cert-file=${ofMember.certFile} --key-file=${ofMember.keyFile} --trusted-ca-file=${ca}`;
     assert.match(await refusal(`${plain} ${own}`), /new members for an invitation: make one with/);
   });
 });
 
-test("without the authority's key, the line asks for certificates", { skip }, async () => {
+test("without the CA key, the join command requires certificates", { skip }, async () => {
   const cluster = await secureMember({});
   after(() => cluster.dispose());
   const ctl = await operator(cluster.member(0).endpoint);
@@ -147,7 +147,7 @@ test("without the authority's key, the line asks for certificates", { skip }, as
   await promoted(ctl, "m2");
 });
 
-test("a member joins a cluster whose members make their own certificates", { skip }, async () => {
+test("a member joins a cluster that uses self-signed certificates", { skip }, async () => {
   const cluster = await Cluster.create({
     size: 1,
     flags: { "auto-tls": "true", "peer-auto-tls": "true" },
@@ -164,7 +164,7 @@ test("a member joins a cluster whose members make their own certificates", { ski
   await promoted(ctl, "m2");
 });
 
-test("an authority's key that others can read, or that fits no authority, is refused", {
+test("a CA key that is readable by others, or matches no CA, is rejected", {
   skip,
 }, async () => {
   const open = join(folder, "open-key.pem");

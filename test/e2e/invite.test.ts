@@ -1,4 +1,4 @@
-/** A cluster that grows by `kvorumctl member invite`: the new machine needs one line. */
+/** Grows a cluster with `kvorumctl member invite`, where the new host needs only one command. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { createClient } from "@kvorum/client";
@@ -11,7 +11,7 @@ import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd knows no invitations";
 
-test("one member becomes three and one again, by invitations and removals alone", {
+test("the cluster grows to three members and shrinks back to one using only invitations and removals", {
   skip,
 }, async () => {
   const flags = { "quota-backend-bytes": "123456789" };
@@ -35,7 +35,7 @@ test("one member becomes three and one again, by invitations and removals alone"
   await third.ready();
   await puts.more(50);
 
-  // The new member holds what the others do, and goes by their settings.
+  // The new member has the same data as the others and uses the cluster's settings.
   const own = createClient({ endpoints: clientURLs });
   after(() => own.close());
   const last = puts.acknowledged.at(-1) ?? "";
@@ -43,7 +43,7 @@ test("one member becomes three and one again, by invitations and removals alone"
   const { dbSizeQuota } = await own.maintenance.status(clientURLs[0] ?? "");
   assert.equal(dbSizeQuota, 123456789);
 
-  // A restart needs no more than to know where the data is.
+  // A restart needs only the data directory.
   await third.stop();
   third.command = [...third.command.slice(0, -2), "--name=third"];
   third.spawn();

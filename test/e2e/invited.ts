@@ -1,4 +1,4 @@
-/** New members that are started with the line that `kvorumctl member invite` prints, and with nothing else. */
+/** Helpers for members started with only the command that `kvorumctl member invite` prints. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { temporaryFolder } from "../harness/cleanup.ts";
@@ -24,7 +24,7 @@ interface MemberListJson {
   }[];
 }
 
-/** The members as the cluster lists them. */
+/** Returns the cluster's member list. */
 export async function listed(ctl: Ctl): Promise<ListedMember[]> {
   const { members } = await ctl.json<MemberListJson>("member", "list", "--hex");
   return members.map(({ ID, name = "", clientURLs = [], isLearner = false }) => {
@@ -32,10 +32,10 @@ export async function listed(ctl: Ctl): Promise<ListedMember[]> {
   });
 }
 
-/** A process that runs `line` in a folder of its own. Further flags may follow. */
+/** Returns an unstarted member that runs `line` in its own directory. The line may include extra flags. */
 export function typed(line: string, folder: string = temporaryFolder("invited")): Member {
   const [program, ...args] = line.trim().split(" ");
-  assert.equal(program, "kvorum", `not a line that starts a member: ${line}`);
+  assert.equal(program, "kvorum", `not a kvorum command: ${line}`);
   const command = [...launcher("kvorum"), ...args];
   return new Member({
     name: "invited",
@@ -55,7 +55,10 @@ export function promoted(ctl: Ctl, name: string): Promise<ListedMember> {
   return waitFor(find, `${name} to be promoted`, { timeoutMs: 60_000 });
 }
 
-/** Removes a member. The cluster refuses that for some seconds after another one has connected. */
+/**
+ * Removes a member, retrying because the cluster rejects removals for a few seconds after a member has
+ * connected.
+ */
 export async function remove(ctl: Ctl, { id }: ListedMember): Promise<void> {
   const isGone = async (): Promise<boolean> => {
     await ctl.run(["member", "remove", id]);
@@ -64,7 +67,7 @@ export async function remove(ctl: Ctl, { id }: ListedMember): Promise<void> {
   await waitFor(isGone, `member ${id} to be removed`, { timeoutMs: 60_000 });
 }
 
-/** Runs a line that must be refused. Resolves to the reason that the log gives. */
+/** Runs a join command that must fail. Resolves to the error in its log. */
 export async function refusal(line: string, folder?: string): Promise<string> {
   const member = typed(line, folder);
   member.spawn();

@@ -1,6 +1,6 @@
 /**
- * Rounds of kill -9 under load. Writers put numbered keys and record each acknowledged put. After every
- * round no acknowledged put may be missing, and all members must have the same data.
+ * Runs rounds of kill -9 under load. Writers put numbered keys and record each acknowledged put. After every
+ * round, no acknowledged put may be missing, and all members must have the same data.
  */
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
@@ -13,13 +13,13 @@ const WRITERS = 8;
 /** Number of acknowledged puts between two kills, so that each kill happens under load. */
 const PUTS_BETWEEN = 150;
 /**
- * Pause after a refused call, because a client that refuses calls by itself would otherwise be asked in a
- * busy loop.
+ * Backoff after a failed request. The client can fail requests locally, which would otherwise cause a busy
+ * loop.
  */
 const BACKOFF_MS = 20;
 const PAGE_KEYS = 5_000;
 
-/** The puts of one writer. Each key is used once, except `sequence`, which is put repeatedly. */
+/** One writer. Each key is written once, except `sequence`, which every transaction updates. */
 class Writer {
   readonly #client: Etcd3;
   readonly prefix: string;
@@ -54,7 +54,7 @@ class Writer {
           .commit();
         this.acknowledged.push(n);
       } catch {
-        this.unknown++; // The result is unknown. The next number uses another key.
+        this.unknown++; // The outcome is unknown, so move on to the next key.
         await pause(BACKOFF_MS);
       }
     }
@@ -79,14 +79,14 @@ async function keysBelow(client: Etcd3, prefix: string): Promise<Map<string, str
   }
 }
 
-/** Fails when an acknowledged put is missing from the answer of any member. */
+/** Fails if a member's response lacks an acknowledged put. */
 async function verify(cluster: Cluster, writers: readonly Writer[]): Promise<void> {
   for (const [index, writer] of writers.entries()) {
     const acknowledged = [...writer.acknowledged];
     const member = cluster.member(index % cluster.members.length);
     const found = await waitFor(
       () => keysBelow(cluster.clientOf(member), writer.prefix),
-      `${member.name} to tell the keys`,
+      `${member.name} to return the keys`,
     );
     const missing = acknowledged.filter(
       (n) => !found.has(`${writer.prefix}${String(n).padStart(8, "0")}`),
@@ -99,7 +99,7 @@ async function verify(cluster: Cluster, writers: readonly Writer[]): Promise<voi
 
 export interface KillOptions {
   readonly rounds: number;
-  /** More flags for every member, such as a small --snapshot-count. */
+  /** Extra flags for every member, such as a small --snapshot-count. */
   readonly flags?: Readonly<Record<string, string>>;
   readonly log?: (line: string) => void;
 }
@@ -124,7 +124,7 @@ export async function killRounds(options: KillOptions): Promise<void> {
   };
   try {
     for (const writer of writers) writer.start();
-    await load("before the first blow");
+    await load("before the first kill");
     for (let round = 0; round < options.rounds; round++) {
       await blow(cluster.member(round % cluster.members.length), "member");
       await blow(await cluster.leader(), "leader");
@@ -136,7 +136,9 @@ export async function killRounds(options: KillOptions): Promise<void> {
     const hashes = await cluster.hashes();
     assert.equal(new Set(hashes.values()).size, 1, `members disagree: ${[...hashes].join(" ")}`);
     const unknown = writers.reduce((sum, writer) => sum + writer.unknown, 0);
-    log(`${total()} puts acknowledged, ${unknown} without an answer, all members hold the same`);
+    log(
+      `${total()} puts acknowledged, ${unknown} with an unknown outcome, all members have the same data`,
+    );
   } catch (error) {
     log(cluster.logs(15));
     throw error;

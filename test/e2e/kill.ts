@@ -1,5 +1,5 @@
 /**
- * Kills members under load for as many rounds as asked.
+ * Kills members under load for the given number of rounds.
  *
  * Usage: `node --conditions=source --import tsx test/e2e/kill.ts [--rounds 20]`
  */

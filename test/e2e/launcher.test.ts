@@ -10,7 +10,7 @@ import { launcher } from "../harness/server-kind.ts";
 const POOL_THREADS = 16;
 const noThreads = existsSync("/proc/self/task") ? false : "no way to count threads here";
 
-test("a member writes its log on a pool that long reads do not fill", {
+test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
   skip: noThreads,
 }, async () => {
   const cluster = await Cluster.start({ size: 1, kind: "kvorum" });
@@ -19,7 +19,7 @@ test("a member writes its log on a pool that long reads do not fill", {
   assert.ok(threads.length > POOL_THREADS, `${threads.length} threads in all`);
 });
 
-test("both programs start through a link from anywhere", async () => {
+test("both binaries start through a symlink from any directory", async () => {
   const folder = temporaryFolder("links");
   for (const [name, args] of [
     ["kvorum", ["--version"]],
@@ -40,7 +40,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     assert.equal(readFileSync(file, "utf8").split("\n", 1)[0], "#!/usr/bin/env node");
   });
 
-  test(`${name} gives the remedy when it was installed without being built`, async () => {
+  test(`${name} explains the fix if it was installed without being built`, async () => {
     const bin = join(temporaryFolder("unbuilt"), "bin");
     cpSync(dirname(file), bin, { recursive: true });
     const { code, stderr } = await runCommand(process.execPath, [join(bin, name)]);
@@ -55,7 +55,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     ["21.7.3", 0, `Warning: ${name} is supported on`],
     ["22.5.1", 0, `Warning: ${name} is supported on`],
   ] as const) {
-    test(`on Node.js ${version} ${name} names the supported releases and exits with ${status}`, async () => {
+    test(`on Node.js ${version}, ${name} lists the supported versions and exits with ${status}`, async () => {
       const preload = join(temporaryFolder("old-node"), "version.cjs");
       const versions = `{ value: { ...process.versions, node: "${version}" } }`;
       writeFileSync(preload, `Object.defineProperty(process, "versions", ${versions});`);
@@ -67,7 +67,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
   }
 }
 
-test("V8 knows every flag that the launcher sets", async () => {
+test("V8 recognizes every flag that the launcher sets", async () => {
   const script = 'require("./tune-gc.js")()';
   const cwd = dirname(launcher("kvorum").at(-1)!);
   const { code, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });

@@ -1,15 +1,17 @@
-/** `--leader-priority`: the member with the highest one leads whenever it is well. */
+/** Tests `--leader-priority`: the member with the highest priority is the leader whenever it is healthy. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
-/** After it has handed over once, a member waits for thirty election timeouts. */
+/** After a leader transfer, a member waits thirty election timeouts before the next one. */
 const PATIENCE = { timeoutMs: 40_000 };
 const skip = serverKind() === "etcd" && "etcd does not have it";
 
-test("the member with the highest priority leads, also after it was away", { skip }, async (t) => {
+test("the member with the highest priority becomes leader, also after an outage", {
+  skip,
+}, async (t) => {
   const cluster = await Cluster.create({ size: 3, flags: { "election-timeout": "500" } });
   t.after(() => cluster.dispose());
   const preferred = cluster.member(1);

@@ -1,7 +1,7 @@
 /**
- * A member whose disk was replaced. It is removed, wiped, and added again as a learner while writes
- * continue. The log entries that it needs are compacted, so it catches up by a snapshot. Then it is
- * promoted and takes over.
+ * Simulates a disk replacement: a member is removed, wiped, and re-added as a learner while writes continue.
+ * The entries that it needs are compacted, so it catches up from a snapshot. It is then promoted and takes
+ * over.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -9,7 +9,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
 
-test("a wiped member comes back as a learner by snapshot and is promoted", async () => {
+test("a wiped member rejoins as a learner via snapshot and is promoted", async () => {
   const flags = { "snapshot-count": "50", "snapshot-catchup-entries": "20" };
   const cluster = await Cluster.start({ size: 3, flags });
   after(() => cluster.dispose());
@@ -45,7 +45,7 @@ test("a wiped member comes back as a learner by snapshot and is promoted", async
     await load.stop();
   }
 
-  // The old leader is gone, so the new voter is needed for a majority.
+  // With the old leader dead, the new voter is needed for a quorum.
   await leader.kill();
   await waitFor(() => cluster.clientOf(victim).put("last").value("word"), "a put by two members");
   const found = new Set(await cluster.clientOf(victim).getAll().prefix("load/").keys());

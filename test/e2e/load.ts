@@ -1,4 +1,4 @@
-/** Puts that run in the background while a test changes the cluster. */
+/** A background write load that runs while a test changes the cluster. */
 import { setTimeout as pause } from "node:timers/promises";
 import { Etcd3 } from "etcd3";
 import type { Cluster } from "../harness/cluster.ts";
@@ -7,7 +7,7 @@ import { waitForMore } from "../harness/wait-for.ts";
 const BACKOFF_MS = 20;
 
 export class Load {
-  /** Acknowledged puts: `load/<number>` holds its number, or what `valueOf` says. */
+  /** The keys of acknowledged puts. `load/<n>` has the value `valueOf(n)`. */
   readonly acknowledged: string[] = [];
   readonly #client: Etcd3;
   readonly #valueOf: (n: number) => string;
@@ -30,7 +30,7 @@ export class Load {
         await this.#client.put(key).value(this.#valueOf(n));
         this.acknowledged.push(key);
       } catch {
-        await pause(BACKOFF_MS); // The result is unknown. The next number uses another key.
+        await pause(BACKOFF_MS); // The outcome is unknown, so move on to the next key.
       }
     }
   }

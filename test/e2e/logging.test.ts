@@ -1,4 +1,4 @@
-/** The log of a real member: its formats, a full file, and a file that cannot be written. */
+/** Tests a real member's logging: formats, rotation, and an unwritable log file. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -23,7 +23,7 @@ async function startCluster(flags: Readonly<Record<string, string>>): Promise<Cl
   return cluster;
 }
 
-test("a full log file is renamed and compressed, and the log continues in a new one", async () => {
+test("a full log file is rotated and compressed", async () => {
   const folder = temporaryFolder("logs");
   const path = join(folder, "member.log");
   const old = `${"x".repeat(MEBIBYTE - 1)}\n`;
@@ -45,7 +45,7 @@ test("a full log file is renamed and compressed, and the log continues in a new 
   assert.ok(lines.some((line) => line.includes(READY)));
 });
 
-test("a member that cannot write its log file reports that, logs to standard error and serves", {
+test("a member that cannot write its log file reports it, logs to stderr and keeps serving", {
   skip: noFullDevice,
 }, async () => {
   const member = await startMember({ "log-outputs": "/dev/full", "log-format": "console" });

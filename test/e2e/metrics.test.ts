@@ -1,4 +1,4 @@
-/** `/metrics` of real members: the values follow the activity, and the format is etcd's. */
+/** Tests `/metrics` on real members: the values reflect client activity, and the format matches etcd's. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,13 +17,13 @@ async function scrape(url: string): Promise<string> {
   return answer.text();
 }
 
-/** Samples by their name and labels as written in the text. */
+/** Returns the samples, keyed by name and labels as they appear in the text. */
 function samplesOf(text: string): ReadonlyMap<string, number> {
   const lines = text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
   return new Map(lines.map((line) => [line.replace(/ \S+$/, ""), Number(/\S+$/.exec(line)?.[0])]));
 }
 
-test("the metrics of a member show what its clients do", async () => {
+test("a member's metrics reflect client activity", async () => {
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const flags = { "listen-metrics-urls": url, metrics: "extensive" };
@@ -76,7 +76,7 @@ test("the metrics of a member show what its clients do", async () => {
 
 const tools = await goTools("etcd", "metricshape");
 
-/** Name, type, labels and buckets of every family, as Prometheus' own parser reads them. */
+/** Returns the name, type, labels and buckets of every metric family, as parsed by Prometheus's own parser. */
 async function shapesOf(kind: ServerKind, parser: string): Promise<Map<string, string>> {
   const cluster = await Cluster.start({ size: 3, kind, flags: { metrics: "extensive" } });
   after(() => cluster.dispose());
@@ -110,7 +110,7 @@ function documentedAsMissing(): RegExp[] {
   return names.map((name) => new RegExp(`^${name.replace("*", ".*")}$`));
 }
 
-test("metrics have etcd's form, and those that are missing are the documented ones", async (t) => {
+test("metrics match etcd's format, and only the documented ones are missing", async (t) => {
   if (tools.skip !== false) return t.skip(tools.skip);
   const etcd = await shapesOf("etcd", tools.path.metricshape);
   const ours = await shapesOf("kvorum", tools.path.metricshape);

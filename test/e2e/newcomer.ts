@@ -1,12 +1,12 @@
 /**
- * Follows README's quick start like a newcomer who has only Node: copies the committed state into an empty
- * folder and runs the commands, with node, npm and the shell's own tools, but without git, Python, compiler
+ * Follows the README's quick start as a new user who has only Node. Copies the committed tree into an empty
+ * directory and runs the commands with node, npm and basic shell tools, but without git, Python, a compiler
  * or Go.
  *
- * The commands come from the fenced blocks under the heading "Quick start". The first one is the server,
- * which must start to serve. The others run one after another, the tests last, and must succeed.
+ * The commands come from the fenced blocks under the heading "Quick start". The first starts the server,
+ * which must become ready. The others run in order, tests last, and must succeed.
  *
- * Usage: `node --conditions=source --import tsx test/e2e/newcomer.ts [--without-tests]`
+ * Usage: `node --conditions=source --import tsx test/e2e/quick-start.ts [--without-tests]`
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
@@ -20,10 +20,10 @@ const PATIENCE_MS = 600_000;
 
 const PROGRAMS =
   "node npm npx sh env sed dirname basename uname cat ls cp mv rm mkdir ln chmod grep";
-/** These commands run until they are interrupted, or need tools that a newcomer does not have. */
+/** Commands that run until interrupted, or need tools that a new user does not have. */
 const NOT_TYPED = /^etcdctl|kvorumctl watch/;
 
-/** A PATH with a single folder, which has only these programs. */
+/** Returns a PATH with a single directory that contains only these binaries. */
 function pathOf(folder: string, programs: readonly string[]): string {
   mkdirSync(folder);
   for (const program of programs) {
@@ -83,11 +83,12 @@ for (const output of [daemon.stdout, daemon.stderr]) {
   output.on("data", (chunk: Buffer) => (said += chunk.toString()));
 }
 const serves = (): boolean => {
-  if (daemon.exitCode !== null) throw new Hopeless(`it ended with ${daemon.exitCode}:\n${said}`);
+  if (daemon.exitCode !== null)
+    throw new Hopeless(`the server exited with ${daemon.exitCode}:\n${said}`);
   return said.includes("ready to serve client requests");
 };
-await waitFor(serves, "the server to serve", { timeoutMs: PATIENCE_MS });
-console.log(`serves after ${((performance.now() - started) / 1000).toFixed(1)} s`);
+await waitFor(serves, "the server to be ready", { timeoutMs: PATIENCE_MS });
+console.log(`ready after ${((performance.now() - started) / 1000).toFixed(1)} s`);
 
 for (const command of commands) {
   const result = await runCommand("/bin/sh", ["-c", command], {
@@ -98,5 +99,5 @@ for (const command of commands) {
   console.log(`$ ${command}\n${result.stdout}${result.stderr}`);
   if (result.code !== 0) throw new Error(`${command}: exit ${result.code}`);
 }
-console.log(`a newcomer is served, from ${dirname(clone)}`);
+console.log(`the quick start succeeded in ${dirname(clone)}`);
 process.exit(0);

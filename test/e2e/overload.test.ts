@@ -1,4 +1,4 @@
-/** A member with few file descriptors and little memory, and clients that want more of both. */
+/** Tests a member with few file descriptors and little memory, under clients that demand more of both. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
@@ -41,7 +41,7 @@ function start<Request, Response>(
     .end(grpcMessage(requestType.encode(requestType.create(request))));
 }
 
-/** Reads a call that must succeed, and returns the length of its response. */
+/** Reads the response of a call that must succeed, and returns its length. */
 async function read(stream: ClientHttp2Stream): Promise<number> {
   let status: unknown;
   let bytes = 0;
@@ -62,7 +62,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     cluster = await Cluster.create({ size: 1, kind: "kvorum", flags });
     member = cluster.member(0);
     member.command = ["prlimit", `--nofile=${OPEN_FILES}`, ...member.command];
-    // Stands in for a cgroup, which a test cannot create without privileges.
+    // Simulates a cgroup memory limit, which a test cannot set without privileges.
     member.env["NODE_OPTIONS"] =
       `--import=data:text/javascript,process.constrainedMemory=()=>${MEMORY_BYTES}`;
     await member.start();
@@ -105,7 +105,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     Snapshot: (session) => start(session, Maintenance.snapshot, {}),
   };
   for (const [name, list] of Object.entries(lists)) {
-    test(`${name}: lists above the budget queue, small requests pass, and all succeed`, async (t) => {
+    test(`${name}: lists over the budget are queued, small requests pass, and all succeed`, async (t) => {
       const session = open(t);
       const streams = Array.from({ length: 8 }, () => list(session));
       await queued();
@@ -133,7 +133,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await released();
   });
 
-  test("v2: listings queue for memory, and all arrive whole", async (t) => {
+  test("v2: listings queue for memory, and all arrive complete", async (t) => {
     const unread = start(open(t), KV.range, { ...LIST, sortOrder: 2 });
     await once(unread, "response");
     const responses = Array.from({ length: 6 }, async () =>
@@ -165,7 +165,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.ok((await rejections("unread_response")) > before);
   });
 
-  test("JSON: an oversized body is refused, with or without a declared length", async (t) => {
+  test("JSON: an oversized body is rejected, with or without a declared length", async (t) => {
     const body = Buffer.from(JSON.stringify({ key: btoa("a"), value: "A".repeat(6_000_000) }));
     const chunked = http1(t, "/v3/kv/put", { method: "POST" });
     chunked.write(body.subarray(0, 100));
@@ -190,7 +190,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     }
   });
 
-  test("v2: a value counts once, however deep its directory", async (t) => {
+  test("v2: a value is counted once, regardless of directory depth", async (t) => {
     const key = Buffer.from(`/deep${"/d".repeat(100)}`);
     await read(start(open(t), KV.put, { key, value: Buffer.alloc(1_000_000, "v") }));
     const response = await responseOf(http1(t, "/v2/keys/deep?recursive=true").end());
@@ -198,7 +198,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.ok((await text(response)).includes("v".repeat(1_000_000)));
   });
 
-  test("a burst of large puts above the budget is held back by flow control, and all succeed", async (t) => {
+  test("a burst of large puts over the budget is throttled by flow control, and all succeed", async (t) => {
     const sessions = Array.from({ length: 12 }, () => open(t));
     const put = { key: Buffer.from("burst"), value: Buffer.alloc(1_000_000) };
     const burst = (session: ClientHttp2Session) =>
@@ -207,7 +207,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.equal(await rejections("connection_limits"), 0);
   });
 
-  test("JSON: watches that are not read are closed when their memory is needed", async (t) => {
+  test("JSON: unread watches are closed when their memory is needed", async (t) => {
     const before = await rejections("unread_response");
     const session = open(t);
     const value = Buffer.alloc(1_000_000);
@@ -227,7 +227,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await read(start(open(t), KV.put, PUT));
   });
 
-  test("a read that would exhaust the memory is refused, and its transaction has no effect", async (t) => {
+  test("a read that would exhaust memory is rejected, and its transaction has no effect", async (t) => {
     const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
     t.after(() => client.close());
     const tooLarge = /needs more than 128 MiB.*read the keys in pages/;
@@ -246,11 +246,11 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     await released();
   });
 
-  test("a few large values among small ones do not get a read refused", async (t) => {
+  test("a few large values among small ones do not cause a read to be rejected", async (t) => {
     const client = createClient({ endpoints: [member.clientUrl], commandTimeoutMs: 60_000 });
     t.after(() => client.close());
     const keys = Array.from({ length: 1600 }, (_, at) => `skewed/${1000 + at}`);
-    // The first two values and every hundredth are those from which the member extrapolates.
+    // The member extrapolates from the first two values and every hundredth value.
     const isLarge = (at: number): boolean => at < 2 || at % 100 === 50;
     await Promise.all(
       keys.map((key, at) => client.kv.put({ key, value: Buffer.alloc(isLarge(at) ? 200_000 : 1) })),
@@ -261,7 +261,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.equal(responses[0]?.responseRange?.kvs.length, keys.length);
   });
 
-  test("connections leak on every port: established and new clients are served", async (t) => {
+  test("with leaked connections on every port, existing and new clients are still served", async (t) => {
     const established = open(t);
     await read(start(established, KV.put, PUT));
     const ports = { client: member.clientPort, peer: member.peerPort, metrics: metricsPort };

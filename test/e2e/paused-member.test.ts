@@ -1,6 +1,6 @@
 /**
- * A process that is paused for a while, like a suspended machine, and then continues. Its clients keep
- * their leases, and it answers truthfully about requests that it accepted without the others.
+ * Pauses a member's process, as on a suspended host, and then resumes it. Its clients keep their leases, and
+ * it reports the true outcome of requests that it accepted while isolated.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -13,7 +13,7 @@ import { waitFor } from "../harness/wait-for.ts";
 
 const isKvorum = serverKind() === "kvorum";
 
-test("a pause longer than its time to live does not end a lease that is kept alive", async (t) => {
+test("a lease that is kept alive survives a pause longer than its TTL", async (t) => {
   if (!isKvorum) return t.skip("etcd revokes it");
   const cluster = await Cluster.start({ size: 1 });
   after(() => cluster.dispose());
@@ -30,7 +30,7 @@ test("a pause longer than its time to live does not end a lease that is kept ali
   assert.ok(Number(TTL) >= 0, "the lease is gone");
   assert.equal(await client.get("held").string(), "1");
 
-  // The lease still ends when no client keeps it alive.
+  // The lease still expires when no client keeps it alive.
   await waitFor(async () => (await client.get("held").string()) === null, "the lease to end");
 });
 
@@ -40,7 +40,7 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   after(() => cluster.dispose());
   const former = await cluster.leader();
   const others = cluster.members.filter((member) => member !== former);
-  // This client does not repeat a failed put, unlike etcd3.
+  // Unlike etcd3, this client does not retry a failed put.
   const client = createClient({ endpoints: [former.endpoint] });
   after(() => client.close());
   const key = Buffer.from("lost");
@@ -52,7 +52,7 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   );
   // This call follows the put on the same connection, so the member has received the put.
   await client.call(KV.range, { key, serializable: true });
-  // Killing the others also drops the entry, which waits in their sockets.
+  // Killing the others also drops the entry, which is still in their socket buffers.
   await Promise.all(others.map((other) => other.kill()));
   former.pause();
   for (const other of others) other.spawn();

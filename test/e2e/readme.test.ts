@@ -1,4 +1,4 @@
-/** Runs README's commands exactly as written. */
+/** Runs the README's commands exactly as written. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,14 +13,14 @@ const readme = readFileSync(join(root, "README.md"), "utf8");
 /** The README's ports are fixed. */
 const skip = await noOwnNetwork();
 
-/** The code block that follows this text. */
+/** Returns the code block that follows this text. */
 function blockAfter(text: string): string {
   const block = readme.slice(readme.indexOf(text)).match(/^```sh\n([\s\S]*?)^```/m)?.[1];
   assert.ok(block !== undefined && readme.includes(text), `README has no commands after ${text}`);
   return block;
 }
 
-/** Runs a shell script to its end, as if Kvorum were installed. Resolves to what it has printed. */
+/** Runs a shell script to completion, as if Kvorum were installed. Resolves to its output. */
 async function run(script: string, cwd: string): Promise<string> {
   const env = bareEnvironment({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
   const { code, stdout, stderr } = await runInOwnNetwork(script, { cwd, env, timeoutMs: 90_000 });
@@ -28,9 +28,9 @@ async function run(script: string, cwd: string): Promise<string> {
   return stdout;
 }
 
-test("a developer's member answers the commands of the quick start", { skip }, async () => {
+test("a dev member serves the quick start commands", { skip }, async () => {
   const [, start = ""] = /^(kvorum dev) /m.exec(blockAfter("## Quick start")) ?? [];
-  // The ui needs a terminal, and etcdctl is not ours to install.
+  // The UI needs a terminal, and etcdctl is not part of this package.
   const commands = blockAfter("In another terminal")
     .split("\n")
     .filter((line) => !/^(etcdctl|kvorumctl ui)/.test(line));
@@ -40,7 +40,7 @@ test("a developer's member answers the commands of the quick start", { skip }, a
   assert.match(printed, /^OK\ngreeting\nhello\n\{.*"value":"aGVsbG8="/);
 });
 
-test("three members start, and are saved", { skip }, async () => {
+test("three members start and are backed up", { skip }, async () => {
   const cwd = temporaryFolder("readme");
   const printed = await run(blockAfter("## Three members"), cwd);
   assert.equal(printed.match(/127\.0\.0\.1:\d2379 /g)?.length, 3, printed);

@@ -1,7 +1,6 @@
 /**
- * Kills a member under load, and puts a new one in its place by `kvorumctl member replace`.
- * The command is killed at every step and typed again, until it ends by itself. The new member starts with the
- * settings that the command prints.
+ * Kills a member under load and replaces it with `kvorumctl member replace`. The command is killed at each
+ * step and rerun until it completes. The new member starts with the flags that the command prints.
  */
 import assert from "node:assert/strict";
 import type { Prng } from "../../packages/server/src/lib/prng.ts";
@@ -12,7 +11,7 @@ import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Load } from "./load.ts";
 
-/** What the command says after each of its steps. It is killed once at each of them. */
+/** The command's output after each step. It is killed at most once per step. */
 const STEPS: readonly RegExp[] = [
   /^ *4\. .*\n/m,
   /^Removed .*\n/m,
@@ -29,7 +28,7 @@ interface Run {
   readonly code: number | null;
 }
 
-/** Runs a command line until it ends, or kills it when it has said one of these things. */
+/** Runs kvorumctl until it exits, or kills it when its output matches one of `steps`. */
 function runUntil(args: readonly string[], steps: ReadonlySet<RegExp>, tell: Tell): Promise<Run> {
   const [program = "", ...before] = launcher("kvorumctl");
   const child = start(program, [...before, ...args], { env: bareEnvironment() });
@@ -47,7 +46,7 @@ function runUntil(args: readonly string[], steps: ReadonlySet<RegExp>, tell: Tel
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.kill("SIGKILL");
-      reject(new Error(`kvorumctl ${args.join(" ")} does not end:\n${said}`));
+      reject(new Error(`kvorumctl ${args.join(" ")} timed out:\n${said}`));
     }, PATIENCE_MS);
     child.once("close", (code) => {
       clearTimeout(timer);
@@ -58,7 +57,7 @@ function runUntil(args: readonly string[], steps: ReadonlySet<RegExp>, tell: Tel
 
 type Tell = (said: string) => void;
 
-/** The flags of the printed command that starts the new member. */
+/** Parses the flags from the printed command that starts the new member. */
 function printedFlags(said: string): Record<string, string> | undefined {
   const text = /^(?:kvorum|etcd) (--(?:name|join) [^]*?)\n\n/m.exec(said)?.[1];
   if (text === undefined) return undefined;
@@ -68,7 +67,10 @@ function printedFlags(said: string): Record<string, string> | undefined {
   return flags;
 }
 
-/** The ports for clients are the test's, because those that are free here follow no rule. */
+/**
+ * Starts the joiner with the printed flags, but keeps the test's client URLs, because free ports are
+ * unpredictable.
+ */
 function startAs(newcomer: Member, printed: Readonly<Record<string, string>>): void {
   const { "listen-client-urls": _listen, "advertise-client-urls": _advertise, ...flags } = printed;
   for (const flag of Object.keys(newcomer.flags)) {
@@ -116,20 +118,20 @@ async function replace({ cluster, victim, newcomer, random, log }: Round): Promi
 
 async function voters(cluster: Cluster): Promise<string[]> {
   const client = cluster.clientOf(await cluster.leader());
-  const { members } = await waitFor(() => client.cluster.memberList({}), "the list of members");
+  const { members } = await waitFor(() => client.cluster.memberList({}), "the member list");
   assert.ok(members.every(({ isLearner }) => !isLearner));
   return members.map(({ name }) => name).toSorted();
 }
 
-/** Resolves to the keys that were written meanwhile. */
+/** Kills, wipes and replaces a member under load. Resolves to the keys written meanwhile. */
 export async function loseAndReplace(round: LostMember): Promise<readonly string[]> {
   const { cluster, victim, random, log } = round;
   await victim.kill();
   victim.wipe();
-  // The machine may come back with an empty disk, or another one takes over.
+  // Either the same host comes back with an empty disk, or another host takes over.
   const isSame = random.chance(0.5);
   const newcomer = isSame ? victim : await cluster.newMember(`new-${victim.name}`);
-  log(`${victim.name} is lost, ${isSame ? "its machine comes back" : "another one comes"}`);
+  log(`${victim.name} is lost, ${isSame ? "its host comes back" : "another host replaces it"}`);
   const load = new Load(cluster, 2);
   try {
     await load.more(50, "with two members");

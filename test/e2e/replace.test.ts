@@ -1,4 +1,4 @@
-/** Each member of a cluster is killed and replaced in turn, and the command that does it is killed at every step. */
+/** Kills and replaces each member in turn, and kills the replace command at each of its steps. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
@@ -17,13 +17,13 @@ before(async () => {
 after(() => cluster.dispose());
 
 for (const index of [0, 1, 2]) {
-  test(`m${index} is killed and replaced, whatever interrupts the command`, async () => {
+  test(`m${index} is killed and replaced, wherever the command is interrupted`, async () => {
     const victim = cluster.member(index);
     for (const key of await loseAndReplace({ cluster, victim, random, log })) written.add(key);
   });
 }
 
-test("the new members have all that was written", async () => {
+test("the new members have all written data", async () => {
   const client = cluster.clientOf(await cluster.leader());
   const found = new Set(await client.getAll().prefix("load/").keys());
   const missing = [...written].filter((key) => !found.has(key));

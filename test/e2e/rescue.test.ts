@@ -1,4 +1,4 @@
-/** `kvorumctl cluster rescue` after the loss of a quorum, with real members and destroyed directories. */
+/** Tests `kvorumctl cluster rescue` after quorum loss, with real members and destroyed data directories. */
 import assert from "node:assert/strict";
 import {
   chownSync,
@@ -37,7 +37,7 @@ function destroy({ dataDir }: Member): void {
   rmSync(dataDir, { recursive: true });
 }
 
-/** Services run members as users of their own. */
+/** A service manager runs members under a dedicated user. */
 const MEMBER_USER = 12_345;
 const isRoot = process.getuid?.() === 0;
 
@@ -54,7 +54,7 @@ async function put(cluster: Cluster, member: Member, from: number, to: number): 
   for (let i = from; i < to; i++) await cluster.clientOf(member).put(`key/${i}`).value("kept");
 }
 
-test("two of three are lost: one command leads to a cluster that takes writes and members", async (t) => {
+test("two of three are lost: one command restores a cluster that accepts writes and new members", async (t) => {
   const cluster = await clusterOf(t, 3);
   const [last, ...others] = cluster.members as [Member, Member, Member];
   await put(cluster, last, 0, 20);
@@ -91,7 +91,7 @@ test("two of three are lost: one command leads to a cluster that takes writes an
     ["m0"],
   );
 
-  // The next command, as it was printed, brings a new member.
+  // The suggested next command, run as printed, adds a new member.
   const invite = / kvorumctl (\S+ member invite)$/m.exec(stdout)?.[1]?.split(" ") ?? [];
   const invitation = await runCommand(node, [program, ...invite, "--name=joined"]);
   const joined = typed(invitation.stdout, temporaryFolder("rescued"));
@@ -106,7 +106,7 @@ test("two of three are lost: one command leads to a cluster that takes writes an
   assert.equal((await own.kv.get("alone"))?.value.toString(), "1");
 });
 
-test("three of five are lost: the newer of the two goes on, and the other may not come back", async (t) => {
+test("three of five are lost: the more up-to-date member continues, and the other cannot rejoin", async (t) => {
   const cluster = await clusterOf(t, 5);
   const [behind, newest, ...others] = cluster.members as [Member, Member, ...Member[]];
   await put(cluster, newest, 0, 10);
@@ -130,14 +130,14 @@ test("three of five are lost: the newer of the two goes on, and the other may no
   behind.spawn();
   await behind.exited();
   assert.ok(behind.hasLogged("the cluster was rescued without this member"));
-  // A release that does not know the mark is refused by the cluster.
+  // The cluster also rejects a release that does not recognize the marker file.
   rmSync(join(behind.dataDir, "member", "LEFT-BEHIND"));
   behind.spawn();
   await behind.exited();
   assert.ok(behind.hasLogged("this member was removed from the cluster"));
 });
 
-test("members that run without a quorum are compared, and the command for the newest is printed", async (t) => {
+test("members running without a quorum are compared, and the command for the most up-to-date one is printed", async (t) => {
   const cluster = await clusterOf(t, 3);
   const [left, ...others] = cluster.members as [Member, Member, Member];
   await put(cluster, left, 0, 3);
@@ -152,7 +152,7 @@ test("members that run without a quorum are compared, and the command for the ne
   assert.equal(code, 7);
   assert.match(stdout, /^1\. Stop m0\.\n2\. On the machine of m0:$/m);
   assert.ok(stdout.includes(`kvorumctl cluster rescue ${left.dataDir}\n`));
-  // With one more member, the cluster works again, and the data of the third must not found another.
+  // One more member restores the quorum, so the third member's data must not bootstrap a second cluster.
   const copy = join(cluster.folder, "copy");
   await others[0].start();
   cpSync(others[1].dataDir, copy, { recursive: true });
@@ -161,7 +161,7 @@ test("members that run without a quorum are compared, and the command for the ne
   assert.match(copied.stderr, /^Error: the cluster still has its quorum \(m\d at /);
 });
 
-test("directories that cannot be rescued are refused in one sentence, and stay as they are", async (t) => {
+test("directories that cannot be rescued get a one-sentence error and are left unchanged", async (t) => {
   const [one, other] = [await clusterOf(t, 1), await clusterOf(t, 1)];
   const [member, stranger] = [one.member(0), other.member(0)];
   await Promise.all([member.stop(), stranger.stop()]);

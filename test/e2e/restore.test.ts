@@ -49,7 +49,7 @@ async function assertStartRefused(member: Member, reason: string): Promise<void>
   assert.ok(member.hasLogged(reason), member.logTail());
 }
 
-test("a member with another snapshot is refused, and receives the data once it is empty", async (t) => {
+test("a member restored from another snapshot is rejected, and receives the data once it is wiped", async (t) => {
   const cluster = await createCluster(t, 3);
   const odd = cluster.member(0);
   await restore("early", odd);
@@ -63,7 +63,7 @@ test("a member with another snapshot is refused, and receives the data once it i
   assert.equal(await cluster.clientOf(odd).get("a").string(), "late");
 });
 
-test("a second restore of a snapshot has a higher term, and refuses members of the first", async (t) => {
+test("a second restore of a snapshot has a higher term, and rejects members of the first", async (t) => {
   const cluster = await createCluster(t, 3);
   const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   await restoreAndStart("late", [old, kept]);
@@ -81,7 +81,7 @@ test("a second restore of a snapshot has a higher term, and refuses members of t
   assert.equal(await cluster.clientOf(added).get("a").string(), "late");
 });
 
-test("a member of the first restore that comes up later does not undo the second", async (t) => {
+test("a member from the first restore that starts later does not undo the second", async (t) => {
   const cluster = await createCluster(t, 3);
   const [old, kept, added] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   await restoreAndStart("late", [old, kept]);
@@ -98,7 +98,7 @@ test("a member of the first restore that comes up later does not undo the second
   assert.equal(await cluster.clientOf(added).get("a").string(), "late");
 });
 
-test("a member that was restored without the cluster's flags does not run beside the others", async (t) => {
+test("a member restored without the cluster's flags does not run alongside the others", async (t) => {
   const cluster = await createCluster(t, 3);
   const [first, second] = [cluster.member(0), cluster.member(1)];
   for (const { dataDir } of [first, second]) {
@@ -112,10 +112,10 @@ test("a member that was restored without the cluster's flags does not run beside
   await assertStartRefused(second, REMEDY);
 });
 
-test("an interrupted restore prevents a start, and exactly one of concurrent reruns succeeds", async (t) => {
+test("an interrupted restore prevents startup, and exactly one of several concurrent reruns succeeds", async (t) => {
   const cluster = await createCluster(t, 1);
   const member = cluster.member(0);
-  // This remains of a restore that was killed while it removed its lock.
+  // Simulate a restore that was killed while it was removing its lock.
   mkdirSync(join(member.dataDir, "restore.lock"), { recursive: true, mode: 0o700 });
   writeFileSync(join(member.dataDir, "restore.lock", "CURRENT"), "MANIFEST-000002\n");
   await assertStartRefused(member, "has not finished");

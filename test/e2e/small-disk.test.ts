@@ -1,4 +1,7 @@
-/** Something else fills the disk of a member under load, and makes room again. No member ends, and no write is lost. */
+/**
+ * Another process fills a member's disk under load and then frees the space. No member exits, and no write is
+ * lost.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -16,7 +19,7 @@ const skip = typeof disk === "string" && disk;
 /** Large enough that the store writes tables while the disk fills up. */
 const valueOf = (n: number): string => `${n} ${"x".repeat(4_000)}`;
 
-/** A cluster with the data of its first member on the small disk. */
+/** Starts a cluster whose first member stores its data on the small disk. */
 async function startOnSmallDisk(t: TestContext, size: number): Promise<Cluster> {
   assert.ok(disk instanceof SmallDisk);
   const cluster = await Cluster.create({ size });
@@ -36,7 +39,7 @@ async function assertKept(cluster: Cluster, { acknowledged }: Load): Promise<voi
   );
 }
 
-test("a member alone refuses puts while its disk is full, and goes on by itself", {
+test("a single member rejects puts while its disk is full, and recovers on its own", {
   skip,
 }, async (t) => {
   assert.ok(disk instanceof SmallDisk);
@@ -64,7 +67,7 @@ test("a member alone refuses puts while its disk is full, and goes on by itself"
   await assertKept(cluster, load);
 });
 
-test("the others go on without the member whose disk is full", { skip }, async (t) => {
+test("the other members continue while one member's disk is full", { skip }, async (t) => {
   assert.ok(disk instanceof SmallDisk);
   const cluster = await startOnSmallDisk(t, 3);
   const pids = cluster.members.map(({ pid }) => pid);

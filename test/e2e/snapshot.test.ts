@@ -65,7 +65,7 @@ async function everything(client: Etcd3, revision: number): Promise<Entry[]> {
 
 const skip = utl === undefined && "no etcdutl on this machine";
 describe("a snapshot", { skip }, () => {
-  test("saved under load and restored into three members holds everything", async () => {
+  test("saved under load and restored into three members contains all data", async () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     const client = source.clientOf(source.member(0));
@@ -120,7 +120,7 @@ describe("a snapshot", { skip }, () => {
     assert.equal(new Set((await copy.hashes()).values()).size, 1, "members disagree");
   });
 
-  test("is refused when it is damaged, and never overwrites other data", async () => {
+  test("is rejected if it is corrupt, and never overwrites other data", async () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     await source.clientOf(source.member(0)).put("a").value("b");
@@ -155,7 +155,7 @@ describe("a snapshot", { skip }, () => {
   });
 });
 
-/** Saves with the command line that belongs to the server. */
+/** Saves a snapshot with the server's own CLI. */
 async function save(cluster: Cluster, file: string): Promise<void> {
   const name = cluster.kind === "kvorum" ? "kvorumctl" : "etcdctl";
   const opened = await openCtl(name, cluster.member(0).endpoint);

@@ -1,10 +1,10 @@
-/** Puts one after the other while a test changes the cluster. None of them may fail. */
+/** Issues sequential puts while a test changes the cluster. None of them may fail. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 
 const PUT_TIMEOUT_MS = 5_000;
-/** The members share the machine with the test, and need time to start. */
+/** Paces the puts, because the members share the host with the test and need CPU time to start. */
 const INTERVAL_MS = 10;
 
 export class SteadyPuts {
@@ -31,14 +31,14 @@ export class SteadyPuts {
     }
   }
 
-  /** Waits for `count` more puts. Rejects when one has failed. */
+  /** Waits for `count` more puts. Rejects if one has failed. */
   async more(count: number): Promise<void> {
     const goal = this.acknowledged.length + count;
     await waitFor(() => this.#failure !== undefined || this.acknowledged.length >= goal, "puts");
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Ends the puts. Rejects when one has failed. */
+  /** Stops the puts. Rejects if one has failed. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;

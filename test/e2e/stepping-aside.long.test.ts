@@ -1,6 +1,6 @@
 /**
- * A leader that cannot do its work any more, because its disk hangs or its process stands still. Another member
- * takes over; writes go on, nothing acknowledged is lost, and clients that are alive keep their leases.
+ * Tests a leader whose disk stalls or whose process freezes. Another member takes over, writes continue,
+ * nothing acknowledged is lost, and live clients keep their leases.
  */
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
@@ -17,13 +17,13 @@ const ON_HANGING_DISK = [
   process.execPath,
   join(import.meta.dirname, "../harness/member-on-hanging-disk.js"),
 ];
-/** Short enough to end during the trouble if nobody renewed it. */
+/** Short enough to expire during the fault unless it is renewed. */
 const TTL_SECONDS = 4;
 const STANDSTILL_MS = 10_000;
 const WRITES = 20;
 const skip = serverKind() === "etcd" && "etcd's leader stays, and its leases end";
 
-/** Three members, one of which is about to have trouble, and a lease that a client of one member keeps alive. */
+/** Three members, one of which will get a fault, and a lease kept alive through one member. */
 class Scene {
   readonly cluster: Cluster;
   readonly former: Member;
@@ -52,7 +52,7 @@ class Scene {
     return lease;
   }
 
-  /** Waits until both others know that one of them leads. */
+  /** Waits until the other two members agree that one of them is the leader. */
   async nextLeader(): Promise<Member> {
     return waitFor(async () => {
       const answers = await Promise.all(this.others.map((each) => this.cluster.statusOf(each)));
@@ -61,7 +61,7 @@ class Scene {
     }, "another leader");
   }
 
-  /** Writes through both others. */
+  /** Writes through both other members. */
   async write(): Promise<void> {
     for (let count = 0; count < WRITES; count++) {
       const member = this.others[count % this.others.length]!;
@@ -70,7 +70,7 @@ class Scene {
     }
   }
 
-  /** Everything is there, also on the former leader. */
+  /** Checks that all data is present, also on the former leader. */
   async check(lease: Lease): Promise<void> {
     const client = this.cluster.clientOf(this.former);
     const found = await waitFor(
@@ -85,10 +85,10 @@ class Scene {
   }
 }
 
-test("a leader whose disk hangs hands over", { skip }, async (t) => {
+test("a leader with a stalled disk transfers leadership", { skip }, async (t) => {
   const scene = await Scene.start(t, ON_HANGING_DISK);
   const { former } = scene;
-  // This client knows no other member.
+  // This client connects only to the former leader.
   const lease = await scene.holdLease(former);
   await scene.write();
 
@@ -108,7 +108,7 @@ test("a leader whose disk hangs hands over", { skip }, async (t) => {
   await scene.check(lease);
 });
 
-test("a leader whose process stands still is replaced", { skip }, async (t) => {
+test("a leader whose process freezes is replaced", { skip }, async (t) => {
   const scene = await Scene.start(t);
   const { former, others } = scene;
   const lease = await scene.holdLease(others[0]!);
@@ -124,7 +124,7 @@ test("a leader whose process stands still is replaced", { skip }, async (t) => {
   await scene.check(lease);
 });
 
-/** Waits until this leader has renewed leases so often. */
+/** Waits until the leader has renewed leases `count` times. */
 async function renewals(leader: Member, count: number): Promise<void> {
   await waitFor(async () => {
     const metrics = await (await fetch(`${leader.clientUrl}/metrics`)).text();

@@ -1,6 +1,6 @@
 /**
- * Real members and clients over TLS: certificates of clients and members, renewed ones, and self-signed
- * ones.
+ * Tests real members and clients over TLS: client and peer certificates, renewal, and self-signed
+ * certificates.
  */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -27,10 +27,10 @@ const folder = temporaryFolder("tls");
 const authority = new Authority();
 const ca = authority.writeFile(folder);
 const ofMember = authority.issueFiles(folder, "member");
-/** grpc-js would send the IP address as the server name, which Node.js 26 refuses. */
+/** grpc-js would send the IP address as the server name, which Node.js 26 rejects. */
 const grpcOptions = { "grpc.ssl_target_name_override": "localhost" };
 
-/** Makes the members listen with `https:` instead of `http:`, for clients or for each other. */
+/** Switches the members' client or peer URLs from `http:` to `https:`. */
 function secure({ members }: Cluster, side: "client" | "peer"): void {
   const names = {
     client: ["listen-client-urls", "advertise-client-urls"],
@@ -41,7 +41,7 @@ function secure({ members }: Cluster, side: "client" | "peer"): void {
   }
 }
 
-/** Resolves to true when a client with this certificate gets an answer. */
+/** Resolves to true if a client with this certificate gets a response. */
 type Ask = (endpoint: string, pair: IssuedFiles | undefined) => Promise<boolean>;
 
 function askWith(name: CtlName): Ask {
@@ -49,7 +49,7 @@ function askWith(name: CtlName): Ask {
     const opened = await openCtl(name, `https://${endpoint}`);
     assert.ok(opened.skip === false);
     const own = pair ? [`--cert=${pair.certFile}`, `--key=${pair.keyFile}`] : [];
-    // etcdctl retries a refused handshake until its timeout; kvorumctl fails at once.
+    // etcdctl retries a rejected handshake until its timeout, while kvorumctl fails immediately.
     const timeout = `--command-timeout=${name === "etcdctl" ? 1 : 5}s`;
     const args = [`--cacert=${ca}`, ...own, timeout, "put", name, "here"];
     return (await opened.ctl.run(args)).code === 0;
@@ -91,7 +91,7 @@ const CLIENTS: [name: string, skip: string | false, ask: Ask][] = [
   ["npm's etcd3", false, askWithEtcd3],
 ];
 
-describe("a member that asks clients for certificates", () => {
+describe("a member that requires client certificates", () => {
   let cluster: Cluster;
   const named = { hosts: ["client.example"] };
   const revoked = authority.issue(named);
@@ -133,7 +133,7 @@ describe("a member that asks clients for certificates", () => {
     }
   }
 
-  test("tells its release and how long its certificates last", async () => {
+  test("reports its release and the remaining validity of its certificates", async () => {
     const { endpoint } = cluster.member(0);
     const ctl = kvorumctl(`https://${endpoint}`);
     const { certFile, keyFile } = authority.issueFiles(folder, "asking", named);
@@ -153,7 +153,7 @@ describe("a member that asks clients for certificates", () => {
     assert.ok(metrics.includes(`kvorum_server_version{server_version="${version}"} 1`));
   });
 
-  test("logs which clients it has refused, and why", () => {
+  test("logs which clients it rejected, and why", () => {
     const rejections = cluster.member(0).log.filter((line) => line.includes("rejected connection"));
     const reasons = [
       "tls: client didn't provide a certificate",
@@ -170,7 +170,7 @@ describe("a member that asks clients for certificates", () => {
   });
 });
 
-/** The serial number of the certificate that the member shows to a new client. */
+/** Returns the serial number of the certificate that the member presents to a new client. */
 function shownSerial(member: Member): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port: member.clientPort, host: "127.0.0.1", ca: authority.cert });
@@ -207,7 +207,7 @@ test("a certificate is renewed while clients are connected", async () => {
   await watcher.cancel();
 });
 
-test("members talk to each other over TLS, with certificates of both sides", async () => {
+test("members communicate over mutual TLS", async () => {
   const flags = {
     "snapshot-count": "50",
     "snapshot-catchup-entries": "20",
@@ -224,12 +224,12 @@ test("members talk to each other over TLS, with certificates of both sides", asy
   after(() => client.close());
   for (let i = 0; i < 200; i++) await client.put(`k${i}`).value("v");
 
-  // The new member asks the others for the membership, and receives a snapshot, because their logs no
-  // longer have all entries.
+  // The new member fetches the membership from the others, and receives a snapshot because their logs are
+  // compacted.
   const joining = await cluster.newMember("joining");
   const peerURLs = [joining.peerUrl.replace("http:", "https:")];
   const admin = cluster.clientOf(cluster.member(0)).cluster;
-  // Members have to be connected for a while before they are called healthy.
+  // Members count as healthy only after they have been connected for a while.
   await waitFor(() => admin.memberAdd({ peerURLs }), "the member to be added");
   const urls = cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
   Object.assign(joining.flags, {
@@ -256,7 +256,7 @@ test("members talk to each other over TLS, with certificates of both sides", asy
   assert.equal(bare.code, 3);
 });
 
-test("members create their own certificates, and use them again after a restart", async () => {
+test("members generate their own certificates and reuse them after a restart", async () => {
   const flags = { "auto-tls": "true", "peer-auto-tls": "true" };
   const cluster = await Cluster.create({ size: 3, flags });
   after(() => cluster.dispose());
@@ -281,7 +281,7 @@ const MISTAKES: [flags: Record<string, string>, text: string][] = [
   [{ "trusted-ca-file": ofMember.keyFile }, "there is no certificate in"],
 ];
 for (const [mistake, text] of MISTAKES) {
-  test(`does not start with a wrong --${Object.keys(mistake).join()}`, async () => {
+  test(`does not start with an invalid --${Object.keys(mistake).join()}`, async () => {
     const pair = { "cert-file": ofMember.certFile, "key-file": ofMember.keyFile };
     const cluster = await Cluster.create({ size: 1, flags: { ...pair, ...mistake } });
     secure(cluster, "client");

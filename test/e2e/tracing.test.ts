@@ -1,4 +1,4 @@
-/** Spans of a real member's calls, as an OpenTelemetry collector receives them. */
+/** Tests the spans that an OpenTelemetry collector receives from a real member. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import protobuf from "protobufjs";
@@ -42,7 +42,7 @@ const EXPORT = {
   responseStream: false,
 };
 
-test("a member sends the spans of calls that clients trace, and the last ones when it stops", async () => {
+test("a member exports spans for traced calls, and flushes the rest on shutdown", async () => {
   const exports: Export[] = [];
   const collector = await startToy([unary(EXPORT, (request) => void exports.push(request))]);
   after(() => collector.close());
@@ -55,7 +55,7 @@ test("a member sends the spans of calls that clients trace, and the last ones wh
   const cluster = await Cluster.create({ size: 1, flags });
   after(() => cluster.dispose());
   const member = cluster.member(0);
-  member.env["https_proxy"] = "http://127.0.0.1:1"; // No proxy runs there, and a local collector needs none.
+  member.env["https_proxy"] = "http://127.0.0.1:1"; // Nothing listens at the proxy address, and a local collector must not use it.
   await cluster.startAll();
   const traceId = "0af7651916cd43dd8448eb211c80319c";
   for (const flag of ["00", "01"]) {

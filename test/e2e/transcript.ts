@@ -1,7 +1,7 @@
 /**
- * Records a session with a command line, so that two sessions can be compared: the commands, their output
- * and their exit status. Everything that differs between runs is replaced by a name: `<m0>` is a member's
- * id, `<m0 client>` its URL, `<n>` another number that differs.
+ * Records a CLI session (commands, output and exit codes) so that two sessions can be compared. Values that
+ * vary between runs are replaced by placeholders: `<m0>` is a member's ID, `<m0 client>` its URL, and `<n>`
+ * any other varying number.
  */
 import type { Cluster } from "../harness/cluster.ts";
 import type { Ctl } from "../harness/ctl.ts";
@@ -12,7 +12,7 @@ const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/remaining\(\d+s\)/g, "remaining(<n>s)"],
   [/"(raft_term|raftTerm|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse)":\d+/g, '"$1":<n>'],
   [/("RaftTerm"|"RaftIndex"|"RaftAppliedIndex"|"DBSize"|"DBSizeInUse") : \d+/g, "$1 : <n>"],
-  // Any member may have answered.
+  // Any member may have responded.
   [/"member_id":<\w+>/g, '"member_id":<member>'],
   [/"MemberID" : <\w+>/g, '"MemberID" : <member>'],
   [/─+/g, "─"],
@@ -37,14 +37,15 @@ export class Transcript {
     return this.#text;
   }
 
-  /** From now on `value` is written as `name`. */
+  /** Replaces `value` with `name` in all later output. */
   name(value: string, name: string): void {
-    if (value.length < 4) throw new Error(`"${value}" is too short to be told from other text`);
+    if (value.length < 4)
+      throw new Error(`"${value}" is too short to be distinguished from other text`);
     this.#names.push([value, name]);
     this.#names.sort(([a], [b]) => b.length - a.length);
   }
 
-  /** Names an id in both forms in which it is printed. */
+  /** Registers a placeholder for an ID in both hexadecimal and decimal. */
   nameId(id: bigint, name: string): void {
     this.name(id.toString(16).padStart(16, "0"), name);
     this.name(id.toString(16), name);
@@ -66,7 +67,7 @@ export class Transcript {
     return out;
   }
 
-  /** Runs a command that lists members in the order of their ids or answers, which is random. */
+  /** Runs and records a command whose output is ordered by member ID or response time, and sorts the output. */
   async runUnordered(args: readonly string[]): Promise<void> {
     const result = await this.#ctl.run(args);
     const text = this.normalise(result.stdout);
@@ -79,7 +80,7 @@ export class Transcript {
     this.#text += `\n=== ${text}\n`;
   }
 
-  /** Runs and records a command. On stderr only the `Error:` lines count. The rest is logging. */
+  /** Runs and records a command. Only the `Error:` lines of stderr are recorded, because the rest is logging. */
   async run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const result = await this.#ctl.run(args, options);
     const errors = result.stderr.split("\n").filter((line) => line.startsWith("Error:"));

@@ -1,7 +1,7 @@
 /**
- * The proof of `undo`: random edits of a prefix, with compactions between them and a member that is killed. Now and
- * then everything is taken back to a random earlier moment. Then every member must have exactly what was there at that
- * moment, and must tell it for any other moment.
+ * A randomized test of `undo`. It edits a prefix at random, with compactions and a member kill in between,
+ * and periodically undoes to a random earlier point. Every member must then have exactly the contents of that
+ * point, and must return the right contents for any other historical revision.
  */
 import assert from "node:assert/strict";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -18,12 +18,12 @@ const NAMES = 30;
 const COMPACT_EVERY = 6;
 const CALL_MS = 20_000;
 
-/** What the prefix had after an edit: values in base64, by key. */
+/** The prefix's contents after an edit: base64 values by key. */
 type Contents = ReadonlyMap<string, string>;
 
 interface Moment {
   readonly revision: number;
-  /** After this edit, and before the next one. */
+  /** A timestamp between this edit and the next. */
   readonly time: number;
   readonly contents: Contents;
 }
@@ -77,7 +77,7 @@ class UndoRun {
     );
   }
 
-  /** Changes a few keys in one transaction. It may be sent twice, since it then leaves the same. */
+  /** Changes a few keys in one transaction. The transaction is idempotent, so it may be retried. */
   async edit(): Promise<void> {
     const contents = new Map(this.#contents);
     const names = new Set(
@@ -92,7 +92,7 @@ class UndoRun {
       contents.set(name, value.toString("base64"));
       return putOp(name, value);
     });
-    // A neighbour of the prefix, which no undo may touch.
+    // A key just outside the prefix, which no undo may touch.
     success.push(putOp("undo0", String(++this.#outside)));
     const { header } = await this.#client.kv.txn(
       { success },
@@ -116,11 +116,11 @@ class UndoRun {
         { timeoutMs: CALL_MS },
       );
     } catch {
-      // An earlier one may have gone further, and one that was cut off by the kill is followed by others.
+      // The revision may already be compacted. A compaction interrupted by the kill is covered by later ones.
     }
   }
 
-  /** Takes everything back to a random moment, by its revision or its time, through a random member. */
+  /** Undoes to a random point, given by revision or time, through a random member. */
   async undo(): Promise<string> {
     const moment = this.#pick(this.#trace);
     const isByTime = this.#below(2) === 0;
@@ -137,7 +137,7 @@ class UndoRun {
     return `revision ${moment.revision} by ${isByTime ? "time" : "revision"}: ${stdout.toString().trim().split("\n").at(-1)}`;
   }
 
-  /** Every running member has the present, and knows a random moment of the past. */
+  /** Checks the current contents and a random historical revision on every running member. */
   async verify(): Promise<void> {
     for (const { endpoint, name } of this.#cluster.members.filter(({ running }) => running)) {
       const options = { endpoint, timeoutMs: CALL_MS };
@@ -155,7 +155,7 @@ class UndoRun {
   }
 }
 
-/** Rejects when anything is not as it was. */
+/** Rejects if any check fails. */
 export async function undoRun({
   seed,
   edits,

@@ -4,7 +4,7 @@ import { undoRun } from "./undo-rounds.ts";
 
 const skip = serverKind() === "etcd" && "etcd forgets at each compaction";
 
-test("undo gives every member exactly what was there, after compactions and a kill", {
+test("undo restores the exact earlier state on every member, despite compactions and a kill", {
   skip,
 }, async () => {
   await undoRun({ seed: 1, edits: 120, undos: 4, log: (line) => console.log(line) });

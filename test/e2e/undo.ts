@@ -1,5 +1,5 @@
 /**
- * Random edits, compactions and a killed member; then `undo` to random moments.
+ * Runs random edits, compactions and a member kill, with `undo` to random earlier points.
  *
  * Usage: `node --conditions=source --import tsx test/e2e/undo.ts [--seed 1] [--edits 1000] [--undos 10]`
  */

@@ -1,4 +1,4 @@
-/** etcd v2's API over HTTP, as curl and old clients use it, on a member that serves v3 at the same time. */
+/** Tests the etcd v2 HTTP API, as curl and old clients use it, on a member that also serves v3. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
@@ -29,7 +29,7 @@ test("both APIs see the same keys", async () => {
   assert.equal((await ask("GET", "/keys/nothing")).errorCode, 100);
 });
 
-test("a wait tells of changes by either API, also of those before a compaction", async () => {
+test("a watch reports changes made through either API, including compacted ones", async () => {
   const next = ask("GET", "/keys/jobs?wait=true&recursive=true&waitIndex=1");
   await client.put("/jobs/1").value("a");
   const first = await next;
@@ -42,7 +42,7 @@ test("a wait tells of changes by either API, also of those before a compaction",
   assert.deepEqual([second.action, second.node?.key], ["delete", "/jobs/1"]);
 });
 
-test("a node whose time is over expires", async () => {
+test("a node expires after its TTL", async () => {
   const { node } = await ask("PUT", "/keys/short", { value: "1", ttl: "1" });
   const event = await ask("GET", `/keys/short?wait=true&waitIndex=${node!.modifiedIndex + 1}`);
   assert.equal(event.action, "expire");
@@ -57,7 +57,7 @@ test("members and statistics name the same leader", async () => {
   assert.equal(await machines.text(), member.clientUrl);
 });
 
-test("with users, a client needs a name and a password", async () => {
+test("with auth enabled, a client needs a user name and password", async () => {
   const send = (method: string, path: string, body?: object, password = "secret") =>
     fetch(`${member.clientUrl}/v2${path}`, {
       method,
@@ -74,7 +74,7 @@ test("with users, a client needs a name and a password", async () => {
   assert.equal((await send("DELETE", "/auth/enable")).status, 200);
 });
 
-test("a stopping member ends the waits", async () => {
+test("a stopping member closes pending watches", async () => {
   const answer = await fetch(`${member.clientUrl}/v2/keys/a?wait=true`);
   assert.equal(answer.status, 200);
   const [text] = await Promise.all([answer.text(), member.stop()]);

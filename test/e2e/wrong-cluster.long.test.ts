@@ -1,4 +1,4 @@
-/** A mistake with one member must not end another one. A member that has to stop says what to do. */
+/** Misconfiguring one member must not bring down another. A member that has to stop explains what to do. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster as ClusterService, KV } from "@kvorum/proto";
@@ -9,14 +9,14 @@ import { serverKind } from "../harness/server-kind.ts";
 
 const skip = serverKind() === "kvorum" ? false : "etcd has its own texts";
 
-/** Expects the member to end by itself, with all these texts in its log. */
+/** Expects the member to exit on its own, with all these texts in its log. */
 async function endsSaying(member: Member, ...texts: string[]): Promise<void> {
   member.spawn();
   await member.exited();
   for (const text of texts) assert.ok(member.hasLogged(text), `no "${text}":\n${member.logTail()}`);
 }
 
-test("a new member's URL that leads to another cluster does not end a member", {
+test("adding a peer URL that points to another cluster does not stop any member", {
   skip,
 }, async () => {
   const cluster = await Cluster.start({ size: 1 });
@@ -32,7 +32,7 @@ test("a new member's URL that leads to another cluster does not end a member", {
   await put("1");
   await client.call(ClusterService.memberAdd, { peerURLs: [other.member(0).peerUrl] });
   await member.waitForLog("the URL of a new member leads to another cluster");
-  // Alone in a cluster of two, the member has no leader, and reports that when the request times out.
+  // As the only live member of two, it has no leader, and reports that when the request times out.
   await assert.rejects(put("2"), /etcdserver: no leader/);
   const { kvs } = await client.call(KV.range, { key, serializable: true });
   assert.equal(Buffer.from(kvs[0]?.value ?? []).toString(), "1");
@@ -43,7 +43,7 @@ test("a new member's URL that leads to another cluster does not end a member", {
   await put("3");
 });
 
-test("a member without its data and a removed member say what to do", {
+test("a member that has lost its data and a removed member both explain what to do", {
   skip,
 }, async () => {
   const cluster = await Cluster.start({ size: 3, flags: { "strict-reconfig-check": "false" } });
@@ -59,7 +59,7 @@ test("a member without its data and a removed member say what to do", {
   const add = `kvorumctl member add ${victim.name} --peer-urls=${victim.peerUrl}`;
   await endsSaying(victim, `kvorumctl member remove ${hex}`, add, victim.dataDir);
 
-  // Follows the advice in the log.
+  // Follow the advice in the log.
   await admin.memberRemove({ ID: id });
   const added = await admin.memberAdd({ peerURLs: [victim.peerUrl] });
   await victim.start();
@@ -69,7 +69,7 @@ test("a member without its data and a removed member say what to do", {
   await endsSaying(victim, "this member was removed from the cluster", victim.dataDir);
 });
 
-test("members that form their cluster again without its data do not mix with the one that kept them", {
+test("members that bootstrap again without their data do not mix with the member that still has it", {
   skip,
 }, async () => {
   const cluster = await Cluster.start({ size: 3 });
@@ -78,7 +78,7 @@ test("members that form their cluster again without its data do not mix with the
   assert.ok(keeper);
   for (let i = 0; i < 10; i++) await cluster.clientOf(keeper).put(`old/${i}`).value("1");
   await Promise.all(cluster.members.map((member) => member.kill()));
-  // Two members have lost their volumes. They start before the third one, with their old command line.
+  // Two members have lost their volumes. They start before the third, with their original flags.
   for (const other of others) {
     other.wipe();
     other.spawn();
@@ -102,14 +102,14 @@ test("members that form their cluster again without its data do not mix with the
   );
 });
 
-test("a member that was forced to continue alone does not end the others", { skip }, async () => {
+test("a member started with --force-new-cluster does not stop the others", { skip }, async () => {
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
   const leader = await cluster.leader();
   const [forced, other] = cluster.members.filter((member) => member !== leader);
   assert.ok(forced && other);
   await forced.kill();
-  // The paused members do not answer, as if the network between them were broken.
+  // The paused members do not respond, as in a network partition.
   for (const member of [leader, other]) member.pause();
   forced.flags["force-new-cluster"] = "true";
   await forced.start();

@@ -1,7 +1,6 @@
 /**
- * Builds etcd's end-to-end suites as programmes, from its module of tests, on the machine that runs them.
- * The copy of the sources is changed where Kvorum differs: the checker of `robustness` reads our log
- * instead of etcd's.
+ * Builds etcd's end-to-end test suites as binaries from its tests module. The copied sources are patched
+ * where Kvorum differs: the `robustness` checker reads Kvorum's WAL instead of etcd's.
  */
 import { existsSync } from "node:fs";
 import { chmod, copyFile, cp, mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
@@ -16,7 +15,7 @@ export const SUITES: readonly Suite[] = ["common", "e2e", "robustness"];
 
 export interface BuiltSuite {
   readonly program: string;
-  /** The folder in which the programme must run. */
+  /** The working directory that the binary needs. */
   readonly cwd: string;
 }
 
@@ -26,10 +25,7 @@ async function go(args: readonly string[], cwd: string = import.meta.dirname): P
   return result.stdout;
 }
 
-/**
- * Builds a suite, unless it exists in `bin`. Rejects when there is no Go, or when its modules cannot be
- * fetched.
- */
+/** Builds a suite unless it is already in `bin`. Rejects if Go is missing or the modules cannot be fetched. */
 export async function buildSuite(suite: Suite): Promise<BuiltSuite> {
   if (!existsSync(SOURCES)) await fetchSources();
   const program = join(SOURCES, "..", `${suite}.test`);
@@ -47,7 +43,7 @@ async function fetchSources(): Promise<void> {
   await mkdir(copy, { recursive: true });
   await cp(folder, copy, { recursive: true });
   await makeWritable(copy);
-  // These replacements point to the other folders of etcd's repository.
+  // These replace directives point to sibling directories in etcd's repository.
   const { Replace: replaced } = JSON.parse(await go(["mod", "edit", "-json"], copy)) as {
     Replace: { Old: { Path: string } }[];
   };
@@ -67,11 +63,11 @@ async function makeWritable(folder: string): Promise<void> {
 async function adaptRobustness(folder: string): Promise<void> {
   const change = async (path: string, from: string, to: string): Promise<void> => {
     const text = await readFile(join(folder, path), "utf8");
-    if (!text.includes(from)) throw new Error(`${path} does not say ${from}`);
+    if (!text.includes(from)) throw new Error(`${path} does not contain ${from}`);
     await writeFile(join(folder, path), text.replaceAll(from, to));
   };
   await change("report/wal.go", "func ReadWAL(", "func readWALOfEtcd(");
   await copyFile(join(import.meta.dirname, "read-wal.go"), join(folder, "report/read-wal.go"));
-  // Failures are injected from outside, because members contain no code for them.
+  // Faults are injected externally, because Kvorum has no failpoints.
   await change("scenarios/scenarios.go", "WithGoFailEnabled(true)", "WithGoFailEnabled(false)");
 }

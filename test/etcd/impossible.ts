@@ -1,14 +1,14 @@
-/** etcd's tests that no other server can pass, with the reason. They are reported as skipped. */
+/** etcd tests that only etcd itself can pass, with the reason. They are reported as skipped. */
 import type { Suite } from "./build-suite.ts";
 
 const BBOLT = "opens etcd's database file in the data directory";
-const FAILPOINTS = "needs failures compiled into etcd";
+const FAILPOINTS = "needs etcd's compiled-in failpoints";
 const ALERTS =
-  "waits for an alert that Node.js cannot send: it looks at names when the handshake is over";
+  "expects a TLS alert that Node.js cannot send, because it checks names only after the handshake";
 
 export const impossible: Readonly<Record<Suite, Readonly<Record<string, string>>>> = {
   common: {
-    TestAuthority: "reads the debug output of Go's HTTP/2",
+    TestAuthority: "reads Go's HTTP/2 debug output",
   },
   e2e: {
     TestEtcdCorruptHash: BBOLT,
@@ -16,21 +16,21 @@ export const impossible: Readonly<Record<Suite, Readonly<Record<string, string>>
     TestCompactHashCheckDetectCorruption: BBOLT,
     TestCompactHashCheckDetectCorruptionWithFeatureGate: BBOLT,
     "TestCompactHashCheckDetectCorruptionInterrupt.*":
-      "stops a member in a compaction that it has told to take hours; ours do not listen",
+      "stops a member during a compaction that it has slowed down with settings that Kvorum ignores",
     TestForceNewCluster_MemberCount: BBOLT,
     TestCtlV3DefragOffline: BBOLT,
     TestEtctlutlMigrate: BBOLT,
     TestBreakConsistentIndexNewerThanSnapshot: BBOLT,
-    TestRestoreCompactionRevBump: "starts a member on what etcdutl has restored",
+    TestRestoreCompactionRevBump: "starts a member on a data directory restored by etcdutl",
     TestFailoverOnDefrag: FAILPOINTS,
     TestEtcdPeerCNAuth: ALERTS,
     TestEtcdPeerMultiCNAuth: ALERTS,
     TestEtcdPeerLocalAddr:
-      "has an authority and members of the same name, which OpenSSL takes for self-signed",
-    TestNoMetricsMissing: "wants the numbers of Go's runtime and of bbolt",
+      "uses the same name for the CA and the members, which OpenSSL treats as self-signed",
+    TestNoMetricsMissing: "expects Go runtime and bbolt metrics",
     "TestHTTPLivezReadyzHandler/corrupt": BBOLT,
-    TestEtcdExampleConfig: "reads a file that etcd's module of tests does not have",
-    "TestGrpc[Pp]roxy.*": "there is no grpc-proxy",
+    TestEtcdExampleConfig: "reads a file that is not in etcd's tests module",
+    "TestGrpc[Pp]roxy.*": "Kvorum has no grpc-proxy",
   },
   robustness: {},
 };

@@ -1,15 +1,15 @@
 /**
- * etcd's own end-to-end suites against Kvorum's processes:
+ * Runs etcd's own end-to-end suites against Kvorum:
  *
- *   pnpm test:etcd                           all of `common`: a minute per ten tests
- *   pnpm test:etcd --suite e2e               command line, HTTP, TLS, membership, failures
- *   pnpm test:etcd --suite robustness        linearizability and watches, under kills and bad networks; fails where
- *                                            the machine is too busy for a hundred requests a second
- *   --run 'TestWatch.*'                      only the tests that match
- *   --count 5                                every test five times
- *   --ctl kvorumctl                          our command line in etcdctl's place
+ *   pnpm test:etcd                           all of `common`, about a minute per ten tests
+ *   pnpm test:etcd --suite e2e               CLI, HTTP, TLS, membership and failures
+ *   pnpm test:etcd --suite robustness        linearizability and watches under kills and network faults; fails if
+ *                                            the host is too busy to sustain 100 requests per second
+ *   --run 'TestWatch.*'                      run only the matching tests
+ *   --count 5                                run every test five times
+ *   --ctl kvorumctl                          use kvorumctl instead of etcdctl
  *
- * The output of each test is stored below test/etcd/bin. The last line is `N passed, N failed, N skipped`.
+ * Test output is stored under test/etcd/bin. The last line is `N passed, N failed, N skipped`.
  */
 import { createWriteStream, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ const { values: options } = parseArgs({
 
 const root = join(import.meta.dirname, "../..");
 
-/** A folder with the programmes under the names that the suites expect. */
+/** Returns a directory with the binaries under the names that the suites expect. */
 async function programs(): Promise<string> {
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
@@ -45,13 +45,13 @@ async function programs(): Promise<string> {
   return folder;
 }
 
-/** A network with an address besides 127.0.0.1, which some tests need. */
+/** Sets up a network with an address other than 127.0.0.1, which some tests need. */
 const NETWORK =
   "ip link set lo up && ip address add 10.99.0.1/24 dev lo && ip route add default dev lo";
 
 /**
- * A prefix that runs a command with both outputs in one. Where the system permits, the command gets a
- * network of its own, because the suites use fixed ports.
+ * Returns a command prefix that merges stderr into stdout. If permitted, it also runs the command in its own
+ * network namespace, because the suites use fixed ports.
  */
 async function apart(): Promise<string[]> {
   const command = ["unshare", "--net", "sh", "-c", `${NETWORK} && exec "$@" 2>&1`, "sh"];
@@ -63,7 +63,7 @@ async function apart(): Promise<string[]> {
   return isAllowed ? command : ["sh", "-c", 'exec "$@" 2>&1', "sh"];
 }
 
-/** Go's pattern for a test, or for one part of it. */
+/** Returns the Go pattern that matches exactly this test or subtest. */
 function exactly(test: string): string {
   return test
     .split("/")
@@ -103,12 +103,12 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Count> {
     if (/^\s*--- (PASS|FAIL|SKIP)|^panic:/.test(line)) console.log(line);
   });
   await pipeline(child.stdout!, createWriteStream(log));
-  console.log(`what they said: ${log}`);
+  console.log(`test output: ${log}`);
   return count;
 }
 
 const suite = SUITES.find((name) => name === options.suite);
-if (suite === undefined) throw new Error(`--suite is one of ${SUITES.join(", ")}`);
+if (suite === undefined) throw new Error(`--suite must be one of ${SUITES.join(", ")}`);
 const count = await run(suite, await buildSuite(suite));
 const left = Object.entries(impossible[suite]);
 for (const [test, reason] of left) console.log(`skipped: ${test}: ${reason}`);

@@ -1,6 +1,6 @@
 /**
- * Prints the content of a member's log for checkers that expect etcd's: `node print-log.ts WAL-DIRECTORY`
- * prints one line of JSON for the hard state and one for each valid entry, in order.
+ * Prints a member's WAL for checkers that expect etcd's format. `node print-log.ts WAL-DIRECTORY` prints one
+ * JSON line for the hard state and one for each valid entry, in order.
  */
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
 import type { Entry, HardState } from "../../packages/server/src/raft/messages.ts";

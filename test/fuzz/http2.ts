@@ -1,6 +1,6 @@
 /**
- * Sends sessions of malformed HTTP/2 frames to the server's transport, for as long as wanted. Fails when a
- * session fails, or when the heap has grown at the end.
+ * Sends sessions of malformed HTTP/2 frames to the server's transport, for the given time. Fails if a session
+ * fails, or if the heap has grown by the end.
  *
  * Usage: `node --conditions=source --import tsx test/fuzz/http2.ts [--minutes=10] [--seed=N]`. With a seed,
  * only that session runs.
@@ -13,7 +13,10 @@ import { runFuzzSession } from "../../packages/server/src/rpc/testing/fuzz-sessi
 const { values } = parseArgs({
   options: { minutes: { type: "string", default: "10" }, seed: { type: "string" } },
 });
-/** Sessions before the heap is measured, because compiled code and filled caches are not leaks. */
+/**
+ * Number of sessions before the baseline heap measurement, so that compiled code and warm caches do not count
+ * as leaks.
+ */
 const WARM_SESSIONS = 2000;
 const GROWN_MIB_MAX = 8;
 
@@ -31,7 +34,7 @@ const first = Number(values.seed ?? Date.now() % 2 ** 31);
 let sessions = 0;
 let current = first;
 process.on("uncaughtException", (error) => {
-  console.error(`seed ${current} failed; repeat it with --seed=${current}`, error);
+  console.error(`seed ${current} failed; reproduce it with --seed=${current}`, error);
   process.exit(1);
 });
 let warmBytes = heapBytes();

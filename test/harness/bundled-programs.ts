@@ -1,6 +1,6 @@
 /**
- * Both programs as the npm package has them. They start with half the work of the compiler's many files, and a run
- * starts them thousands of times.
+ * Bundles both binaries as in the npm package. A bundle starts with half the work of the compiler's many
+ * output files, and a test run starts them thousands of times.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,10 +9,10 @@ import { buildCommandLine, buildDaemon } from "../../scripts/package/programs.ts
 import { atExit } from "./cleanup.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** Here the programs find the native libraries. */
+/** From this directory, the bundles can resolve the native libraries. */
 const cache = join(root, "node_modules/.cache");
 
-/** Resolves to the folder of both launchers. It is removed when this process ends. */
+/** Resolves to the directory of both launchers. It is removed when this process exits. */
 export async function bundlePrograms(): Promise<string> {
   mkdirSync(cache, { recursive: true });
   const folder = mkdtempSync(join(cache, "programs-"));

@@ -1,7 +1,6 @@
 /**
- * Cleans up child processes and temporary folders of a test process. Both are registered when they are
- * created, and removed when this process ends in any way but SIGKILL. In that case the runner ends the
- * process group.
+ * Cleans up a test process's children and temporary directories. Both are registered on creation and removed
+ * when this process exits. If it gets SIGKILL, the test runner kills its process group instead.
  */
 import { type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -24,20 +23,20 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.once(signal, () => process.exit(1));
 }
 
-/** Kills the child when this process ends, unless it has ended before. */
+/** Kills the child when this process exits, if it is still running. */
 export function trackChild(child: ChildProcess): void {
   children.add(child);
   child.once("exit", () => children.delete(child));
 }
 
-/** Creates an empty folder, which is removed when this process ends, unless KVORUM_TEST_KEEP is set. */
+/** Creates an empty directory that is removed when this process exits, unless KVORUM_TEST_KEEP is set. */
 export function temporaryFolder(label: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kvorum-${label}-`));
   folders.add(folder);
   return folder;
 }
 
-/** Runs `release` when this process ends. */
+/** Runs `release` when this process exits. */
 export function atExit(release: () => void): void {
   releases.add(release);
 }

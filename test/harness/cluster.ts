@@ -1,5 +1,5 @@
 /**
- * A cluster of real processes on this machine, with its own ports and one temporary folder for its data.
+ * A cluster of real processes on this host, with its own ports and a temporary directory for its data.
  *
  *     const cluster = await Cluster.start({ size: 3 });
  *     after(() => cluster.dispose());
@@ -15,13 +15,13 @@ import { waitFor } from "./wait-for.ts";
 export interface ClusterOptions {
   readonly size: number;
   readonly kind?: ServerKind;
-  /** Replaces the program of `kind`, for instance by an earlier release. */
+  /** Overrides the command for `kind`, for example with an earlier release. */
   readonly command?: readonly string[];
-  /** Flags for every member, in addition to those of the cluster or instead of them. */
+  /** Flags for every member, which extend or override the defaults. */
   readonly flags?: Readonly<Record<string, string>>;
 }
 
-/** Calls the stub directly, because etcd3's own `hashKV` uses a misspelt method name. */
+/** Calls the stub directly, because etcd3's own `hashKV` uses a misspelled method name. */
 function hashKv(client: Etcd3, revision: number): Promise<{ hash: number }> {
   const { maintenance } = client as unknown as { maintenance: { client: Stub } };
   return maintenance.client.exec("Maintenance", "hashKv", { revision });
@@ -37,7 +37,7 @@ export class Cluster {
   readonly members: Member[] = [];
   readonly #command: readonly string[];
   readonly #flags: Readonly<Record<string, string>>;
-  /** Keeps a cluster apart from late processes of an earlier one that used the same port. */
+  /** Isolates the cluster from leftover processes of an earlier cluster that used the same ports. */
   readonly #token: string = randomBytes(6).toString("hex");
   readonly #clients = new Map<string, Etcd3>();
 
@@ -48,7 +48,7 @@ export class Cluster {
     this.#flags = options.flags ?? {};
   }
 
-  /** Makes the members of a new cluster without starting them. */
+  /** Creates the members of a new cluster without starting them. */
   static async create(options: ClusterOptions): Promise<Cluster> {
     const kind = options.kind ?? serverKind();
     const cluster = new Cluster(kind, options.command ?? (await serverCommand(kind)), options);
@@ -58,14 +58,14 @@ export class Cluster {
     return cluster;
   }
 
-  /** Makes a cluster, starts all its members and waits until each serves. */
+  /** Creates a cluster, starts all members and waits until they are ready. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = await Cluster.create(options);
     await cluster.startAll();
     return cluster;
   }
 
-  /** Creates a member with its own ports and folder. The caller sets the cluster that it joins. */
+  /** Creates a member with its own ports and data directory. The caller sets its initial cluster flags. */
   async newMember(name: string): Promise<Member> {
     const [clientPort = 0, peerPort = 0] = await freePorts(2);
     const clientUrl = `http://127.0.0.1:${clientPort}`;
@@ -107,12 +107,12 @@ export class Cluster {
     return member;
   }
 
-  /** The endpoints of all members, as `--endpoints` takes them. */
+  /** The endpoints of all members, in the format of `--endpoints`. */
   get endpoints(): string {
     return this.members.map((member) => member.endpoint).join(",");
   }
 
-  /** A client of this member alone (npm's etcd3), closed with the cluster. */
+  /** Returns an etcd3 (npm) client for this member only. It is closed with the cluster. */
   clientOf(member: Member): Etcd3 {
     let client = this.#clients.get(member.endpoint);
     if (client === undefined) {
@@ -126,12 +126,12 @@ export class Cluster {
     return client;
   }
 
-  /** A client of all members, closed by the caller. */
+  /** Returns a client for all members. The caller closes it. */
   newClient(): Etcd3 {
     return new Etcd3({ hosts: this.members.map((member) => member.clientUrl) });
   }
 
-  /** The leader, as confirmed by itself and a majority of the running members. */
+  /** Waits for a leader that is confirmed by itself and by a majority of the running members. */
   leader(): Promise<Member> {
     return waitFor(async () => {
       const running = this.members.filter((member) => member.running);
@@ -144,14 +144,14 @@ export class Cluster {
     }, "a leader");
   }
 
-  /** Id of the member and of its leader ("0" for none). */
+  /** Returns the member's ID, its leader's ID ("0" for none) and its revision. */
   async statusOf(member: Member): Promise<{ id: string; leader: string; revision: number }> {
     const status = await this.clientOf(member).maintenance.status();
     const { member_id: id, revision } = status.header;
     return { id, leader: status.leader, revision: Number(revision) };
   }
 
-  /** The HashKV of every running member at one revision, once all have applied it. */
+  /** Returns every running member's HashKV at the same revision, once all have applied it. */
   async hashes(): Promise<Map<string, number>> {
     const running = this.members.filter((member) => member.running);
     const revisions = await Promise.all(
@@ -176,7 +176,7 @@ export class Cluster {
       .join("\n");
   }
 
-  /** Ends all processes at once. The folder is removed when the test process ends. */
+  /** Kills all members. The directory is removed when the test process exits. */
   async dispose(): Promise<void> {
     for (const client of this.#clients.values()) client.close();
     const running = this.members.filter((member) => member.running);

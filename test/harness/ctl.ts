@@ -1,4 +1,4 @@
-/** Runs a command line for operators: etcdctl, or kvorumctl, which must behave the same. */
+/** Runs a CLI: etcdctl, or kvorumctl, which must behave the same. */
 import assert from "node:assert/strict";
 import { goTools } from "./go-tools.ts";
 import { bareEnvironment, runCommand, type RunOptions, type RunResult } from "./run-command.ts";
@@ -7,8 +7,8 @@ import { launcher } from "./server-kind.ts";
 export type CtlName = "etcdctl" | "kvorumctl";
 
 /**
- * Lines with which kvorumctl explains a failed connection or an unknown member before the final error line. etcdctl
- * has some of this information in the log lines of its library.
+ * Matches the lines in which kvorumctl explains a failed connection or an unknown member before the final
+ * error line. etcdctl prints some of this information in its client library's log lines.
  */
 export const CAUSE_LINES =
   /^Error: \S+: (?:connection refused|no such|no answer|no member (?:serves|has)|not of the form|the server speaks)[^\n]*\n(?=.)/gm;
@@ -28,7 +28,7 @@ export class Ctl {
     return new Ctl(this.name, this.command, endpoints);
   }
 
-  /** Runs a command line to its end, whatever its exit status. */
+  /** Runs a command to completion, regardless of its exit code. */
   run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const [program = "", ...before] = this.command;
     return runCommand(program, [...before, `--endpoints=${this.endpoints}`, ...args], {
@@ -48,7 +48,7 @@ export class Ctl {
     return result.stdout;
   }
 
-  /** Runs a command that must succeed. Resolves to the value of its single line of JSON. */
+  /** Runs a command that must succeed. Resolves to its parsed JSON output. */
   async json<T>(...args: string[]): Promise<T> {
     return JSON.parse(await this.out(...args, "-w", "json")) as T;
   }
@@ -58,7 +58,7 @@ export function kvorumctl(endpoints: string): Ctl {
   return new Ctl("kvorumctl", launcher("kvorumctl"), endpoints);
 }
 
-/** Finds the command line with this name, or the reason why it is not available. */
+/** Returns the CLI with this name, or the reason why it is unavailable. */
 export async function openCtl(
   name: CtlName,
   endpoints: string,

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { Member } from "./member.ts";
 
 /**
- * Flips a bit of a value in the tables of a stopped member, as a faulty disk may do. The value must be in a
- * table, not in the engine's log. A defragmentation ensures that.
+ * Flips a bit of a value in a stopped member's tables, as a faulty disk might. The value must be in a table
+ * rather than in the engine's log, which a defragmentation ensures.
  */
 export function damageValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);
