@@ -1,7 +1,7 @@
 /**
- * Chooses ports for the processes of a test, below the range that the kernel uses for outgoing connections.
- * Otherwise a client that redials a dead member could get the member's own port as its local one, and the
- * member could not restart. A claim file per port keeps test processes apart.
+ * Allocates ports for test processes below the kernel's ephemeral range. Otherwise a client that redials a
+ * dead member could get that member's port as its local port, and the member could not restart. A claim file
+ * per port prevents collisions between test processes.
  */
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { createServer } from "node:net";
@@ -22,7 +22,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Creates a file with the id of this process. False if the file is there. */
+/** Creates a file containing this process's PID. Returns false if the file exists. */
 function sign(file: string): boolean {
   try {
     const descriptor = openSync(file, "wx");
@@ -34,7 +34,7 @@ function sign(file: string): boolean {
   }
 }
 
-/** True if the process that has signed a file is gone. A file that vanishes now was in use until now. */
+/** Reports whether the process named in the file is dead. A file that has just been deleted is not stale. */
 function isLeftOver(file: string): boolean {
   try {
     return !isAlive(Number(readFileSync(file, "utf8")));
@@ -43,7 +43,7 @@ function isLeftOver(file: string): boolean {
   }
 }
 
-/** Takes over the claim of a dead process. Two processes that do so at once would both have the port. */
+/** Takes over a dead process's claim. A lock file prevents two processes from both taking the port. */
 function inherit(file: string): boolean {
   const lock = `${file}.lock`;
   if (!isLeftOver(file) || !sign(lock)) return false;
@@ -72,16 +72,17 @@ function canBind(port: number): Promise<boolean> {
   });
 }
 
-/** Each process starts at a random place and goes upwards, so that later ports have higher numbers. */
+/** Each process starts at a random port and counts upward, so later ports have higher numbers. */
 let next = FIRST_PORT + Math.floor((Math.random() * PORT_COUNT * 3) / 4);
 
-/** Returns `count` free ports of 127.0.0.1 in rising order, reserved until this process ends. */
+/** Returns `count` free ports on 127.0.0.1 in ascending order, reserved until this process exits. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (next < FIRST_PORT + PORT_COUNT && ports.length < count) {
     const port = next++;
     if (tryClaim(port) && (await canBind(port))) ports.push(port);
   }
-  if (ports.length < count) throw new Error(`no ${count} free ports from ${FIRST_PORT} on`);
+  if (ports.length < count)
+    throw new Error(`cannot find ${count} free ports starting at ${FIRST_PORT}`);
   return ports;
 }

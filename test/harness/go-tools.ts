@@ -1,8 +1,8 @@
 /**
- * Builds the Go programs of the tests: etcd's own command lines and our clients on etcd's Go library, from
- * the module in `test/clients/go`; conformance tools for HTTP/2 and gRPC, and the last release of etcd that
- * has the v2 API, with its clients, from modules of their own. They
- * stay in the module's `bin` until a file of the module changes.
+ * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the
+ * module in `test/clients/go`. The HTTP/2 and gRPC conformance tools, and the last etcd release with the v2
+ * API and its clients, come from separate modules. Binaries are cached in their module's `bin` until a file
+ * in the module changes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
@@ -33,7 +33,7 @@ const PACKAGES = {
   v2session: "./cmd/session",
 } as const;
 
-/** The modules of the tools that the main one does not build. */
+/** The tools that are built from a module other than the main one. */
 const MODULES: Readonly<Partial<Record<GoTool, string>>> = {
   h2spec: CONFORMANCE,
   interop: CONFORMANCE,
@@ -50,7 +50,7 @@ const targetOf = (tool: GoTool): string => join(moduleOf(tool), "bin", tool);
 
 export type GoTool = keyof typeof PACKAGES;
 
-/** The paths of the requested programs, or the reason why they are not available on this machine. */
+/** The paths of the requested binaries, or the reason why they are unavailable on this host. */
 export type GoTools<T extends GoTool> =
   | { readonly skip: false; readonly path: Readonly<Record<T, string>> }
   | { readonly skip: string };
@@ -64,7 +64,10 @@ async function go(module: string, args: readonly string[]): Promise<string> {
   return result.stdout.trim();
 }
 
-/** The reason why nothing can be built here (no Go, an old one, no access to its modules), or undefined. */
+/**
+ * Returns why the module cannot be built (Go is missing or too old, or downloads fail), or undefined if it
+ * can.
+ */
 async function whyNot(module: string): Promise<string | undefined> {
   let version: string;
   try {
@@ -93,8 +96,8 @@ async function newestSource(module: string): Promise<number> {
 }
 
 /**
- * Builds missing and outdated programs. Without Go, returns a reason to skip. A program that does not
- * compile is an error. Several processes may call this at the same time.
+ * Builds missing and outdated binaries. Returns a skip reason if Go is unavailable, and throws on a compile
+ * error. Safe to call from several processes at once.
  */
 export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise<GoTools<T>> {
   if (process.env["KVORUM_TEST_CORE"] !== undefined) {

@@ -1,4 +1,4 @@
-/** A test that fails leaves its server open: the run ends by itself, and names the test and the server. */
+/** When a failing test leaves its server open, the run must exit on its own and name the test and the server. */
 import assert from "node:assert/strict";
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import { runCommand, type RunResult } from "./run-command.ts";
 const TSX = import.meta.resolve("tsx");
 const RUNNER = import.meta.resolve("./run-test-files.ts");
 const SUITE = fileURLToPath(import.meta.resolve("../suite.ts"));
-/** The guards need six seconds at most; the rest is for a busy machine. */
+/** The watchdog timers need at most six seconds. The rest is slack for a busy host. */
 const TIMEOUT_MS = 60_000;
 
 /** Runs a file whose only test, "a broken test", opens a server and then does `rest`. */
@@ -30,7 +30,7 @@ function runBroken(t: TestContext, rest: string, runner: readonly string[]): Pro
   return runCommand(process.execPath, args, { cwd: folder, timeoutMs: TIMEOUT_MS });
 }
 
-/** A module that does the same as test/unit.ts with this one file. */
+/** Returns a module that runs this one file the way test/unit.ts does. */
 function asUnitTest(more = ""): string[] {
   const script = [
     `import { limitEachTest, runTestFiles, testThatAllIsClosed } from ${JSON.stringify(RUNNER)};`,
@@ -51,7 +51,7 @@ test("a failed unit test that leaves a server open", async (t) => {
   check(await runBroken(t, 'throw new Error("failed");', asUnitTest()));
 });
 
-test("a unit test that never ends", async (t) => {
+test("a unit test that hangs", async (t) => {
   const result = await runBroken(
     t,
     "await new Promise(() => 0);",
@@ -61,6 +61,6 @@ test("a unit test that never ends", async (t) => {
   assert.match(result.stderr, /did not end: "a broken test"/);
 });
 
-test("a failed test of a suite with processes of its own", async (t) => {
+test("a failed test in a suite that spawns processes", async (t) => {
   check(await runBroken(t, 'throw new Error("failed");', [SUITE, "broken.test.mts"]));
 });

@@ -1,7 +1,7 @@
 /**
- * The program `kvorum` on a disk that can hang: while the file DATA-DIR.hangs exists, the write-ahead log gets
- * nothing onto the disk. For `Cluster` as its `command`. It uses the built files, because three members that
- * compile themselves take long to start.
+ * Runs `kvorum` on a disk that can stall: WAL writes and syncs block while the file DATA-DIR.hangs exists.
+ * Pass it to `Cluster` as `command`. It uses the built files, because three members that compile from source
+ * start slowly.
  */
 import { existsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
@@ -15,7 +15,7 @@ if (result.kind === "exit") throw new Error(result.stderr);
 const { config } = result;
 const sign = `${config.dataDir}.hangs`;
 
-/** The methods that return only when the disk has done its work. */
+/** The methods that block on disk I/O. */
 const SLOW = new Set(["write", "writev", "datasync", "sync"]);
 
 function onHangingDisk(file) {

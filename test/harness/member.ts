@@ -1,6 +1,6 @@
 /**
- * A member as a real process, `kvorum` or `etcd`, configured only by flags that both have. A restart uses
- * the same command line and the same data, like an init system.
+ * A member running as a real `kvorum` or `etcd` process, configured only with flags that both support. A
+ * restart uses the same command line and data, as an init system would.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { rmSync } from "node:fs";
@@ -14,7 +14,7 @@ import { Hopeless, waitFor } from "./wait-for.ts";
 const READY = "ready to serve client requests";
 const LOG_LINES_KEPT = 4_000;
 
-/** How a member ended. */
+/** A member's exit status. */
 export interface MemberExit {
   readonly code: number | undefined;
   readonly signal: NodeJS.Signals | undefined;
@@ -22,13 +22,13 @@ export interface MemberExit {
 
 export interface MemberOptions {
   readonly name: string;
-  /** The program and the arguments before all flags. */
+  /** The executable and any arguments that precede the flags. */
   readonly command: readonly string[];
   readonly flags: Readonly<Record<string, string>>;
   readonly clientPort: number;
   readonly peerPort: number;
   readonly dataDir: string;
-  /** Where the process runs. Default: where the test runs. */
+  /** The working directory of the process. Defaults to the test's. */
   readonly folder?: string;
 }
 
@@ -37,17 +37,17 @@ export class Member {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly dataDir: string;
-  /** Flags of the next start. Change them only while the member is stopped. */
+  /** Flags for the next start. Change them only while the member is stopped. */
   readonly flags: Record<string, string>;
-  /** Environment variables of the next start, in addition to those of every command. */
+  /** Extra environment variables for the next start. */
   readonly env: Record<string, string> = {};
-  /** Program of the next start, with the arguments before all flags. */
+  /** The executable for the next start, and any arguments that precede the flags. */
   command: readonly string[];
   readonly #folder: string | undefined;
   #child: ChildProcess | undefined;
   #exit: MemberExit | undefined;
   #log: string[] = [];
-  /** Index in `#log` where the current run begins. */
+  /** Index in `#log` of the current run's first line. */
   #runStart = 0;
 
   constructor(options: MemberOptions) {
@@ -60,7 +60,7 @@ export class Member {
     this.#folder = options.folder;
   }
 
-  /** host:port, as `--endpoints` takes it. */
+  /** host:port, in the format of `--endpoints`. */
   get endpoint(): string {
     return `127.0.0.1:${this.clientPort}`;
   }
@@ -90,14 +90,14 @@ export class Member {
     ];
   }
 
-  /** The last log lines of all runs, both outputs together. */
+  /** The most recent log lines of all runs, with stdout and stderr combined. */
   get log(): readonly string[] {
     return this.#log;
   }
 
-  /** Starts the process and returns at once; `ready` waits until it serves. */
+  /** Starts the process without waiting. Use `ready` to wait until it serves. */
   spawn(): void {
-    if (this.#child !== undefined) throw new Error(`member ${this.name} runs already`);
+    if (this.#child !== undefined) throw new Error(`member ${this.name} is already running`);
     const [program = "", ...args] = this.argv;
     const child = spawn(program, args, {
       env: bareEnvironment(this.env),
@@ -112,7 +112,7 @@ export class Member {
       (output as Socket).unref();
       createInterface({ input: output }).on("line", (line) => this.#keep(line));
     }
-    child.unref(); // A member that still runs must not keep a finished test process alive.
+    child.unref(); // A running member must not keep a finished test process alive.
     child.once("error", (error) => this.#keep(`cannot start: ${error.message}`));
     child.once("close", (code, signal) => {
       this.#child = undefined;
@@ -128,7 +128,7 @@ export class Member {
     this.#runStart = Math.max(0, this.#runStart - dropped);
   }
 
-  /** True when a line of the current run contains `text`. */
+  /** Reports whether a log line of the current run contains `text`. */
   hasLogged(text: string): boolean {
     return this.#log.slice(this.#runStart).some((line) => line.includes(text));
   }
@@ -137,7 +137,7 @@ export class Member {
     const seen = (): boolean => {
       if (this.hasLogged(text)) return true;
       if (!this.running) {
-        throw new Hopeless(`${this.name} has ended, without "${text}":\n${this.logTail()}`);
+        throw new Hopeless(`${this.name} exited without logging "${text}":\n${this.logTail()}`);
       }
       return false;
     };
@@ -153,22 +153,22 @@ export class Member {
     await this.ready();
   }
 
-  /** Waits for the end of the current or last run, and resolves to how it ended. */
+  /** Waits for the current or last run to exit, and resolves to its exit status. */
   exited(timeoutMs = 15_000): Promise<MemberExit> {
-    return waitFor(() => this.#exit, `the end of ${this.name}`, { timeoutMs, intervalMs: 10 });
+    return waitFor(() => this.#exit, `${this.name} to exit`, { timeoutMs, intervalMs: 10 });
   }
 
   #signal(signal: NodeJS.Signals): void {
     process.kill(this.pid, signal);
   }
 
-  /** kill -9. */
+  /** Sends SIGKILL and waits for the process to exit. */
   async kill(): Promise<void> {
     this.#signal("SIGKILL");
     await this.exited();
   }
 
-  /** Sends SIGTERM. Resolves to how the process ended. */
+  /** Sends SIGTERM and resolves to the exit status. */
   stop(): Promise<MemberExit> {
     this.#signal("SIGTERM");
     return this.exited();
@@ -182,7 +182,7 @@ export class Member {
     this.#signal("SIGCONT");
   }
 
-  /** Deletes all files of the member, like a replaced disk. */
+  /** Deletes all of the member's files, as if its disk were replaced. */
   wipe(): void {
     if (this.running) throw new Error(`member ${this.name} is running`);
     rmSync(this.dataDir, { recursive: true, force: true });
@@ -196,7 +196,7 @@ export class Member {
   }
 }
 
-/** The folder of the member's data below `root`. */
+/** Returns the member's data directory under `root`. */
 export function dataDirOf(root: string, name: string): string {
   return join(root, `${name}.data`);
 }

@@ -1,4 +1,4 @@
-/** Other releases of Node.js for the tests, from npm's package `node`. */
+/** Fetches other Node.js releases for the tests from the npm package `node`. */
 import { join } from "node:path";
 import { failureOf, npmInstall } from "./npm-install.ts";
 
@@ -7,10 +7,10 @@ export const NODE_MAJORS = [20, 22, 24, 26] as const;
 
 export const OWN_MAJOR: number = Number.parseInt(process.versions.node, 10);
 
-/** The path of the program, or the reason why it is not available on this machine. */
+/** The path of the binary, or the reason why it is unavailable on this host. */
 export type NodeRelease = { readonly path: string } | { readonly skip: string };
 
-/** The newest release of a major version, or the one that was fetched earlier. */
+/** Returns the latest release of a major version, or the cached one if it was fetched earlier. */
 export async function nodeRelease(major: number): Promise<NodeRelease> {
   if (major === OWN_MAJOR) return { path: process.execPath };
   const installed = await npmInstall(`node-releases/${major}`, `node@${major}`);

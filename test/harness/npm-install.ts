@@ -1,14 +1,14 @@
-/** Packages that npm fetches on first use, into a folder that Git ignores. */
+/** Installs npm packages on first use, into a directory that Git ignores. */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "./run-command.ts";
 
 const CACHE = join(import.meta.dirname, "../../node_modules/.cache");
 
-/** The folder where the package is installed, or the reason why it can't be. */
+/** The directory where the package is installed, or the reason why it cannot be installed. */
 export type Installed = { readonly folder: string } | { readonly skip: string };
 
-/** `spec` is a name and a version. `place` is the name of the folder. */
+/** Installs `spec` (name@version) into the cache subdirectory `subdir`. */
 export async function npmInstall(
   place: string,
   spec: string,
@@ -24,7 +24,7 @@ export async function npmInstall(
   return failure === undefined ? { folder } : { skip: `npm cannot fetch ${spec}: ${failure}` };
 }
 
-/** The first line of a failed command's complaint; undefined if it succeeds. */
+/** Runs a command. Returns the first line of its stderr if it fails, or undefined if it succeeds. */
 export async function failureOf(
   program: string,
   args: readonly string[],
@@ -33,7 +33,7 @@ export async function failureOf(
   try {
     const result = await runCommand(program, args, { cwd, env: process.env, timeoutMs: 180_000 });
     if (result.code === 0) return undefined;
-    return result.stderr.trim().split("\n")[0] || `${program} ended with ${result.code}`;
+    return result.stderr.trim().split("\n")[0] || `${program} exited with ${result.code}`;
   } catch (error) {
     return String(error);
   }

@@ -1,6 +1,6 @@
 /**
- * Records where each resource was created that can keep this process alive: sockets, servers, timers,
- * threads, child processes. Node.js itself reports only their kinds. Import this module before the code
+ * Records the creation site of every resource that can keep this process alive: sockets, servers, timers,
+ * threads and child processes. Node.js itself reports only their types. Import this module before the code
  * that creates them.
  */
 import { createHook } from "node:async_hooks";
@@ -19,13 +19,13 @@ interface Origin {
   readonly test: string;
 }
 
-/** The test runner's own record of a test. Its location is known soon after the record is created. */
+/** The test runner's internal record of a test. Its location is set shortly after the record is created. */
 interface TestRecord {
   readonly name?: string;
   readonly loc?: { readonly file?: string };
 }
 
-/** Kinds that are created by the thousand and end by themselves. */
+/** Resource types that are created in large numbers and complete on their own. */
 const SHORT_LIVED = new Set([
   "PROMISE",
   "TickObject",
@@ -69,8 +69,8 @@ createHook({
 }).enable();
 
 /**
- * Places in our own code as `path:line`, the innermost first. None when the event loop created the
- * resource.
+ * Returns the stack frames in our own code as `path:line`, innermost first. Empty if the event loop created
+ * the resource.
  */
 function ownPlaces(stack: string): string[] {
   return [...stack.matchAll(/(?:file:\/\/)?(\/[^\s():]+):(\d+):\d+/g)]
@@ -79,7 +79,7 @@ function ownPlaces(stack: string): string[] {
     .filter((place) => !place.startsWith("test/harness/"));
 }
 
-/** The current test, and its file. */
+/** Returns the current test's name and file. */
 export function currentTest(name: string = current): string {
   const file = tests.find((one) => one.name === name)?.loc?.file;
   return file === undefined ? `"${name}"` : `"${name}" in ${relative(root, file)}`;
@@ -93,18 +93,18 @@ function open(): Origin[] {
 }
 
 /**
- * One line for each resource that keeps the process alive: its kind, its test, and the calls that created
- * it.
+ * Returns one line for each resource that keeps the process alive: its type, its test, and where it was
+ * created.
  */
 export function openHandles(): string[] {
   return open().map(({ kind, made, test }) => {
     const places = ownPlaces(made.stack ?? "");
-    const calls = places.length === 0 ? "" : `, made at ${places.join(" < ")}`;
+    const calls = places.length === 0 ? "" : `, created at ${places.join(" < ")}`;
     return `${kind} of ${currentTest(test)}${calls}`;
   });
 }
 
-/** Lets the process end although these resources are open. */
+/** Unrefs the open resources so that the process can exit. */
 export function releaseHandles(): void {
   for (const { handle } of open()) handle.unref();
 }

@@ -1,4 +1,4 @@
-/** What only kvorumctl has is left out of the help that is compared with etcdctl's. */
+/** Removes kvorumctl's own commands, flags and examples from help text before it is compared with etcdctl's. */
 import { EXAMPLES } from "../../packages/ctl/src/commands/tree/examples.ts";
 import { ROOT } from "../../packages/ctl/src/commands/tree/root.ts";
 import type { CommandSpec } from "../../packages/ctl/src/grammar/command-spec.ts";
@@ -10,7 +10,7 @@ const own = below(ROOT).filter((command) => command.own === true);
 const lines = own.map(({ name, short }) => `${name} +${escaped(short)}`);
 
 const COMMANDS = new RegExp(`^ {2}(?:${lines.join("|")})\\r?\\n`, "gm");
-/** The section of a command's usage that lists its flags of our own. */
+/** The usage section that lists a command's kvorumctl-only flags. */
 const FLAGS = /\r?\n\r?\nFlags that etcdctl does not have:(?:\r?\n +-[^\r\n]*)+/g;
 /** The examples that etcdctl's help lacks. */
 const examples = Object.values(EXAMPLES).map((text) => escaped(text).replaceAll("\n", "\\r?\\n"));
@@ -19,7 +19,7 @@ const EXAMPLE_SECTIONS = new RegExp(
   "g",
 );
 
-/** Patterns for lines of help, with what replaces them. */
+/** Patterns that match kvorumctl-only help text, with their replacements. */
 export const OWN_HELP: readonly (readonly [RegExp, string])[] = [
   [COMMANDS, ""],
   [FLAGS, ""],

@@ -1,4 +1,4 @@
-/** Python with the clients for the tests, in a virtual environment that is created on first use. */
+/** Provides Python with the test clients, in a virtual environment that is created on first use. */
 import { existsSync } from "node:fs";
 import { rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ const requirements = join(folder, "requirements.txt");
 
 const interpreterOf = (place: string): string => join(place, "bin", "python");
 
-/** The path of the interpreter, or the reason why there is none on this machine. */
+/** The path of the interpreter, or the reason why it is unavailable on this host. */
 export type Python =
   | { readonly skip: false; readonly path: string }
   | { readonly skip: string; readonly path: "" };
@@ -41,7 +41,7 @@ export async function openPython(): Promise<Python> {
     if (!(await run(interpreterOf(made), ...install))) {
       return { skip: "the Python packages cannot be installed", path: "" };
     }
-    // Another process may have created the environment first, and already use it.
+    // Another process may have created the environment first and may already be using it.
     if (existsSync(environment) && !(await isCurrent())) await rm(environment, { recursive: true });
     await rename(made, environment).catch(() => undefined);
     return { skip: false, path };

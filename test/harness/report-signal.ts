@@ -1,2 +1,2 @@
-/** On this signal, a process of tests prints what it waits for, and ends. */
+/** On this signal, a test process prints its open handles and exits. */
 export const REPORT_SIGNAL = "SIGUSR2";

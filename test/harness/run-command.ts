@@ -2,22 +2,20 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { trackChild } from "./cleanup.ts";
 
 export interface RunOptions {
-  /**
-   * The complete environment of the command. Default: `bareEnvironment()`, where HOME, LANG and TERM are missing.
-   */
+  /** The command's complete environment. Defaults to `bareEnvironment()`, which omits HOME, LANG and TERM. */
   readonly env?: NodeJS.ProcessEnv;
   readonly cwd?: string;
-  /** Written to the standard input, which is then closed. */
+  /** Written to stdin, which is then closed. */
   readonly input?: string | Uint8Array;
   readonly timeoutMs?: number;
-  /** Runs the command on a pseudo-terminal. Both outputs then arrive as `stdout`. */
+  /** Runs the command on a pseudo-terminal. Its stderr is then merged into `stdout`. */
   readonly pty?: boolean;
 }
 
 export interface RunResult {
   readonly stdout: string;
   readonly stderr: string;
-  /** undefined when a signal ended the command. */
+  /** Undefined if a signal killed the command. */
   readonly code: number | undefined;
   readonly signal: NodeJS.Signals | undefined;
 }
@@ -29,7 +27,7 @@ export function bareEnvironment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv
   return { PATH: process.env["PATH"], NODE_OPTIONS: "--throw-deprecation", ...more };
 }
 
-/** Starts a command without waiting for its end. It is killed when this process ends. */
+/** Starts a command without waiting for it. It is killed when this process exits. */
 export function start(
   file: string,
   args: readonly string[],
@@ -48,8 +46,8 @@ export function start(
 }
 
 /**
- * Runs a command to its end. A non-zero exit status is a normal result. A command that cannot start, or
- * that hangs, causes an error.
+ * Runs a command to completion. A nonzero exit code is a normal result. Rejects if the command cannot start
+ * or times out.
  */
 export function runCommand(
   file: string,
@@ -65,12 +63,12 @@ export function runCommand(
       child.kill("SIGKILL");
       const shown = Buffer.concat([...stdout, ...stderr]).toString();
       reject(
-        new Error(`${file} ${args.join(" ")}: no end after ${timeoutMs} ms; it said:\n${shown}`),
+        new Error(`${file} ${args.join(" ")}: timed out after ${timeoutMs} ms; output:\n${shown}`),
       );
     }, timeoutMs);
     child.stdout?.on("data", (chunk: Buffer) => stdout.push(chunk));
     child.stderr?.on("data", (chunk: Buffer) => stderr.push(chunk));
-    child.stdin?.on("error", () => undefined); // A command may end without reading its input.
+    child.stdin?.on("error", () => undefined); // A command may exit without reading its input.
     child.stdin?.end(options.input);
     child.once("error", (error) => {
       clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** Runs test files in this process. If it does not end, it prints what it waits for. */
+/** Runs test files in this process. If the process hangs, prints what it is waiting for. */
 import assert from "node:assert/strict";
 import { after, beforeEach, test } from "node:test";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
@@ -8,15 +8,15 @@ import { currentTest, openHandles, releaseHandles } from "./open-handles.ts";
 import { REPORT_SIGNAL } from "./report-signal.ts";
 
 /**
- * How long closed sockets may take to disappear. They need some turns of the event loop, and longer on a
- * busy machine.
+ * How long closed sockets may take to be released. That takes a few event-loop iterations, and longer on a
+ * busy host.
  */
 const PATIENCE_MS = 3_000;
 
-/** How long a suite may take to end after its last test. */
+/** How long a suite may take to exit after its last test. */
 const ENDING_MS = 15_000;
 
-/** Errors of callbacks, which a test that waits for something else would not notice. */
+/** Errors thrown by callbacks, which a test that is waiting for something else would not notice. */
 const uncaught: unknown[] = [];
 
 function giveUp(): void {
@@ -24,7 +24,7 @@ function giveUp(): void {
   const errors =
     uncaught.length === 0
       ? ""
-      : `thrown meanwhile:\n${uncaught.map((one) => inspect(one)).join("\n")}\n`;
+      : `uncaught errors:\n${uncaught.map((one) => inspect(one)).join("\n")}\n`;
   process.stderr.write(`\ndid not end: ${currentTest()}\n${errors}left open:\n${open.join("")}`);
   process.exit(1);
 }
@@ -39,21 +39,21 @@ export async function runTestFiles(files: readonly string[]): Promise<void> {
   }
 }
 
-/** Ends the run when a single test takes longer than this. */
+/** Aborts the run if a single test takes longer than this. */
 export function limitEachTest(timeoutMs: number): void {
   const timer = setTimeout(giveUp, timeoutMs).unref();
   beforeEach(() => void timer.refresh());
 }
 
 /**
- * Ends the run soon after its last test, when something is still open. Call it when all tests are known: the
- * files' own `after` hooks, which end the members that they share, run before this one.
+ * Aborts the run shortly after the last test if something is still open. Call it after all tests are
+ * registered, so that the files' own `after` hooks, which stop shared members, run first.
  */
 export function endAfterTests(): void {
   after(() => void setTimeout(giveUp, ENDING_MS).unref());
 }
 
-/** Adds the last test, which checks for open resources. Node.js would silently wait for them forever. */
+/** Adds a final test that checks for open resources. Node.js would otherwise wait for them silently forever. */
 export function testThatAllIsClosed(): void {
   test("all tests have closed their sockets, servers, timers, threads and processes", async () => {
     const deadline = performance.now() + PATIENCE_MS;

@@ -12,14 +12,14 @@ export interface SecureCluster {
   readonly cluster: Cluster;
   /** Connects to the first member, with a certificate for the user root. */
   readonly ctl: Ctl;
-  /** The folder of all certificates and keys. */
+  /** The directory that holds all certificates and keys. */
   readonly secrets: string;
   readonly caFile: string;
   /** Issues a client certificate for a user. */
   readonly issue: (user: string) => IssuedFiles;
 }
 
-/** Creates members with mutual TLS on both ports and with the key of their CA. Does not start them. */
+/** Creates members with mTLS on both ports and with the CA key. Does not start them. */
 export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
   const secrets = temporaryFolder("secrets");
   const authority = new Authority();
@@ -51,7 +51,7 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   };
 }
 
-/** Adds a voting member that gets its certificates and the key of the CA from the cluster. */
+/** Adds a voting member that gets its certificates and the CA key from the cluster. */
 export async function joinByInvitation(cluster: Cluster, ctl: Ctl): Promise<Member> {
   const member = await cluster.newMember("invited");
   for (const [name, value] of Object.entries(member.flags)) {

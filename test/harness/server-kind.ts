@@ -2,10 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { goTools } from "./go-tools.ts";
 
-/**
- * The server under test: Kvorum, or real etcd (`KVORUM_TEST_SERVER=etcd`) to prove that a test itself is
- * right.
- */
+/** The server under test: Kvorum, or real etcd (`KVORUM_TEST_SERVER=etcd`) to validate the test itself. */
 export type ServerKind = "kvorum" | "etcd";
 
 export function serverKind(): ServerKind {
@@ -16,12 +13,12 @@ export function serverKind(): ServerKind {
   return wanted;
 }
 
-/** `pnpm test` bundles the programs for all its suites. A suite that runs alone takes the compiler's files. */
+/** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the compiler's output. */
 const launchers = process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirname, "../../bin");
 
 /**
- * The command line of a launcher, of the present code or from the `folder` of another build. It runs with
- * the current Node, so that PATH does not matter, and with the flags for Node from the launcher's first
+ * Returns the command line of a launcher, from the current code or from another build's `dir`. It uses the
+ * current Node executable, so that PATH does not matter, with the Node flags from the launcher's shebang
  * line.
  */
 export function launcher(name: "kvorum" | "kvorumctl", folder: string = launchers): string[] {
@@ -30,7 +27,7 @@ export function launcher(name: "kvorum" | "kvorumctl", folder: string = launcher
   return [process.execPath, ...(first.match(/--\S+/g) ?? []), file];
 }
 
-/** The daemon's command line without flags. */
+/** Returns the server's command line without flags. */
 export async function serverCommand(kind: ServerKind): Promise<string[]> {
   if (kind === "kvorum") return launcher("kvorum");
   const tools = await goTools("etcd");

@@ -1,4 +1,4 @@
-/** A disk of its own with little room, which a test can fill from outside: a tmpfs. */
+/** A small tmpfs that a test can fill up. */
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ export class SmallDisk {
     this.folder = folder;
   }
 
-  /** Creates the disk, or returns the reason why that is not possible here. */
+  /** Creates the disk, or returns the reason why it cannot be created on this host. */
   static create(mebibytes: number): SmallDisk | string {
     if (process.platform !== "linux") return "a tmpfs needs Linux";
     if (process.geteuid?.() !== 0) return "mounting a tmpfs needs root";
@@ -24,13 +24,13 @@ export class SmallDisk {
       const options = ["-t", "tmpfs", "-o", `size=${mebibytes}m`];
       execFileSync("mount", [...options, "tmpfs", folder], { stdio: "pipe" });
     } catch (error) {
-      return `no tmpfs can be mounted: ${(error as Error).message.trim().split("\n").at(-1)}`;
+      return `cannot mount a tmpfs: ${(error as Error).message.trim().split("\n").at(-1)}`;
     }
     atExit(() => execFileSync("umount", ["--lazy", folder], { stdio: "ignore" }));
     return new SmallDisk(folder);
   }
 
-  /** Leaves no byte free. */
+  /** Uses up all free space. */
   fill(): void {
     const file = openSync(this.#filler, "a");
     try {

@@ -1,4 +1,4 @@
-/** Runs one suite of `pnpm test` in a process of its own, and counts its results. */
+/** Runs one `pnpm test` suite in its own process, and counts its results. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,16 +7,16 @@ import { REPORT_SIGNAL } from "./report-signal.ts";
 
 const root = join(import.meta.dirname, "../..");
 const SUITE_TIMEOUT_MS = 300_000;
-/** Time for a suite that has exceeded its limit to print what it waits for. */
+/** How long a timed-out suite gets to print its open handles. */
 const REPORT_MS = 5_000;
 
 export interface Suite {
   readonly name: string;
   /** The script and its arguments. */
   readonly script: readonly string[];
-  /** A suite that is not written with node:test counts as one test. */
+  /** Set for a suite that does not use node:test. It counts as one test. */
   readonly plain?: true;
-  /** The program that runs the script. Default: the current Node. */
+  /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;
 }
 
@@ -32,13 +32,13 @@ export interface Outcome extends Counts {
   readonly output: string;
 }
 
-/** Ends a suite and all processes that it started. They share a process group. */
+/** Kills a suite's process group, which includes all processes that it started. */
 function end(child: ChildProcess): void {
   if (child.pid === undefined) return;
   try {
     process.kill(-child.pid, "SIGKILL");
   } catch {
-    return; // The group has ended already.
+    return; // The group has already exited.
   }
 }
 
@@ -72,7 +72,7 @@ export function runSuite(suite: Suite): Promise<Outcome> {
     child.stdout.on("data", collect);
     child.stderr.on("data", collect);
     let timer = setTimeout(() => {
-      output += `\n${suite.name} did not end within ${SUITE_TIMEOUT_MS / 1000} s\n`;
+      output += `\n${suite.name} did not finish within ${SUITE_TIMEOUT_MS / 1000} s\n`;
       child.kill(REPORT_SIGNAL);
       timer = setTimeout(() => end(child), REPORT_MS);
     }, SUITE_TIMEOUT_MS);
@@ -90,10 +90,7 @@ function plainCounts(code: number | null): Counts {
   return code === 0 ? { passed: 1, failed: 0, skipped: [] } : { passed: 0, failed: 1, skipped: [] };
 }
 
-/**
- * Counts the results of a suite. A process that fails without a failed test (because it crashed or was
- * killed) counts as a failure.
- */
+/** Counts a suite's results. A process that crashed or was killed without a failed test counts as one failure. */
 function reportCounts(report: string, code: number | null): Counts {
   const text = existsSync(report) ? readFileSync(report, "utf8") : "";
   const count = (name: string): number =>

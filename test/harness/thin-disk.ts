@@ -1,7 +1,6 @@
 /**
- * A real disk that can become full without its file system knowing, like thin volumes: ext4 on a loop
- * device over a sparse file on a small tmpfs. A write to a place without room fails only when it reaches
- * the disk.
+ * A thin-provisioned disk, which can run out of space without its file system noticing: ext4 on a loop device
+ * over a sparse file on a small tmpfs. A write to an unallocated block fails only when it reaches the device.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -31,7 +30,7 @@ export class ThinDisk {
     for (const folder of [this.folder, this.#room]) mkdirSync(folder);
   }
 
-  /** Creates the disk, or returns the reason why that is not possible here. */
+  /** Creates the disk, or returns the reason why it cannot be created on this host. */
   static create(): ThinDisk | string {
     if (process.platform !== "linux") return "loop devices need Linux";
     if (process.geteuid?.() !== 0) return "mounting a loop device needs root";
@@ -45,18 +44,17 @@ export class ThinDisk {
       const layout = ["-b", "4096", "-O", "^has_journal", "-E", "nodiscard"];
       run("mkfs.ext4", "-q", ...layout, disk.#image);
       disk.#device = run("losetup", "-f", "--show", disk.#image);
-      // A loop device reports success for a write if there was room for its first page. This limits writes
-      // to a page each.
+      // A loop device reports success if a write's first page fits, so limit each write to one page.
       writeFileSync(`/sys/block/${basename(disk.#device)}/queue/max_sectors_kb`, "4");
       disk.#mount();
       return disk;
     } catch (error) {
       disk.#dispose();
-      return `no loop device can be mounted: ${(error as Error).message.split("\n").at(-1)}`;
+      return `cannot mount a loop device: ${(error as Error).message.split("\n").at(-1)}`;
     }
   }
 
-  /** From now on, writes fail to places that have only ever held zeros. */
+  /** Exhausts the backing store, so that writes to blocks that hold only zeros fail. */
   fill(): void {
     run("sync", "-f", this.folder);
     run("fallocate", "--dig-holes", this.#image);
@@ -71,7 +69,10 @@ export class ThinDisk {
     rmSync(join(this.#room, "filler"));
   }
 
-  /** Drops the cache, so that only data on the disk remain. No process may use the disk meanwhile. */
+  /**
+   * Remounts the disk to drop the page cache, leaving only what reached the device. The disk must not be in
+   * use.
+   */
   loseCache(): void {
     this.#unmount();
     this.#mount();
@@ -89,7 +90,7 @@ export class ThinDisk {
 
   #dispose(): void {
     const steps = [
-      // A process that still uses the disk may be about to end.
+      // Unmount lazily, because a process that is about to exit may still be using the disk.
       () => this.#isMounted && run("umount", "--lazy", this.folder),
       () => this.#device !== "" && run("losetup", "-d", this.#device),
       () => run("umount", "--lazy", this.#room),
@@ -98,7 +99,7 @@ export class ThinDisk {
       try {
         step();
       } catch {
-        // A step fails when there is nothing to undo.
+        // A step fails if there is nothing to undo.
       }
     }
   }

@@ -1,9 +1,9 @@
-/** Clusters that answer etcd's v2 API: Kvorum, or the last release of etcd that has it. */
+/** Clusters that serve the etcd v2 API: Kvorum, or the last etcd release that supports it. */
 import { Cluster } from "./cluster.ts";
 import { goTools } from "./go-tools.ts";
 import { serverCommand, serverKind, type ServerKind } from "./server-kind.ts";
 
-/** The daemon's command line without flags. */
+/** Returns the server's command line without flags. */
 export async function v2ServerCommand(kind: ServerKind = serverKind()): Promise<readonly string[]> {
   if (kind === "kvorum") return serverCommand(kind);
   const tools = await goTools("etcd35");

@@ -1,18 +1,18 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-/** Thrown by a condition that can never become true. Ends the wait at once. */
+/** Thrown by a condition that can never become true. Aborts the wait immediately. */
 export class Hopeless extends Error {}
 
 export interface WaitOptions {
-  /** How long to check before giving up. */
+  /** How long to poll before failing. */
   readonly timeoutMs?: number;
-  /** The pause between two checks. */
+  /** The polling interval. */
   readonly intervalMs?: number;
 }
 
 /**
- * Calls `condition` until it returns a truthy value, and resolves to that value. An error of `condition`
- * counts as "not yet", and is quoted when the time runs out.
+ * Polls `condition` until it returns a truthy value, and resolves to that value. Errors other than
+ * `PermanentError` are retried, and the last one is included in the timeout error.
  */
 export async function waitFor<T>(
   condition: () => T | Promise<T>,
@@ -33,13 +33,13 @@ export async function waitFor<T>(
     }
     if (performance.now() > deadline) {
       const reason = last instanceof Error ? `; last error: ${last.message}` : "";
-      throw new Error(`gave up after ${timeoutMs} ms waiting for ${description}${reason}`);
+      throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}${reason}`);
     }
     await pause(options.intervalMs ?? 50);
   }
 }
 
-/** Waits until `count` has grown by `more`, however slow the machine, as long as it grows at least once a minute. */
+/** Waits until `count` has increased by `more`. Times out only if it makes no progress for a minute. */
 export async function waitForMore(
   count: () => number,
   more: number,
@@ -47,6 +47,6 @@ export async function waitForMore(
 ): Promise<void> {
   for (let last = count(), goal = last + more; last < goal; last = count()) {
     const hasGrown = (): boolean => count() > last;
-    await waitFor(hasGrown, `another of ${more} ${description}`, { timeoutMs: 60_000 });
+    await waitFor(hasGrown, `progress toward ${more} ${description}`, { timeoutMs: 60_000 });
   }
 }

@@ -18,7 +18,7 @@ import { launcher as commandLine } from "../harness/server-kind.ts";
 
 const launcher = join(import.meta.dirname, "../../bin/compiled.js");
 
-/** A program that prints which code it runs, and a function that runs it. */
+/** Creates a script that prints which code it runs, and returns a function that runs it. */
 function program(content: string) {
   const folder = temporaryFolder("compiled");
   const file = join(folder, "program.cjs");
@@ -33,7 +33,7 @@ function program(content: string) {
   return { folder, kept: join(folder, ".compiled"), write, run };
 }
 
-test("compiled code is kept, and used only for the same content", async () => {
+test("the code cache is saved, and used only for the same content", async () => {
   const { kept, write, run } = program("one");
   assert.equal(await run(), "one\n");
   const [first = ""] = readdirSync(kept);
@@ -45,7 +45,7 @@ test("compiled code is kept, and used only for the same content", async () => {
   assert.equal(readdirSync(kept).length, 2);
 });
 
-test("damaged code is compiled again", async () => {
+test("a corrupt code cache is rebuilt", async () => {
   const { kept, run } = program("one");
   await run();
   const file = join(kept, readdirSync(kept)[0]!);
@@ -58,7 +58,7 @@ test("damaged code is compiled again", async () => {
   }
 });
 
-test("code from a folder that others may write to is not run", async () => {
+test("a code cache in a directory writable by others is not used", async () => {
   const { kept, run } = program("one");
   mkdirSync(kept);
   chmodSync(kept, 0o777);
@@ -70,7 +70,7 @@ test("code from a folder that others may write to is not run", async () => {
   assert.notEqual(after, before, "the code was written again, as it was not taken from there");
 });
 
-test("the program runs even where compiled code cannot be stored", async () => {
+test("the bundle runs even if the code cache cannot be saved", async () => {
   const { folder, kept, run } = program("one");
   writeFileSync(kept, "in the way");
   assert.equal(await run(), "one\n");
@@ -79,7 +79,7 @@ test("the program runs even where compiled code cannot be stored", async () => {
   assert.equal(readdirSync(join(folder, "cache/kvorum")).length, 1);
 });
 
-test("nothing is left of a file that could not be written", async () => {
+test("a failed cache write leaves no partial file", async () => {
   const { folder, kept, run } = program("one");
   const rename = join(folder, "no-rename.cjs");
   writeFileSync(rename, 'require("node:fs").renameSync = () => { throw new Error("disk full"); };');
@@ -87,7 +87,7 @@ test("nothing is left of a file that could not be written", async () => {
   assert.deepEqual(readdirSync(kept), []);
 });
 
-test("a program that a signal ends keeps its code when it says so", async () => {
+test("a process killed by a signal retains the code cache that it saved explicitly", async () => {
   const { folder, kept } = program("one");
   const run = `require(${JSON.stringify(launcher)}).run(${JSON.stringify(join(folder, "program.cjs"))})`;
   const end = 'process.kill(process.pid, "SIGKILL")';
@@ -118,7 +118,7 @@ test("a bundle that is older than a module is not used", async () => {
   assert.equal(await answer(), "false");
 });
 
-test("a bundled program understands characters beyond ASCII", async () => {
+test("a bundle handles non-ASCII characters", async () => {
   const [node = "", ...args] = commandLine("kvorum");
   for (const unit of ["µs", "μs", "us"]) {
     const flags = [`--warning-unary-request-duration=1${unit}`, "--help"];

@@ -15,14 +15,14 @@ describe("the package, installed with npm alone", {
     programs = await INSTALLERS.npm(await packTarball(), folder);
   });
 
-  test("gives two programs, whose members take a put, a snapshot and a restore", () =>
+  test("provides both binaries, which handle a put, a snapshot and a restore", () =>
     checkInstalled(programs, folder));
 
-  test("gives a screen for people", () => checkScreen(programs));
+  test("provides the terminal UI", () => checkScreen(programs));
 
-  test("gives a library that starts members, and a client", () => checkLibrary(programs));
+  test("provides the embedded server library and the client", () => checkLibrary(programs));
 
-  test("runs as a systemd service, and tells systemd when it serves and when it stops", async (context) => {
+  test("runs as a systemd service, and notifies systemd when it is ready and when it stops", async (context) => {
     const reason = await noSystemd();
     if (reason !== undefined) return context.skip(reason);
     await checkUnit(folder);

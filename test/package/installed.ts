@@ -1,6 +1,6 @@
 /**
- * Uses the package like a user: installed from a file or a URL into an empty folder, with only Node and
- * npm.
+ * Tests the package as a user would: installed from a tarball or URL into an empty directory, with only Node
+ * and npm.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -13,13 +13,13 @@ import { runCommand, type RunResult } from "../harness/run-command.ts";
 
 const root = join(import.meta.dirname, "../..");
 const INSTALL_MS = 400_000;
-/** As in the README: npm 12 refuses Git URLs by default, and a script builds the package. */
+/** As in the README: npm 12 rejects Git URLs by default, and an install script builds the package. */
 const NPM_FLAGS = ["--allow-git=all", "--ignore-scripts=false"];
 
-/** The programs that git's scripts and pnpm's launchers call. */
+/** The tools that git's scripts and pnpm's launchers call. */
 const TOOLS = ["basename", "dirname", "sed", "uname"];
 
-/** A PATH with Node, npm, and the few system programs that they need. */
+/** Returns a PATH with Node, npm, and the few system tools that they need. */
 function barePath(): string {
   const folder = temporaryFolder("path");
   for (const name of ["node", "npm", "npx", "sh", "env", "git", ...TOOLS]) {
@@ -43,7 +43,7 @@ async function succeed(
   return result;
 }
 
-/** Builds the package's file, once per process. */
+/** Builds the package tarball, once per process. */
 export async function packTarball(): Promise<string> {
   const folder = temporaryFolder("tarball");
   const env = { PATH: process.env["PATH"] };
@@ -52,25 +52,25 @@ export async function packTarball(): Promise<string> {
     env,
   });
   const name = /"filename": "([^"]+)"/.exec(stdout)?.[1];
-  assert.ok(name !== undefined, `npm pack named no file:\n${stdout}`);
+  assert.ok(name !== undefined, `npm pack reported no file:\n${stdout}`);
   return join(folder, name);
 }
 
-/** pnpm builds a package from a URL only if it may. The package's file is built already. */
+/** pnpm needs explicit permission to build a package from a URL. The tarball is already built. */
 function allowBuild(source: string): string[] {
   return source.startsWith("git+") ? [`--allow-build=kvorum@${source}`] : [];
 }
 
 export type Installer = (source: string, folder: string) => Promise<string>;
 
-/** Each installs the package into the empty `folder`. Resolves to the folder of the programs. */
+/** Each installer installs the package into the empty `dir`, and resolves to the directory of its binaries. */
 export const INSTALLERS = {
   npm: async (source, folder) => {
     await succeed("npm", ["install", ...NPM_FLAGS, source], { cwd: folder });
     return join(folder, "node_modules/.bin");
   },
   "npm -g": async (source, folder) => {
-    // npm looks for the machine's settings below the prefix.
+    // npm would otherwise look for its global config under the prefix.
     const { stdout } = await succeed("npm", ["config", "get", "globalconfig"], { cwd: folder });
     const env = { npm_config_globalconfig: stdout.trim() };
     await succeed("npm", ["install", "-g", ...NPM_FLAGS, "--prefix", folder, source], {
@@ -91,7 +91,7 @@ export const INSTALLERS = {
   },
 } satisfies Record<string, Installer>;
 
-/** Uses the library and the client, from the package and from the client's own package. */
+/** Uses the embedded server, and the client from both the main package and the standalone client package. */
 const LIBRARY = `
   import { startMember } from "kvorum";
   import { createClient, toText } from "kvorum/client";
@@ -106,7 +106,7 @@ const LIBRARY = `
   await member.stop();
 `;
 
-/** Starts a member from the installed package, and makes a put, a snapshot and a restore. */
+/** Starts a member from the installed package, and performs a put, a snapshot and a restore. */
 export async function checkInstalled(programs: string, folder: string): Promise<void> {
   const env = { PATH: `${programs}:${PATH}` };
   const { stdout } = await succeed("kvorum", ["--version"], { cwd: folder, env });
@@ -118,7 +118,7 @@ export async function checkInstalled(programs: string, folder: string): Promise<
   assert.match(everyday.stdout, /^greeting\nhello$/m, everyday.stderr);
 }
 
-/** Opens the installed `kvorumctl ui` on a terminal, beside an installed member. */
+/** Opens the installed `kvorumctl ui` on a terminal, against an installed member. */
 export async function checkScreen(programs: string): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: [join(programs, "kvorum")] });
   const at = `--endpoints=${cluster.endpoints}`;
@@ -134,12 +134,13 @@ export async function checkScreen(programs: string): Promise<void> {
 }
 
 /**
- * Checks that programs beside the installed package find the library and the client, and that the compiler
+ * Checks that code next to the installed package can import the library and the client, and that the compiler
  * finds their types.
  */
 export async function checkLibrary(programs: string): Promise<void> {
   const folder = join(dirname(programs), "..");
-  // This comes first: the client's own package installs grpc-js, which would hide a dependency on its types.
+  // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its
+  // types.
   await compile(folder, 'export * as server from "kvorum"; export * from "kvorum/client";');
   const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", folder];
   const file = (await succeed("node", build, { cwd: root })).stdout.trim();
@@ -158,7 +159,7 @@ async function compile(folder: string, source: string): Promise<void> {
   await succeed("node", [tsc, ...strict, ...types, "library.mts"], { cwd: folder });
 }
 
-/** Two members, one after the other. The second starts with the first one's snapshot. */
+/** Runs two members in sequence. The second starts from a snapshot of the first. */
 const EVERYDAY = `
 set -eu
 serve() {

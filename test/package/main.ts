@@ -1,8 +1,8 @@
 /**
- * Installs the package in every way that the manual names, and uses it.
+ * Installs the package with every method in the manual, and uses it.
  *
- * Usage: `pnpm test:package [part of a way]`, such as `pnpm test:package git`. Installing from a URL takes
- * minutes, because it builds the package. It uses the committed state.
+ * Usage: `pnpm test:package [method substring]`, such as `pnpm test:package git`. Installing from a URL uses
+ * the committed tree, and takes minutes because it builds the package.
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Runs one unit in a separate systemd, which is process 1 of new namespaces and sees neither the machine's
- * services nor its network. Needs root, Linux and systemd.
+ * Runs one unit under a separate systemd, which is PID 1 in new namespaces and sees neither the host's
+ * services nor its network. Requires root, Linux and systemd.
  */
 import assert from "node:assert/strict";
 import { accessSync, chmodSync, constants, existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -12,15 +12,18 @@ import { waitFor } from "../harness/wait-for.ts";
 const root = join(import.meta.dirname, "../..");
 const SYSTEMD = "/lib/systemd/systemd";
 
-/** The reason why this machine cannot run it; undefined if it can. */
+/** Returns why this host cannot run systemd, or undefined if it can. */
 export async function noSystemd(): Promise<string | undefined> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs root on Linux";
   if (!existsSync(SYSTEMD)) return "no systemd on this machine";
   const { code } = await runCommand("unshare", ["--mount", "--pid", "--net", "--fork", "true"]);
-  return code === 0 ? undefined : "no namespaces can be made here";
+  return code === 0 ? undefined : "cannot create namespaces on this host";
 }
 
-/** Folders that systemd writes to, or that the unit expects, are in memory and disappear at the end. */
+/**
+ * Mounts tmpfs over the directories that systemd writes to or the unit expects, so nothing is left on the
+ * host.
+ */
 const PREPARE = `
 set -eu
 mount -t tmpfs tmpfs /run
@@ -42,7 +45,7 @@ exec ${SYSTEMD} --system --unit=kvorum.service --log-target=console --show-statu
 `;
 
 /**
- * Runs deploy/kvorum.service with the package that is installed in a folder. systemd must know when the
+ * Runs deploy/kvorum.service with the package installed in the given directory. systemd must detect when the
  * service is ready and when it has stopped.
  */
 export async function checkUnit(installed: string): Promise<void> {
@@ -63,23 +66,23 @@ export async function checkUnit(installed: string): Promise<void> {
 }
 
 interface UnitRun {
-  /** Runs a shell command in the namespaces of the unit. Resolves to its output. */
+  /** Runs a shell command in the unit's namespaces. Resolves to its output. */
   sh(command: string): Promise<string>;
   end(): void;
 }
 
-/** The commands at the head of the unit that install its files. */
+/** Returns the install commands from the unit's header comment. */
 function installLines(): string {
   const lines = readFileSync(join(root, "deploy/kvorum.service"), "utf8").match(
     /(?<=^# +)install .*/gm,
   );
-  if (lines === null) throw new Error("deploy/kvorum.service does not say how it is installed");
+  if (lines === null) throw new Error("deploy/kvorum.service contains no install commands");
   return lines.join("\n");
 }
 
 function runUnit(installed: string): UnitRun {
   accessSync(join(installed, "node_modules/.bin/kvorum"), constants.X_OK);
-  // The unit runs as another user, who needs access to this folder.
+  // The unit runs as another user, who needs access to this directory.
   chmodSync(installed, 0o755);
   const script = join(temporaryFolder("systemd"), "prepare.sh");
   writeFileSync(script, PREPARE);
@@ -104,7 +107,7 @@ function runUnit(installed: string): UnitRun {
     waitFor(async () => {
       const { stdout } = await runCommand("ps", ["-o", "pid=", "--ppid", String(child.pid)]);
       return stdout.trim();
-    }, `systemd to start; it said:\n${log}`);
+    }, `systemd to start; output:\n${log}`);
   return {
     sh: async (command) => {
       const into = ["-t", await first(), "-m", "-p", "-n", "-i", "-u", "sh", "-c", command];

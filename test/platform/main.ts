@@ -18,8 +18,8 @@ const RUNTIMES = ["21.0.0", "22.0.0", String(NODE_MAJORS.at(-1)), "windows"];
 const TIMEOUT_MS = 900_000;
 
 /**
- * `npm rebuild` writes the `.cmd` shims. Wine's cmd stops at the invalid `goto` with which they suppress a prompt, so
- * that is removed. Output goes to a file, because node.exe cannot open a Unix pipe.
+ * `npm rebuild` writes the `.cmd` shims. Wine's cmd aborts at the invalid `goto` that they use to suppress a
+ * prompt, so the script removes it. Output goes to a file, because node.exe cannot open a Unix pipe.
  */
 const UNDER_WINE = `
 export WINEPREFIX="$PWD/wine" WINEDEBUG=-all WINEPATH="Z:$NODE_PACKAGE/bin"
@@ -31,7 +31,7 @@ wine node.exe --test-reporter=spec smoke.mjs </dev/null >output 2>&1
 `;
 const NATIVE = 'PATH="$NODE_PACKAGE/bin:$PATH" node --test-reporter=spec smoke.mjs';
 
-/** Resolves to the package's directory. `--force` admits a package for another operating system. */
+/** Resolves to the package's directory. `--force` allows a package for another operating system. */
 async function fetchPackage(name: string, version: string): Promise<string> {
   const installed = await npmInstall(`${name}/${version}`, `${name}@${version}`, "--force");
   if ("skip" in installed) throw new Error(installed.skip);

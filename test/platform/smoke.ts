@@ -1,6 +1,6 @@
 /**
- * Uses the package that is installed in the working directory. The runtime under test runs this file, so it needs no
- * POSIX tools.
+ * Smoke-tests the package installed in the working directory. This file runs on the runtime under test, so it
+ * must not need POSIX tools.
  */
 import assert from "node:assert/strict";
 import { execSync, spawn, spawnSync } from "node:child_process";
@@ -38,7 +38,7 @@ function node(args: readonly string[]): string {
 
 const ctl = (...args: string[]): string => node([launcher("kvorumctl"), ...args]);
 
-/** Resolves when the program has printed `ready`, to a function that kills it. */
+/** Starts a process and waits until it prints `ready`. Resolves to a function that kills it. */
 async function start(
   t: TestContext,
   args: readonly string[],
@@ -65,7 +65,7 @@ function dev(t: TestContext, ...flags: string[]): ReturnType<typeof start> {
   return start(t, [launcher("kvorum"), "dev", ...flags], "Kvorum is ready");
 }
 
-test("both programs start through npm's links or shims", () => {
+test("both binaries start through npm's links or shims", () => {
   for (const command of ["kvorum --version", "kvorumctl version"]) {
     assert.match(
       execSync(join("node_modules/.bin", command), { env, stdio: "pipe" }).toString(),
@@ -91,7 +91,7 @@ test("a member stores and compacts 100 MB, and removes its temporary data when i
   assert.deepEqual(readdirSync(temporary), []);
 });
 
-test("kvorum dev keeps its data over a kill, and starts from a restored snapshot", async (t) => {
+test("kvorum dev retains its data across a kill, and starts from a restored snapshot", async (t) => {
   const flags = ["--data-dir", join(home, "données")];
   let kill = await dev(t, ...flags);
   ctl("put", "greeting", "hello");
@@ -115,7 +115,7 @@ test("kvorum dev keeps its data over a kill, and starts from a restored snapshot
   assert.equal(ctl("get", "greeting"), "greeting\nhello");
 });
 
-test("kvorumctl edits, exports and imports keys of three members", async (t) => {
+test("kvorumctl edits, exports and imports keys on a three-member cluster", async (t) => {
   await dev(t, "--members=3");
   ctl("put", "greeting", "hello");
   ctl("edit", "greeting");
@@ -138,7 +138,7 @@ function refusesConnections(port: number): Promise<boolean> {
 }
 
 for (const cause of ["loses the election key", "is killed"]) {
-  test(`the program of kvorumctl lead ends when kvorumctl ${cause}`, async (t) => {
+  test(`the child of kvorumctl lead exits when kvorumctl ${cause}`, async (t) => {
     await dev(t);
     const program = "http.createServer().listen(8080, '127.0.0.1', () => console.log('up!'))";
     const kill = await start(
@@ -150,7 +150,7 @@ for (const cause of ["loses the election key", "is killed"]) {
     assert.equal(await isGone(), false);
     if (cause === "is killed") await kill();
     else ctl("del", "--prefix", "job");
-    await waitFor(isGone, "the program's end");
+    await waitFor(isGone, "the child to exit");
   });
 }
 

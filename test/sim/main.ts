@@ -1,9 +1,9 @@
 /**
- * Simulated clusters, one per seed.
+ * Runs cluster simulations, one per seed.
  *
- *   pnpm test:sim --seeds 500     seeds 1 to 500, quietly; every one that fails is printed
- *   pnpm test:sim --seed 17       one run, with every event
- *   pnpm test:sim --plant         with a planted fault, which must be found
+ *   pnpm test:sim --seeds 500     run seeds 1 to 500 and print only the failures
+ *   pnpm test:sim --seed 17       run one seed and print every event
+ *   pnpm test:sim --plant         inject a fault, which the checks must detect
  *
  * The last line is `N passed, N failed`.
  */
@@ -35,7 +35,7 @@ async function runOne(seed: number): Promise<boolean> {
   return result.violation === undefined;
 }
 
-/** The first fault of a seed, or undefined. */
+/** Returns the first violation for a seed, or undefined. */
 async function problemOf(seed: number): Promise<string | undefined> {
   const result = await runSeed({ seed });
   if (result.violation !== undefined) return result.violation.message;
@@ -55,15 +55,15 @@ async function runMany(first: number, count: number): Promise<number> {
   return failed;
 }
 
-/** Runs seeds with a planted fault. Some of them must fail, or else the checks are worthless. */
+/** Runs seeds with an injected fault. At least one must fail, or the checks are ineffective. */
 async function findPlanted(first: number, count: number): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
     const { violation } = await runSeed({ seed, forgetsWal: true });
     if (violation === undefined) continue;
-    console.log(`seed ${seed} finds the planted fault: ${violation.message}`);
+    console.log(`seed ${seed} detects the injected fault: ${violation.message}`);
     return 0;
   }
-  console.log(`the planted fault was not found in ${count} seeds`);
+  console.log(`the injected fault was not detected in ${count} seeds`);
   return 1;
 }
 

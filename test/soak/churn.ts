@@ -1,4 +1,4 @@
-/** Writers, leases and a watcher, each checking that the cluster keeps what it has acknowledged. */
+/** Writers, leases and watchers that each check that the cluster retains what it has acknowledged. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
@@ -18,11 +18,11 @@ import { waitFor } from "../harness/wait-for.ts";
 const VALUE_BYTES_MIN = 200;
 const VALUE_BYTES_MAX = 500_000;
 const KEYS_PER_WRITER = 6;
-/** A few writes go to keys that rarely change, so that live records lie scattered among the garbage. */
+/** A few writes go to rarely updated keys, so that live records are scattered among the garbage. */
 const COLD_SHARE = 0.01;
 const COLD_KEYS_PER_WRITER = 4;
 
-/** Values are cut from incompressible bytes or from JSON. */
+/** Values are slices of incompressible bytes or of JSON. */
 const SOURCES = [
   randomBytes(4 * VALUE_BYTES_MAX),
   Buffer.from(
@@ -36,7 +36,7 @@ const SOURCES = [
   ),
 ];
 
-/** DeadlineExceeded and Unavailable: a killed member causes these. */
+/** DeadlineExceeded and Unavailable, which a killed member causes. */
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([4, 14]);
 const ATTEMPTS = 100;
 
@@ -83,7 +83,10 @@ export class Churn {
     }
   }
 
-  /** Compares and swaps, as Kubernetes does. So every write proves that the key's previous write was not lost. */
+  /**
+   * Uses compare-and-swap, as Kubernetes does, so every write verifies that the key's previous write was not
+   * lost.
+   */
   async #update(key: string, value: Buffer): Promise<void> {
     const expected = this.#acknowledged.get(key)?.revision ?? 0;
     const { succeeded, header, responses } = await retrying(() =>
@@ -106,7 +109,7 @@ export class Churn {
     this.writtenBytes += value.length;
   }
 
-  /** Attaches keys to short leases, and leaves them to expire. */
+  /** Attaches keys to short leases and lets them expire. */
   async lease(isRunning: () => boolean): Promise<void> {
     const { kv, lease } = this.#client;
     while (isRunning()) {
@@ -131,7 +134,7 @@ export class Churn {
           assert.equal(
             versions.get(key) ?? version - 1,
             version - 1,
-            `an event of ${key} is missing`,
+            `an event for ${key} is missing`,
           );
           versions.set(key, version);
           this.events += 1;

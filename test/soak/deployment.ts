@@ -1,4 +1,7 @@
-/** Three members as production runs them: mTLS on both ports, and RBAC with users from certificates. */
+/**
+ * Three members configured as in production: mTLS on both ports, and RBAC with users from client
+ * certificates.
+ */
 import { readFileSync } from "node:fs";
 import { type Client, createClient } from "@kvorum/client";
 import type { IssuedFiles } from "../../packages/server/src/tls/testing/authority.ts";
@@ -12,7 +15,7 @@ export interface Deployment {
   readonly caFile: string;
   readonly rootFiles: IssuedFiles;
   readonly root: Client;
-  /** A user with permissions below /soak/ only. */
+  /** A client whose user has permissions only under /soak/. */
   readonly app: Client;
   /** kvorumctl as root. */
   readonly ctl: Ctl;

@@ -1,4 +1,4 @@
-/** A real kube-apiserver on the cluster, and ConfigMaps that are updated through it. */
+/** Runs a real kube-apiserver on the cluster and updates ConfigMaps through it. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -19,7 +19,10 @@ const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const OBJECTS = 40;
 const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
 
-/** The program that KUBE_APISERVER names, or conda-forge's; undefined if micromamba cannot install that. */
+/**
+ * Returns the binary named by KUBE_APISERVER, or else conda-forge's. Undefined if micromamba cannot install
+ * it.
+ */
 export async function findKubeApiserver(): Promise<string | undefined> {
   const named = process.env["KUBE_APISERVER"];
   if (named !== undefined) return named;
@@ -62,7 +65,7 @@ export class KubeApiserver {
       "etcd-cafile": caFile,
       "etcd-certfile": certFile,
       "etcd-keyfile": keyFile,
-      // The soak test compacts by bytes written, so that its bound does not depend on the machine's speed.
+      // The soak test compacts by bytes written, so that its size limit does not depend on the host's speed.
       "etcd-compaction-interval": 0,
       "bind-address": "127.0.0.1",
       "advertise-address": "127.0.0.1",
@@ -107,7 +110,7 @@ export class KubeApiserver {
     }
   }
 
-  /** Checks a consistent list, and one from the cache that the server's watch fills. */
+  /** Checks both a consistent list and a list from the watch cache. */
   async verify(): Promise<void> {
     const check = async (query: string): Promise<boolean> => {
       const { items } = JSON.parse((await this.#call("GET", CONFIG_MAPS + query)).body) as {
@@ -120,10 +123,13 @@ export class KubeApiserver {
       );
     };
     await waitFor(() => check("?resourceVersion=0"), "the watch cache", LONG_WAIT);
-    assert.ok(await check(""), "kube-apiserver lists other data than it has acknowledged");
+    assert.ok(await check(""), "kube-apiserver's list differs from what it acknowledged");
   }
 
-  /** Resolves to the stored object. After a conflict, that must stem from an attempt whose response was lost. */
+  /**
+   * Resolves to the stored object. After a conflict, it must come from an earlier attempt whose response was
+   * lost.
+   */
   async #store(object: ConfigMap): Promise<ConfigMap> {
     const path = `${CONFIG_MAPS}/${object.metadata.name}`;
     const isNew = object.metadata.resourceVersion === undefined;

@@ -14,7 +14,7 @@ const { values } = parseArgs({
 const kubeApiserver = await findKubeApiserver();
 if (kubeApiserver === undefined) {
   console.error(
-    "no kube-apiserver: install micromamba, or set KUBE_APISERVER to the program's path",
+    "kube-apiserver not found: install micromamba, or set KUBE_APISERVER to the binary's path",
   );
   process.exit(1);
 }

@@ -1,4 +1,4 @@
-/** Measures what a member takes from its machine, independently of what it reports. Needs Linux's /proc. */
+/** Measures a member's resource usage independently of its own metrics. Requires Linux's /proc. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ export interface Resources {
   readonly descriptors: number;
 }
 
-/** The size of all files of the live store; 0 if it is being replaced. */
+/** Returns the total size of the live store's files, or 0 while the store is being replaced. */
 export function storeBytes({ dataDir }: Member): number {
   const store = join(dataDir, "member", readFileSync(join(dataDir, "member/STORE"), "utf8").trim());
   const sizeOf = (name: string): number =>
@@ -30,7 +30,10 @@ export function resourcesOf({ pid }: Member): Resources {
   };
 }
 
-/** Compares the medians of the second and last quarter of a run; in the first, caches fill. A steady leak doubles them. */
+/**
+ * Compares the medians of the second and last quarters of a run, skipping the first, in which caches warm up.
+ * A steady leak would double the median.
+ */
 export function assertLevel(samples: readonly Resources[]): void {
   const quarter = Math.floor(samples.length / 4);
   for (const name of ["memoryBytes", "descriptors"] as const) {

@@ -1,4 +1,4 @@
-/** Churns a secure cluster through many times its quota, with compactions, snapshots and member kills. */
+/** Writes many times the quota to a secure cluster, with compactions, snapshots and member kills. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { waitFor } from "../harness/wait-for.ts";
@@ -9,12 +9,12 @@ import { type Resources, resourcesOf, storeBytes } from "./resources.ts";
 
 export interface SoakOptions {
   readonly quotaBytes: number;
-  /** The run ends when it has written this many times the quota. */
+  /** The run stops after writing this multiple of the quota. */
   readonly quotas: number;
-  /** Quotas written between a kill and a snapshot, which alternate. */
+  /** Data written between faults, as a multiple of the quota. Kills and snapshots alternate. */
   readonly faultInterval: number;
   readonly seed: number;
-  /** The program; without it, the run has no Kubernetes load. */
+  /** The path of the binary. Without it, the run has no Kubernetes load. */
   readonly kubeApiserver?: string | undefined;
   readonly log: (line: string) => void;
 }
@@ -26,7 +26,7 @@ const STALL = { timeoutMs: 600_000, intervalMs: 20 };
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`;
 
-/** Resolves to samples of the one member that is never killed, evenly spaced by bytes written. */
+/** Resolves to resource samples of the member that is never killed, evenly spaced by bytes written. */
 export async function soak(options: SoakOptions): Promise<readonly Resources[]> {
   const quota = String(options.quotaBytes);
   const deployment = await deploy({ "quota-backend-bytes": quota, "history-max-bytes": quota });
@@ -131,7 +131,10 @@ class SoakRun {
     }
   }
 
-  /** Like Kubernetes, compacts to the revision of one interval ago, and does not wait for the removal. */
+  /**
+   * Like Kubernetes, compacts to the revision of one interval ago, without waiting for the physical
+   * compaction.
+   */
   async #compact(): Promise<void> {
     const revision = this.#compactRevision;
     this.#compactRevision = this.#churn.revision;
@@ -141,7 +144,10 @@ class SoakRun {
     ).catch((error: Error) => assert.match(error.message, /has been compacted/));
   }
 
-  /** Kills followers and leaders. Every third stays down until it needs a snapshot from the leader. */
+  /**
+   * Kills followers and leaders. Every third killed member stays down until it needs a snapshot from the
+   * leader.
+   */
   async #kill(round: number): Promise<void> {
     const { cluster, ctl, endpoints, root } = this.#deployment;
     const at = 1 + (round % 2);
