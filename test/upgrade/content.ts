@@ -1,4 +1,4 @@
-/** Writes an example of everything that a cluster stores, and reads it all back from one member. */
+/** Writes a sample of every kind of data that a cluster stores, and reads it back from one member. */
 import assert from "node:assert/strict";
 import {
   AlarmRequest_AlarmAction,
@@ -15,7 +15,7 @@ const LEASE = 77n;
 const TTL_SECONDS = 6_000;
 export const USER = { name: "ann", password: "a secret of ann's" };
 
-/** Revisions that are read again later. */
+/** Revisions that are read back later. */
 export interface Written {
   readonly compacted: number;
   readonly middle: number;
@@ -50,7 +50,7 @@ async function addUsers(client: Client): Promise<void> {
   await client.call(Auth.userGrantRole, { user: USER.name, role: "reader" });
 }
 
-/** The content according to the member at `endpoint`. */
+/** Reads the content from the member at `endpoint`. */
 export async function contentOf(
   client: Client,
   endpoint: string,
@@ -115,7 +115,7 @@ function textOf(error: unknown): string {
   return error.message;
 }
 
-/** Raises or disarms the alarm that the member at `endpoint` has no space left. */
+/** Raises or disarms the NOSPACE alarm for the member at `endpoint`. */
 export async function setAlarm(client: Client, endpoint: string, isOn: boolean): Promise<void> {
   const { header } = await client.maintenance.status(endpoint);
   await client.maintenance.alarm({

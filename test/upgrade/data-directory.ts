@@ -1,4 +1,7 @@
-/** One release writes a data directory and the present code serves it. The last release must also take it back. */
+/**
+ * An earlier release writes a data directory and the current code serves it. The latest release must also be
+ * able to read it again after a rollback.
+ */
 import assert from "node:assert/strict";
 import { createClient } from "@kvorum/proto/client";
 import { Cluster } from "../harness/cluster.ts";
@@ -10,11 +13,11 @@ export interface HandOverOptions {
   readonly release: Release;
   readonly from: readonly string[];
   readonly to: readonly string[];
-  /** Kills the members, so that the next one has to read the log. */
+  /** Kills the member instead of stopping it, so that the next start must replay the WAL. */
   readonly isKilled: boolean;
 }
 
-/** Rejects if the new release does not return the same content that the old one has written. */
+/** Rejects if the new release does not return the content that the old one wrote. */
 export async function handOverDirectory({
   release,
   from,

@@ -1,10 +1,10 @@
-/** Invitations that an earlier release has issued, and a member that has joined with one. */
+/** Tests invitations issued by an earlier release, and a member that joined with one. */
 import assert from "node:assert/strict";
 import { promoted, refusal, typed } from "../e2e/invited.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 
-/** Rejects unless, after the upgrade, the joined member restarts and only the unused invitation is accepted. */
+/** Checks that after the upgrade the joined member restarts and only the unused invitation is accepted. */
 export async function handOverInvitations(
   from: readonly string[],
   to: readonly string[],
@@ -20,7 +20,7 @@ export async function handOverInvitations(
     early.command = [...from, ...joinFlags];
     early.spawn();
     await promoted(ctl, "early");
-    // A clean stop writes a checkpoint, so the invitations are read from the store instead of the log.
+    // A clean stop writes a checkpoint, so the invitations are read from the store instead of the WAL.
     await early.stop();
     await first.stop();
     first.command = to;

@@ -1,9 +1,9 @@
 /**
- * Upgrades from earlier releases to the present code: the data of every release, then a cluster,
- * member after member, under load.
+ * Tests upgrades from earlier releases to the current code: first each release's data directory, then a
+ * rolling upgrade of a cluster under load.
  *
  *   pnpm test:upgrade [--puts 2000]
- *   pnpm test:upgrade --plant     with a data format that was changed without a migration, which must be found
+ *   pnpm test:upgrade --plant     inject a data format change without a migration, which must be detected
  */
 import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";
@@ -45,8 +45,9 @@ async function upgrade(): Promise<void> {
   }
   const from = await builtFrom(LAST_RELEASE);
   await compareRestored(from, to);
-  log("a restored store is alike to members of both releases");
-  // Only the first release lacks requests, so only a cluster with it exercises the release gate.
+  log("members of both releases hash a restored store alike");
+  // Only the first release lacks some request types, so only a cluster that includes it exercises the version
+  // gate.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {
     log(`rolling upgrade from ${release.version}`);
     await rollingUpgrade({ from: await builtFrom(release), to, puts: Number(values.puts), log });
@@ -59,7 +60,9 @@ if (values.plant) {
     (error: unknown) => String(error).trim().split("\n").at(-1),
   );
   log(
-    found === undefined ? "the planted fault was not found" : `found the planted fault: ${found}`,
+    found === undefined
+      ? "the injected fault was not detected"
+      : `detected the injected fault: ${found}`,
   );
   process.exit(found === undefined ? 1 : 0);
 }

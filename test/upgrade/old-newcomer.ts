@@ -1,4 +1,4 @@
-/** A member of a former release is added to a cluster whose log has requests that it does not know. */
+/** Adds a member of an old release to a cluster whose log contains requests that it does not support. */
 import assert from "node:assert/strict";
 import { createClient } from "@kvorum/proto/client";
 import { Cluster } from "../harness/cluster.ts";
@@ -10,7 +10,7 @@ export interface NewcomerOptions {
   readonly to: readonly string[];
 }
 
-/** Rejects if the member takes part before its upgrade, or lacks something after it. */
+/** Rejects if the member participates before its upgrade, or lacks data after it. */
 export async function addOldNewcomer({ from, to }: NewcomerOptions): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: to });
   const leader = cluster.member(0);
@@ -36,11 +36,11 @@ export async function addOldNewcomer({ from, to }: NewcomerOptions): Promise<voi
     newcomer.command = to;
     await newcomer.start();
     await client.cluster.memberPromote(member?.ID ?? 0n);
-    // The newcomer answers when it has heard of its promotion, too.
+    // The joiner responds only once it has applied its own promotion.
     await waitFor(async () => {
       const { settings } = await client.cluster.settings({ endpoint: newcomer.endpoint });
       return settings.some(({ name, cluster: value }) => name === "max-txn-ops" && value === "200");
-    }, "the settings of the newcomer");
+    }, "the joiner's settings");
   } catch (error) {
     console.error(cluster.logs(15));
     throw error;

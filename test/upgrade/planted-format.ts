@@ -1,6 +1,6 @@
 /**
- * A copy of the present build with a changed data format and no migration. The upgrade tests must find
- * that.
+ * Creates a copy of the current build with a changed data format and no migration, which the upgrade tests
+ * must detect.
  */
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
@@ -9,10 +9,10 @@ import { temporaryFolder } from "../harness/cleanup.ts";
 import { launcher } from "../harness/server-kind.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** Moves leases to a bucket that no release knows. */
+/** Moves leases to a bucket that no release uses for them. */
 const CHANGE = { file: "storage/buckets.js", from: "lease: 5,", to: "lease: 3," };
 
-/** The command line of its daemon. */
+/** Returns the server command line of the modified build. */
 export function plantFormat(): readonly string[] {
   const folder = temporaryFolder("planted");
   cpSync(join(root, "bin"), join(folder, "bin"), { recursive: true });
@@ -22,7 +22,11 @@ export function plantFormat(): readonly string[] {
   symlinkSync(join(root, "packages/server/node_modules"), join(server, "node_modules"));
   const file = join(server, "dist", CHANGE.file);
   const text = readFileSync(file, "utf8");
-  assert.equal(text.split(CHANGE.from).length, 2, `${CHANGE.file} has another form`);
+  assert.equal(
+    text.split(CHANGE.from).length,
+    2,
+    `${CHANGE.file} does not contain the text to patch exactly once`,
+  );
   writeFileSync(file, text.replace(CHANGE.from, CHANGE.to));
   return launcher("kvorum", join(folder, "bin"));
 }

@@ -1,6 +1,6 @@
 /**
- * Builds programs of earlier releases from the repository's own history. They stay in the user's cache
- * folder. Each is built only once, because a commit never changes.
+ * Builds earlier releases from the repository's history, and caches them in the user's cache directory. Each
+ * is built only once, because commits are immutable.
  */
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
@@ -13,7 +13,7 @@ import type { Release } from "./releases.ts";
 const root = join(import.meta.dirname, "../..");
 const BUILD_TIMEOUT_MS = 240_000;
 
-/** The command line of the daemon without flags, or the reason why it is not available. */
+/** The server's command line without flags, or the reason why it is unavailable. */
 export type ReleasedBuild =
   | { readonly skip: false; readonly command: readonly string[] }
   | { readonly skip: string };
@@ -40,7 +40,7 @@ async function isInHistory(commit: string): Promise<boolean> {
   }
 }
 
-/** The source with its dependencies. */
+/** Extracts the release's source and installs its dependencies. */
 async function fetchInto(folder: string, { commit }: Release): Promise<void> {
   const archive = join(folder, "source.tar");
   await run(root, "git", "archive", `--output=${archive}`, commit);
@@ -49,7 +49,7 @@ async function fetchInto(folder: string, { commit }: Release): Promise<void> {
   await run(folder, "npx", "-y", "pnpm@10", "install", "--frozen-lockfile", "--prefer-offline");
 }
 
-/** Returns the reason when the release is not available. */
+/** Builds the release. Returns a reason if its dependencies are unavailable. */
 async function build(release: Release, folder: string): Promise<string | undefined> {
   await mkdir(cacheFolder(), { recursive: true, mode: 0o700 });
   const unfinished = await mkdtemp(`${folder}-`);
@@ -65,13 +65,13 @@ async function build(release: Release, folder: string): Promise<string | undefin
   }
 }
 
-/** Rejects when the release and its dependencies are available, but the build fails. */
+/** Rejects if the release and its dependencies are available but the build fails. */
 export async function releasedBuild(release: Release): Promise<ReleasedBuild> {
   const folder = join(cacheFolder(), release.commit);
   if (!existsSync(folder)) {
     const problem = (await isInHistory(release.commit))
       ? await build(release, folder)
-      : "not in this clone's history; git fetch --unshallow brings it";
+      : "not in this clone's history; run git fetch --unshallow";
     if (problem !== undefined) {
       return { skip: `released commit ${release.commit.slice(0, 7)}: ${problem.split("\n")[0]}` };
     }

@@ -1,4 +1,4 @@
-/** All releases, the oldest first. `releases.json` has one line for each. Add a line with every release. */
+/** All releases, oldest first. Add a line to `releases.json` for every release. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isReleaseBefore } from "../../packages/server/src/lib/version.ts";
@@ -12,7 +12,7 @@ export const RELEASES = JSON.parse(
   readFileSync(join(import.meta.dirname, "releases.json"), "utf8"),
 ) as readonly [Release, ...Release[]];
 
-/** The release before the present code. */
+/** The most recent release. */
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
 
 /** True if a release has Kvorum's extensions to etcd: history, cluster settings and invitations. */

@@ -1,4 +1,4 @@
-/** Restores a cluster with a bumped revision, and lets members of two releases compare their data. */
+/** Restores a cluster with a bumped revision, and compares the hashes of members that run different releases. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HashKVRequest, HashKVResponse } from "@kvorum/proto";
@@ -27,7 +27,7 @@ async function restore(file: string, { flags }: Member): Promise<void> {
   await ctl.out("snapshot", "restore", file, ...options, ...BUMP);
 }
 
-/** Asks a member for its hash in the same way as the leader does. */
+/** Requests a member's hash over the peer API, as the leader does. */
 async function hashForPeers({ peerUrl }: Member, revision: number): Promise<HashKVResponse> {
   const body = HashKVRequest.encode(HashKVRequest.create({ revision }));
   const response = await fetch(`${peerUrl}/members/hashkv`, { method: "POST", body });
@@ -49,7 +49,7 @@ export async function compareRestored(
     const { header } = await client.kv.put({ key: "kept", value: "after" });
     const revision = header?.revision ?? 0;
     const hashes = cluster.members.map((member) =>
-      waitFor(() => hashForPeers(member, revision), `${member.name} to have revision ${revision}`),
+      waitFor(() => hashForPeers(member, revision), `${member.name} to reach revision ${revision}`),
     );
     const [one, other] = await Promise.all(hashes);
     assert.equal(one?.hash, other?.hash);

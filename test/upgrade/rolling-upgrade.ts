@@ -1,4 +1,4 @@
-/** Upgrades a cluster from one release to another, member after member, while clients continue. */
+/** Performs a rolling upgrade from one release to another under client load. */
 import assert from "node:assert/strict";
 import { Auth } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/proto/client";
@@ -22,18 +22,18 @@ export interface UpgradeOptions {
 
 function flags(puts: number): Record<string, string> {
   return {
-    // With fewer entries kept than puts are made without it, a restarted member needs a snapshot, which a member of
-    // the other release sends. Most of that number, so that the member can catch up although the load continues.
+    // Retain fewer entries than are written while a member is down, so that it needs a snapshot from a member
+    // of the other release. Retain most of them, so that it can still catch up under load.
     "snapshot-count": String(Math.floor(puts / 4)),
     "snapshot-catchup-entries": String(Math.floor((puts * 3) / 4)),
-    // The members compare their data and raise an alarm when they differ.
+    // The members compare hashes and raise an alarm if they differ.
     "corrupt-check-time": "1s",
     "feature-gates": "InitialCorruptCheck=true",
     "bcrypt-cost": "4",
   };
 }
 
-/** A cluster with content that every member must return from now on. */
+/** A cluster, and the content that every member must keep returning. */
 interface Prepared {
   readonly cluster: Cluster;
   readonly client: Client;
@@ -59,7 +59,7 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     await checkAlarm(prepared);
     if (isReleaseBefore(former, "0.3.0")) await checkErasure(prepared, first);
     await step(prepared, options, [second, to, "upgraded"]);
-    await step(prepared, options, [second, from, "taken back"]);
+    await step(prepared, options, [second, from, "rolled back"]);
     await step(prepared, options, [second, to, "upgraded again"]);
     if (!hasExtensions(former)) await checkGate(prepared, [first, last]);
     await step(prepared, options, [last, to, "upgraded"]);
@@ -75,10 +75,7 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
   }
 }
 
-/**
- * Restarts a member with another program under load, and compares the content of the cluster with the
- * earlier one.
- */
+/** Restarts a member with another binary under load, and checks that the cluster's content is unchanged. */
 async function step(
   prepared: Prepared,
   { puts, log }: UpgradeOptions,
@@ -98,7 +95,7 @@ async function step(
     await load.stop();
   }
   const { acknowledged, failures } = load;
-  // One call of each writer may fail when the member stops, and one at each election.
+  // Each writer may see one failure when the member stops, and one per election.
   const elections = (await termOf(prepared)) - termBefore;
   const mayFail = WRITERS * (1 + elections);
   assert.ok(failures.length <= mayFail, `${member.name} ${what}:\n${failures.join("\n")}`);
@@ -106,7 +103,7 @@ async function step(
   for (const { endpoint } of cluster.members) await load.verify(endpoint);
   const cost = `${elections} elections, ${failures.length} calls failed`;
   log(`${member.name} ${what}: ${acknowledged} puts, ${cost}, nothing missing`);
-  // Each release leads the other one in turn.
+  // Let each release take a turn as the leader of the other.
   await lead(prepared, member);
 }
 
@@ -119,15 +116,15 @@ async function versionsOf({ clientUrl }: Member): Promise<Versions> {
   return (await (await fetch(`${clientUrl}/version`)).json()) as Versions;
 }
 
-/** Members of the first release do not say which they are. */
+/** Returns the member's release. The first release does not report its version. */
 async function releaseOf(member: Member): Promise<string> {
   return (await versionsOf(member)).kvorum ?? FIRST_VERSION;
 }
 
-/** A member says the lowest release in the cluster as soon as all others are connected. */
+/** Waits until the member reports the cluster's lowest release, which it does once all peers are connected. */
 async function waitForLowestRelease(member: Member, release: string): Promise<void> {
   const isSaid = async (): Promise<boolean> => (await versionsOf(member)).kvorumcluster === release;
-  await waitFor(isSaid, `${member.name} to say that ${release} is the lowest release`);
+  await waitFor(isSaid, `${member.name} to report ${release} as the lowest release`);
 }
 
 async function termOf({ cluster, client }: Prepared): Promise<number> {
@@ -150,7 +147,7 @@ async function verify({ cluster, client, written, content }: Prepared): Promise<
   }
 }
 
-/** An alarm applies to members of both releases, whichever of them raises or ends it. */
+/** An alarm applies to members of both releases, whichever one raises or disarms it. */
 async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint);
   for (const endpoint of endpoints.slice(0, 2)) {
@@ -164,7 +161,10 @@ async function checkAlarm({ cluster, client }: Prepared): Promise<void> {
   }
 }
 
-/** The upgraded member erases its own files, and names the others as too old. The next step shows that all go on. */
+/**
+ * The upgraded member erases its own files and reports the others as too old. The next step verifies that all
+ * keep running.
+ */
 async function checkErasure({ client }: Prepared, upgraded: Member): Promise<void> {
   const { endpoint } = upgraded;
   let members = 0;
@@ -178,8 +178,8 @@ async function checkErasure({ client }: Prepared, upgraded: Member): Promise<voi
 const CHANGE = { set: { "max-txn-ops": "200" } };
 
 /**
- * The last member of the former release would miss a change while it is down. A member that has started since then
- * knows that from the log alone.
+ * A settings change must be rejected while the last member on the old release is down, because that member
+ * would miss it. A restarted member can determine this from the log alone.
  */
 async function checkGate(
   { client }: Prepared,
@@ -193,20 +193,26 @@ async function checkGate(
   await old.start();
 }
 
-/** After the upgrade of all, each member knows from the log that the others are upgraded, so none has to run. */
+/**
+ * Once all members are upgraded, the log records that, so a settings change succeeds even while a member is
+ * down.
+ */
 async function checkOpenGate(
   { client }: Prepared,
   [down, last]: readonly [Member, Member],
 ): Promise<void> {
   const releases = async (): Promise<number> =>
     (await (await fetch(`${last.peerUrl}/members`)).text()).split('"release"').length - 1;
-  await waitFor(async () => (await releases()) === 3, `${last.name} to know all releases`);
+  await waitFor(
+    async () => (await releases()) === 3,
+    `${last.name} to learn the releases of all members`,
+  );
   await down.stop();
   await client.cluster.changeSettings(CHANGE, { endpoint: last.endpoint });
   await down.start();
 }
 
-/** Signs in with a password that the other release has stored. */
+/** Authenticates with a password that the other release stored. */
 async function signIn(client: Client): Promise<void> {
   const root = { name: "root", password: "root's" };
   await client.call(Auth.userAdd, root);

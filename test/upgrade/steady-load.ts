@@ -1,4 +1,4 @@
-/** Clients that put and read without a pause, and count failures. An upgrade should cause next to none. */
+/** Clients that continuously put and read, and count failures. An upgrade should cause almost none. */
 import assert from "node:assert/strict";
 import { type Client, prefixRange, toText } from "@kvorum/proto/client";
 import { waitForMore } from "../harness/wait-for.ts";
@@ -7,7 +7,7 @@ export const WRITERS = 4;
 const PAGE_KEYS = 5_000;
 
 export class SteadyLoad {
-  /** Errors of calls, without those that the client has handled by a retry. */
+  /** Request errors, excluding those that the client retried successfully. */
   readonly failures: string[] = [];
   readonly #client: Client;
   readonly #acknowledged: string[] = [];
@@ -46,7 +46,7 @@ export class SteadyLoad {
     return waitForMore(() => this.#acknowledged.length, count, `puts ${reason}`);
   }
 
-  /** Fails when the member at `endpoint` lacks an acknowledged put. */
+  /** Fails if the member at `endpoint` lacks an acknowledged put. */
   async verify(endpoint: string): Promise<void> {
     const found = new Set<string>();
     const { key: first, rangeEnd } = prefixRange(this.#prefix);

@@ -1,4 +1,4 @@
-/** A part of `pnpm test:upgrade`. */
+/** A subset of `pnpm test:upgrade`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { launcher, serverKind } from "../harness/server-kind.ts";
@@ -35,7 +35,7 @@ for (const { release, build } of builds) {
         await handOverInvitations(from, to);
       });
     } else {
-      test("a member of it cannot join once the log has what it does not know, until it is upgraded", async () => {
+      test("its members cannot join a cluster whose log has unsupported requests until they are upgraded", async () => {
         await addOldNewcomer({ from, to });
       });
     }
@@ -47,11 +47,11 @@ for (const { release, build } of builds) {
       await rollingUpgrade({ from, to, puts: 100, log });
     });
 
-    test("members of both releases agree on a store whose revision a restore has bumped", async () => {
+    test("members of both releases agree on a store restored with a revision bump", async () => {
       await compareRestored(from, to);
     });
 
-    test("a data format that is changed without a migration is found", async () => {
+    test("a data format change without a migration is detected", async () => {
       const upgrade = handOverDirectory({ release, from, to: plantFormat(), isKilled: true });
       await assert.rejects(upgrade, /found leases 0, .* there were leases 1/);
     });

@@ -1,4 +1,7 @@
-/** The Go client of etcd's v2 API, `go.etcd.io/etcd/client/v2`, which checks the answers itself. */
+/**
+ * Runs a session with the Go v2 client, `go.etcd.io/etcd/client/v2`. The Go program checks the responses
+ * itself.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
@@ -7,7 +10,7 @@ import { startV2Cluster } from "../harness/v2-cluster.ts";
 
 const tools = await goTools("v2session");
 
-test("the Go client works with a cluster of three", { skip: tools.skip }, async (t) => {
+test("the Go client works with a three-member cluster", { skip: tools.skip }, async (t) => {
   assert.ok(tools.skip === false);
   const cluster = await startV2Cluster(3);
   t.after(() => cluster.dispose());

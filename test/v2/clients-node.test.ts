@@ -1,6 +1,6 @@
 /**
- * npm's `node-etcd`, a client of etcd's v2 API. Its own tests answer its requests themselves, so this is a
- * session with it instead.
+ * Runs a session with npm's `node-etcd`, a v2 client. Its own tests mock the server, so they cannot be used
+ * here.
  */
 import assert from "node:assert/strict";
 import type { EventEmitter } from "node:events";
@@ -31,7 +31,7 @@ interface Client {
 
 const installed = await npmInstall("node-etcd", "node-etcd@7.0.0", "--ignore-scripts");
 
-/** Its synchronous calls need a native library, which is left out. */
+/** Its synchronous calls need a native library, which is not installed. */
 function load(folder: string): new (hosts: readonly string[]) => Client {
   const require = createRequire(join(folder, "package.json"));
   const unused = require.resolve("deasync");

@@ -1,4 +1,4 @@
-/** `etcdctl` of etcd 3.5 with ETCDCTL_API=2 prints the same for Kvorum as for etcd 3.5. */
+/** etcdctl 3.5 with ETCDCTL_API=2 prints the same output for Kvorum as for etcd 3.5. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Cluster } from "../harness/cluster.ts";
@@ -81,7 +81,7 @@ class Session {
     return this.#comparable(`$ ${command}\n${stdout}${stderr}exit ${code}\n`);
   }
 
-  /** What `exec-watch` prints of two changes that come after it. */
+  /** Returns the output of `exec-watch` for two changes made after it starts. */
   async watch(): Promise<string> {
     const url = ["--endpoints", this.#cluster.member(0).clientUrl];
     await this.run("set /watched/a 0");
@@ -120,7 +120,7 @@ class Session {
   }
 }
 
-test("etcdctl prints what it prints for etcd", { skip: tools.skip }, async (t) => {
+test("etcdctl prints the same output as for etcd", { skip: tools.skip }, async (t) => {
   assert.ok(tools.skip === false);
   const [etcd, kvorum] = await Promise.all([
     startV2Cluster(1, "etcd"),

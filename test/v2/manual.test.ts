@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, "../..");
 const skip = await noOwnNetwork();
 const WAITS = /^curl .*[?&]wait=true.*$/m;
 
-test("the page about v2 shows what works", { skip }, async () => {
+test("the commands in docs/v2.md work as shown", { skip }, async () => {
   const page = readFileSync(join(root, "docs/v2.md"), "utf8");
   const [keys = "", users = "", ...more] = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(
     ([, commands = ""]) => commands,
@@ -19,7 +19,7 @@ test("the page about v2 shows what works", { skip }, async () => {
   assert.deepEqual(more, [], "each block of commands has its place in this test");
   const [start = "", ...commands] = keys.split("\n");
   const [wait = ""] = WAITS.exec(keys) ?? [];
-  // The answer to the request that waits comes with the next change.
+  // The watch request gets its response with the next change.
   const change = "curl localhost:2379/v2/keys/app/name -XPUT -d value=found";
   const script = [
     `${start} >log 2>&1 &`,

@@ -1,10 +1,12 @@
-/** The tests of python-etcd that kill members of a cluster of three, and go on with the others. */
+/** Runs the python-etcd tests that kill members of a three-member cluster and continue with the others. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { v2ServerCommand } from "../harness/v2-cluster.ts";
 import { runPythonEtcd, skipPythonEtcd } from "./python-etcd.ts";
 
-test("python-etcd finds another member when one is killed", { skip: skipPythonEtcd }, async () => {
+test("python-etcd fails over to another member when one is killed", {
+  skip: skipPythonEtcd,
+}, async () => {
   const names = ["TestSimple", "TestClusterFunctions"];
   const outcomes = await runPythonEtcd({ server: await v2ServerCommand(), members: 3, names });
   assert.deepEqual(new Set(Object.values(outcomes)), new Set(["passed"]), JSON.stringify(outcomes));

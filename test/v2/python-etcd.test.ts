@@ -1,4 +1,7 @@
-/** python-etcd's own tests against one member. Users are left out: it only knows how etcd 2.2 shows them. */
+/**
+ * Runs python-etcd's own tests against one member. The auth tests are excluded, because they assume etcd
+ * 2.2's response format.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { v2ServerCommand } from "../harness/v2-cluster.ts";

@@ -1,4 +1,4 @@
-/** python-etcd's own tests, with a server under the name `etcd`. */
+/** Runs python-etcd's own tests, with the server installed as `etcd`. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,18 +9,18 @@ import { bareEnvironment } from "../harness/run-command.ts";
 
 const { skip: noPython, path: python } = await openPython();
 
-/** The tests use fixed ports. */
+/** The tests use fixed ports, so they need a private network namespace. */
 export const skipPythonEtcd: string | false = noPython || (await noOwnNetwork());
 
 export interface PythonEtcdRun {
   /** The command line that the tests start for each member, without flags. */
   readonly server: readonly string[];
   readonly members: number;
-  /** Parts of the names of the tests to run; none for all. */
+  /** Substrings of the test names to run. Runs all tests if omitted. */
   readonly names?: readonly string[];
 }
 
-/** "passed" or the reason of the failure, by the tests' names. */
+/** Resolves to "passed" or the failure reason, keyed by test name. */
 export async function runPythonEtcd(run: PythonEtcdRun): Promise<Record<string, string>> {
   const folder = temporaryFolder("python-etcd");
   const command = run.server.map((word) => `'${word}'`).join(" ");
