@@ -213,8 +213,8 @@ test("etcd and Kvorum hash alike after a revision bump, as does a later snapshot
   }
   await restoreAll(again, `${saved}.${theirs.member(0).name}`);
   await again.startAll();
-  assert.deepEqual(await hashOf(again.member(0)), expected, "of etcd's backup");
+  assert.deepEqual(await hashOf(again.member(0)), expected, "hash of etcd's snapshot");
   const ofFile = await etcdutl("hashkv", `${saved}.${ours.member(0).name}`, "-w", "json");
   const { hash } = JSON.parse(ofFile) as { hash: number };
-  assert.equal(hash, (expected as { hash: number }).hash, "of Kvorum's backup");
+  assert.equal(hash, (expected as { hash: number }).hash, "hash of Kvorum's snapshot");
 });

@@ -72,7 +72,7 @@ async function check(model: Model, next: Command): Promise<void> {
   const { args, input, expected, mayStay } = next;
   const before = model.states.at(-1)!;
   const preview = await ctl([...args, "--dry-run", "-w", "json"], input);
-  assert.equal((await read("none")).revision, before.revision, "the dry run has written");
+  assert.equal((await read("none")).revision, before.revision, "the dry run wrote data");
   const isAllUnknown =
     mayStay !== undefined && /^Error: .*(?:unknown|not known)/.test(preview.stderr);
   assert.equal(preview.code === 0, expected !== undefined && !isAllUnknown, preview.stderr);

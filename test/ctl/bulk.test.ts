@@ -243,7 +243,7 @@ test("--yes skips the prompt, and a confirmation does not cover keys created lat
   const child = start("sh", del, { pty: true });
   let shown = "";
   child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
-  await waitFor(() => shown.includes("Go on?"), "the question");
+  await waitFor(() => shown.includes("Go on?"), "the prompt");
   await put("/ask/late");
   child.stdin?.write("y\n");
   assert.deepEqual(await once(child, "close"), [1, null]);

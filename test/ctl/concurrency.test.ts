@@ -41,12 +41,15 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
     const leader = hold("elect", "office", "me");
     await waitFor(() => /^office\/[0-9a-f]+\nme\n$/.test(leader.output()), "the leader's key");
     const observer = hold("elect", "-l", "office");
-    await waitFor(() => /^office\/[0-9a-f]+\nme\n$/.test(observer.output()), "the observer's news");
+    await waitFor(
+      () => /^office\/[0-9a-f]+\nme\n$/.test(observer.output()),
+      "the observer to report the leader",
+    );
     assert.equal(second.output(), "");
     assert.equal(await first.interrupt(), 0);
     await waitFor(
       () => /^mine\/[0-9a-f]+\n\n$/.test(second.output()),
-      "the second to have the lock",
+      "the second client to acquire the lock",
     );
     assert.equal(await second.interrupt(), 0);
     assert.equal(await leader.interrupt(), 0);

@@ -61,7 +61,7 @@ describe("cluster settings", { skip }, () => {
       `${QUOTA} is 1GiB for all members\nhistory-retention is 48h for all members\n`,
     );
     for (const member of cluster.members) {
-      await waitFor(() => put(member), `${member.name} to take a large value`);
+      await waitFor(() => put(member), `${member.name} to accept a large value`);
     }
   });
 

@@ -137,7 +137,7 @@ test("the cluster ID is recorded when the cluster responds, and used while it is
   // A command does not wait for the ID, so it may exit before the response arrives.
   const hasLearned = (): Promise<boolean> =>
     ctl.out("get a").then(() => existsSync(`${ctl.file}.ids`));
-  await waitFor(hasLearned, "the cluster id");
+  await waitFor(hasLearned, "the cluster ID to be recorded");
   tunnel.target = "hang";
   await ctl.refuses(`put a 1 ${at(prod)}`, READ_ONLY);
   await ctl.out(`put a 1 ${at(other)}`);

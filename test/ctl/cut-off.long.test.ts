@@ -46,7 +46,7 @@ for (const [command, name] of COMMANDS) {
     const second = hold("second", elsewhere);
     const ctl = kvorumctl(elsewhere.join(","));
     const count = (): Promise<string> => ctl.out("count", `${name}/`);
-    await waitFor(async () => (await count()) === "2\n", "the second to wait");
+    await waitFor(async () => (await count()) === "2\n", "the second host to wait");
     hung.pause();
     await shows("first runs\nfirst ended\nsecond runs\n");
     hung.resume();

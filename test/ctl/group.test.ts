@@ -49,7 +49,7 @@ test("kvorumctl semaphore admits the next waiter when a holder is killed", async
   await Promise.all([holds(first), holds(second)]);
   const third = hold();
   const count = (): Promise<string> => ctl.out("count", "slots/");
-  await waitFor(async () => (await count()) === "3\n", "three in the queue");
+  await waitFor(async () => (await count()) === "3\n", "three keys in the queue");
   assert.equal(third.output(), "");
   await first.interrupt("SIGKILL");
   await holds(third);

@@ -157,7 +157,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       let shown = "";
       child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
       const ended = new Promise((resolve) => child.once("close", resolve));
-      await waitFor(() => shown.includes("This deletes 101 keys. Go on? [y/N]"), "the question");
+      await waitFor(() => shown.includes("This deletes 101 keys. Go on? [y/N]"), "the prompt");
       child.stdin?.write("n\n");
       assert.equal(await ended, 5);
       assert.match(shown, /Error: nothing was deleted/);

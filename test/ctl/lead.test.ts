@@ -23,7 +23,7 @@ function isRunning(pid: number): boolean {
 /** Waits until the command has started its child `times` times. Resolves to the PID of the latest child. */
 async function program(command: Background, times = 1): Promise<number> {
   const started = (): string[] => [...command.output().matchAll(/runs (\d+)\n/g)].map(String);
-  await waitFor(() => started().length === times, "the program to run");
+  await waitFor(() => started().length === times, "the child to start");
   return Number(/runs (\d+)\n$/.exec(command.output())?.[1]);
 }
 
@@ -41,7 +41,7 @@ describe("kvorumctl lead", () => {
     await waitFor(async () => (await ctl.out("count", "killed/")) === "2\n", "two candidates");
     assert.equal(second.output(), "");
     await first.interrupt("SIGKILL");
-    await waitFor(() => first.output().endsWith("ended\n"), "the program to end");
+    await waitFor(() => first.output().endsWith("ended\n"), "the child to exit");
     await program(second);
     assert.equal(await second.interrupt("SIGTERM"), 0);
     assert.equal(await ctl.out("get", "--prefix", "killed/"), "");
@@ -58,7 +58,7 @@ describe("kvorumctl lead", () => {
     ]);
     assert.equal(await once.ended, 1);
     const lost = "the lead is lost, and the program has ended";
-    await waitFor(() => once.errors() === `Error: ${lost}\n`, "the reason");
+    await waitFor(() => once.errors() === `Error: ${lost}\n`, "the error message");
     await program(again, 2);
     assert.equal(isRunning(stubborn), false);
     assert.match(again.output(), /^runs \d+\nended\nruns \d+\n$/);

@@ -23,7 +23,7 @@ test("adding a second voter prompts on a terminal, but not in a script", async (
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => (said += chunk.toString()));
   const ended = new Promise((resolve) => child.once("close", resolve));
-  await waitFor(() => said.includes("[y/N]"), "the question");
+  await waitFor(() => said.includes("[y/N]"), "the prompt");
   assert.match(
     said,
     /^Until m1 runs, the cluster stops: 2 of 2 members have to run\.\r\n.*--learner/,

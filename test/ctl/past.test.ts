@@ -158,6 +158,6 @@ test("a history that starts after the requested point is shown in full", { skip 
   const text = await waitFor(async () => {
     const said = await ctl(["history", "late/a", "--since", "1w"]);
     return said.includes("History begins") ? said : undefined;
-  }, "the loss of the history");
+  }, "the history to be removed");
   assert.match(text, /^\d+ .* changed +late\/a +2 → 3 .*\nHistory begins with revision \d+ .*\n$/);
 });

@@ -209,7 +209,11 @@ test("a member that is down is reported, and rejoins with the history but withou
   assert.deepEqual([holders(early.secret), holders(late.secret)], [["m2"], []]);
 
   await down.start();
-  assert.deepEqual(holders(late.secret), [], "the leader's log in memory has not passed it on");
+  assert.deepEqual(
+    holders(late.secret),
+    [],
+    "the leader's in-memory log replicated the erased value",
+  );
   await ctl.out("history", "purge", "/down", "--erase");
   assert.deepEqual(holders(early.secret), []);
   const client = clientOf(down, t);

@@ -12,7 +12,7 @@ const ctl = kvorumctl(cluster.endpoints);
 /** Starts a command and kills it as soon as it prints anything. */
 async function dieAtFirstOutput(...args: readonly string[]): Promise<void> {
   const command = inBackground(ctl, ...args);
-  await waitFor(() => command.output() !== "", "the command to begin");
+  await waitFor(() => command.output() !== "", "the command to start");
   await command.interrupt("SIGKILL");
 }
 
@@ -29,7 +29,7 @@ test("a consumer that loses its item stops its child process", async () => {
   await ctl.out("queue", "add", "lost", "precious");
   const script = "echo begins; sleep 100";
   const taker = inBackground(ctl, "queue", "take", "lost", "--", "sh", "-c", script);
-  await waitFor(() => taker.output() !== "", "the program to begin");
+  await waitFor(() => taker.output() !== "", "the child to start");
   const [lease = ""] = (await ctl.out("lease", "list")).split("\n").slice(1);
   await ctl.out("lease", "revoke", lease);
   assert.equal(await taker.ended, 1);
@@ -45,7 +45,7 @@ const HOLDERS = [
 for (const { name, args } of HOLDERS) {
   test(`${name} stops its child process when its lease is lost`, async () => {
     const holder = inBackground(ctl, ...args, "--", "sh", "-c", "echo begins; exec sleep 100");
-    await waitFor(() => holder.output() !== "", "the program to begin");
+    await waitFor(() => holder.output() !== "", "the child to start");
     const [lease = ""] = (await ctl.out("lease", "list")).split("\n").slice(1);
     await ctl.out("lease", "revoke", lease);
     assert.equal(await holder.ended, 1);
@@ -62,5 +62,8 @@ test("a double barrier does not wait for a participant that died", async () => {
   const others = ctl.out("barrier", "enter", "meet", "2", "--", "echo", "in");
   await dieAtFirstOutput("barrier", "enter", "meet", "2", "--ttl=2", "--", "echo", "in");
   assert.equal(await others, "in\n");
-  await waitFor(async () => (await ctl.out("get", "--prefix", "meet/")) === "", "nothing is left");
+  await waitFor(
+    async () => (await ctl.out("get", "--prefix", "meet/")) === "",
+    "all keys to be deleted",
+  );
 });

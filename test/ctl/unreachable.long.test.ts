@@ -104,7 +104,10 @@ for (const kind of ["kvorum", "etcd"] as const) {
       after(() => cluster.dispose());
       await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
       const left = cluster.member(0);
-      await waitFor(async () => (await cluster.statusOf(left)).leader === "0", "the leader's loss");
+      await waitFor(
+        async () => (await cluster.statusOf(left)).leader === "0",
+        "the leader to be lost",
+      );
       const put = ["--command-timeout=500ms", "put", "a", "b"];
       const at = `--endpoints=${left.endpoint}`;
       const { code, stderr } = await runCommand(node, [program, at, ...put]);

@@ -22,8 +22,8 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   ];
   const log = (line: string): void => t.diagnostic(line);
   const outcomes = await tryDamages(store, damages, { atOnce: 2, log });
-  assert.ok((outcomes.get("refused") ?? 0) >= telling.length, "files were missed by nobody");
-  assert.ok((outcomes.get("served") ?? 0) > 0, "no damage was harmless");
+  assert.ok((outcomes.get("refused") ?? 0) >= telling.length, "missing files went undetected");
+  assert.ok((outcomes.get("served") ?? 0) > 0, "the member served none of the corrupted copies");
 });
 
 test("a corrupt WAL is named in the error even if the store was also killed mid-write", {
@@ -48,5 +48,5 @@ test("a bit flip in a single-key store loses at most that key", { skip }, async 
   const log = (line: string): void => t.diagnostic(line);
   const outcomes = await tryDamages(store, damages, { atOnce: 2, log });
   assert.equal(outcomes.get("refused"), undefined);
-  assert.ok((outcomes.get("served") ?? 0) > 0, "every damage has cost a key");
+  assert.ok((outcomes.get("served") ?? 0) > 0, "every corruption lost a key");
 });

@@ -60,6 +60,6 @@ test("a pod running as another user in the same group can serve and rescue the d
     volumes,
     entrypoint: ["sh", "-c", rescue],
   });
-  await waitFor(() => /^exit \d+$/m.test(job.log()), "the rescue to end", { timeoutMs: 60_000 });
+  await waitFor(() => /^exit \d+$/m.test(job.log()), "the rescue to finish", { timeoutMs: 60_000 });
   assert.match(job.log(), /^exit 0$/m);
 });

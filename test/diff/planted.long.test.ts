@@ -30,7 +30,7 @@ describe("a differential run", () => {
   test("finds an altered response and shrinks the sequence to the steps that reproduce it", async () => {
     const options = { ...BOTH, calls: 120, plant: withoutVersion, shrinkRunsMax: 14 };
     const { found } = await runSeed(7, options);
-    assert.ok(found !== undefined, "the programme has no range that finds a key");
+    assert.ok(found !== undefined, "the sequence has no range that returns a key");
     const { programme, difference } = found;
     const script = programme.steps.map(showStep).join("\n");
     assert.match(difference.mismatches[0]?.path ?? "", /^messages\[0\]\.kvs\[\d+\]\.version$/);

@@ -32,9 +32,9 @@ async function refused(argv: readonly string[]): Promise<Refusal> {
     const complaints = lines.filter((line) => /"level":"(error|fatal|panic)"/.test(line));
     assert.ok(
       complaints.length <= 1,
-      `one clear line, not ${complaints.length}:\n${lines.join("\n")}`,
+      `expected one error line, got ${complaints.length}:\n${lines.join("\n")}`,
     );
-    assert.doesNotMatch(result.stderr, /^ +at /m, "a stack trace is no message");
+    assert.doesNotMatch(result.stderr, /^ +at /m, "the output contains a stack trace");
   }
   return { code: result.code, said: lines.join("\n") };
 }
@@ -259,7 +259,7 @@ describe("the server with modified data", () => {
     const keys = await cluster.clientOf(member).getAll().prefix("key/").keys();
     assert.equal(keys.length, 50);
     const last = await cluster.clientOf(member).get("last").string();
-    assert.ok(last === null || last === LONG_VALUE, "a torn write came back in part");
+    assert.ok(last === null || last === LONG_VALUE, "a torn write was partially recovered");
     await cluster.clientOf(member).put("and").value("on");
   });
 
@@ -269,7 +269,7 @@ describe("the server with modified data", () => {
     const wal = newestWal(member);
     const bytes = readFileSync(wal);
     const inside = bytes.indexOf("key/10");
-    assert.ok(inside > 0, "the WAL holds no key as it is");
+    assert.ok(inside > 0, "the key was not found in the WAL");
     bytes.writeUInt8(bytes.readUInt8(inside) ^ 1, inside);
     writeFileSync(wal, bytes);
     const before = fingerprint(join(wal, ".."));
@@ -295,11 +295,11 @@ describe("the server with modified data", () => {
     victim.spawn();
     const noticed = (): boolean =>
       cluster.members.some((member) => member.hasLogged("cluster ID mismatch"));
-    await waitFor(noticed, "somebody to notice").catch((error: unknown) => {
+    await waitFor(noticed, "a member to detect the mismatch").catch((error: unknown) => {
       throw new Error(cluster.logs(30), { cause: error });
     });
     await cluster.clientOf(leader).put("ours").value("2");
     const keys = await cluster.clientOf(leader).getAll().prefix("key/").keys();
-    assert.deepEqual(keys, [], "data of the other cluster came in");
+    assert.deepEqual(keys, [], "data from the other cluster was accepted");
   });
 });

@@ -44,21 +44,21 @@ test("a member has all its data after a clean stop, and after a kill", {
   await member.stop();
   await member.start();
   const { dbSize } = await client.maintenance.status();
-  assert.ok(Number(dbSize) > 0, "etcdctl divides by the size, which is not known yet");
-  assert.ok(member.hasLogged(TAKEN), "the start has read all keys");
+  assert.ok(Number(dbSize) > 0, "the database size is zero, but etcdctl divides by it");
+  assert.ok(member.hasLogged(TAKEN), "the member rebuilt its index instead of loading the image");
   assert.deepEqual(await everything(cluster), before);
 
   await client.put("key/7").value("after the start");
   const changed = await everything(cluster);
   await member.kill();
   await member.start();
-  assert.ok(!member.hasLogged(TAKEN), "an image was taken after a crash");
+  assert.ok(!member.hasLogged(TAKEN), "the member loaded an index image after a crash");
   assert.deepEqual(await everything(cluster), changed);
 
   await member.stop();
   await member.start();
-  assert.ok(member.hasLogged(TAKEN), "the start has read all keys");
+  assert.ok(member.hasLogged(TAKEN), "the member rebuilt its index instead of loading the image");
   assert.deepEqual(await everything(cluster), changed);
   await client.leaseClient.leaseRevoke({ ID: leaseId });
-  assert.equal(await client.getAll().prefix("leased/").count(), 0, "the lease had lost its keys");
+  assert.equal(await client.getAll().prefix("leased/").count(), 0, "the lease lost its keys");
 });

@@ -38,12 +38,12 @@ class Program {
       if (this.#child.exitCode !== null) throw new Hopeless(`it ended early: ${this.#complaint}`);
       return SCENARIOS.every(wentOn);
     };
-    await waitFor(done, `all scenarios to go on while ${while_}`, { timeoutMs: 40_000 }).catch(
-      (error: unknown) => {
-        const stuck = SCENARIOS.filter((scenario) => !wentOn(scenario)).join(", ");
-        throw new Error(`stuck: ${stuck}; ${this.#complaint}`, { cause: error });
-      },
-    );
+    await waitFor(done, `all scenarios to make progress while ${while_}`, {
+      timeoutMs: 40_000,
+    }).catch((error: unknown) => {
+      const stuck = SCENARIOS.filter((scenario) => !wentOn(scenario)).join(", ");
+      throw new Error(`stuck: ${stuck}; ${this.#complaint}`, { cause: error });
+    });
   }
 
   async finish(): Promise<void> {

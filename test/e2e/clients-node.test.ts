@@ -103,7 +103,7 @@ describe("npm's etcd3", () => {
     const write = (value: string): Promise<unknown> =>
       retry(async () => client.put(`watched/${value}`).value(value));
     const arrive = (value: string): Promise<unknown> =>
-      waitFor(() => seen.includes(value), `${value} to be watched`);
+      waitFor(() => seen.includes(value), `the watch event for ${value}`);
 
     await write("before");
     await arrive("before");

@@ -46,7 +46,7 @@ async function failAndLoseCache(
   await write(put);
   // The store may find other disk blocks that accept its data.
   const hasRecovered = (): boolean => member.hasLogged("the disk has room again");
-  await waitFor(() => hasRecovered() || !member.running, "the end of the member");
+  await waitFor(() => hasRecovered() || !member.running, "the member to exit or recover");
   if (member.running) await member.kill();
   else assert.notEqual((await member.exited()).code, 0);
   disk.makeRoom();
@@ -55,7 +55,7 @@ async function failAndLoseCache(
   const seen = await getKeys();
   // If the member has raised the NOSPACE alarm, the alarm stays active for a few seconds after space is
   // freed.
-  await waitFor(() => put("after").then(() => true), "the end of the alarm");
+  await waitFor(() => put("after").then(() => true), "the alarm to clear");
   await member.kill();
   disk.loseCache();
 

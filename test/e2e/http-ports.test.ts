@@ -90,7 +90,11 @@ test("a member exposes its state, but no passwords", async () => {
   const both = Promise.all([1, 2].map(() => fetch(`${profiles}/profile?seconds=1`)));
   for (let index = 0; index < 500; index++) await client.put("a").value(String(index));
   const [profiled, refused] = (await both).toSorted((a, b) => a.status - b.status);
-  assert.deepEqual([profiled!.status, refused!.status], [200, 500], "one at a time");
+  assert.deepEqual(
+    [profiled!.status, refused!.status],
+    [200, 500],
+    "only one profile may run at a time",
+  );
   const cpu = await readProfile(profiled!);
   assert.deepEqual(cpu.types, ["samples/count", "cpu/nanoseconds"]);
   assert.ok(cpu.functions.length > 0);

@@ -16,7 +16,7 @@ test("a member writes its WAL on a thread pool that long reads cannot exhaust", 
   const cluster = await Cluster.start({ size: 1, kind: "kvorum" });
   after(() => cluster.dispose());
   const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
-  assert.ok(threads.length > POOL_THREADS, `${threads.length} threads in all`);
+  assert.ok(threads.length > POOL_THREADS, `${threads.length} threads in total`);
 });
 
 test("both binaries start through a symlink from any directory", async () => {

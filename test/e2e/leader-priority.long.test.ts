@@ -23,7 +23,11 @@ test("the member with the highest priority becomes leader, also after an outage"
   await leads();
 
   await preferred.stop();
-  assert.equal(await cluster.leader(), cluster.member(0), "the next one by priority");
+  assert.equal(
+    await cluster.leader(),
+    cluster.member(0),
+    "the member with the next highest priority should lead",
+  );
   await cluster.clientOf(cluster.member(0)).put("k").value("meanwhile");
   await preferred.start();
   await leads();

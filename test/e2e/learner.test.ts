@@ -36,7 +36,7 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
     victim.flags["initial-cluster-state"] = "existing";
     await victim.start();
     await load.more(100, "with a learner");
-    assert.ok(victim.hasLogged("applied snapshot"), "it caught up without a snapshot");
+    assert.ok(victim.hasLogged("applied snapshot"), "the learner caught up without a snapshot");
 
     const learner = added.member.ID;
     await waitFor(() => admin.memberPromote({ ID: learner }), "the learner to be promoted");
@@ -47,7 +47,10 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
 
   // With the old leader dead, the new voter is needed for a quorum.
   await leader.kill();
-  await waitFor(() => cluster.clientOf(victim).put("last").value("word"), "a put by two members");
+  await waitFor(
+    () => cluster.clientOf(victim).put("last").value("word"),
+    "a put committed by two members",
+  );
   const found = new Set(await cluster.clientOf(victim).getAll().prefix("load/").keys());
   const missing = load.acknowledged.filter((key) => !found.has(key));
   assert.deepEqual(missing, [], "acknowledged puts are missing on the new member");

@@ -36,7 +36,7 @@ test("a full log file is rotated and compressed", async () => {
   const names = await waitFor(() => {
     const found = readdirSync(folder).sort();
     return found.length === 2 && found[0]?.endsWith(".gz") ? found : undefined;
-  }, "the packed log file");
+  }, "the compressed log file");
   assert.match(names[0]!, /^member-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz$/);
   assert.equal(String(gunzipSync(readFileSync(join(folder, names[0]!)))), old);
   await member.stop();

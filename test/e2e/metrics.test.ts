@@ -89,7 +89,7 @@ async function shapesOf(kind: ServerKind, parser: string): Promise<Map<string, s
     const answer = await scrape(member.clientUrl);
     const expected = ["etcd_network_active_peers{", "etcd_cluster_version{"];
     return expected.every((name) => answer.includes(name)) ? answer : undefined;
-  }, "metrics of peers, and a cluster version");
+  }, "peer metrics and a cluster version");
   const { code, stdout, stderr } = await runCommand(parser, [], { input: text });
   assert.equal(code, 0, stderr);
   const lines = stdout.trimEnd().split("\n").sort();
@@ -126,12 +126,12 @@ test("metrics match etcd's format, and only the documented ones are missing", as
   assert.deepEqual(
     missing.filter((name) => !isDocumented(name)),
     [],
-    "missing, and not in docs/compatibility.md",
+    "missing, but not listed in docs/compatibility.md",
   );
   assert.deepEqual(
     documented.filter((pattern) => !missing.some((name) => pattern.test(name))).map(String),
     [],
-    "in docs/compatibility.md, and not missing",
+    "listed in docs/compatibility.md, but not missing",
   );
-  assert.deepEqual([...ours.keys()].filter(isDocumented), [], "documented as missing, and there");
+  assert.deepEqual([...ours.keys()].filter(isDocumented), [], "documented as missing, but present");
 });

@@ -27,11 +27,11 @@ test("a lease that is kept alive survives a pause longer than its TTL", async (t
   await sleep(5_000);
   member.resume();
   const { TTL } = await client.leaseClient.leaseTimeToLive({ ID: lease });
-  assert.ok(Number(TTL) >= 0, "the lease is gone");
+  assert.ok(Number(TTL) >= 0, "the lease has expired");
   assert.equal(await client.get("held").string(), "1");
 
   // The lease still expires when no client keeps it alive.
-  await waitFor(async () => (await client.get("held").string()) === null, "the lease to end");
+  await waitFor(async () => (await client.get("held").string()) === null, "the lease to expire");
 });
 
 test("a write whose log entry was replaced gets an error, and has no effect", async (t) => {

@@ -93,7 +93,7 @@ describe("a snapshot", { skip }, () => {
     }
     const status = JSON.parse(await offline("snapshot", "status", file, "-w", "json")) as Status;
     const expected = await everything(client, status.revision);
-    assert.equal(status.totalKey, expected.length, "living keys");
+    assert.equal(status.totalKey, expected.length, "live keys");
 
     const copy = await Cluster.create({ size: 3 });
     after(() => copy.dispose());
@@ -112,7 +112,7 @@ describe("a snapshot", { skip }, () => {
       );
     }
     const { revision } = await copy.statusOf(leader);
-    assert.equal(revision, status.revision, "the revision goes on where the snapshot ended");
+    assert.equal(revision, status.revision, "the revision continues from the snapshot's");
     const put = await copy.clientOf(leader).put("new").value("life").exec();
     assert.equal(Number(put.header.revision), status.revision + 1);
     await copy.clientOf(leader).leaseClient.leaseRevoke({ ID: leaseId });
@@ -141,7 +141,7 @@ describe("a snapshot", { skip }, () => {
     const refused = await restore(damaged, fresh);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /Error: expected sha256 \[.*\], got \[.*\]/);
-    assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing of it is restored");
+    assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing should be restored");
 
     writeFileSync(damaged, bytes.subarray(0, bytes.length - 32));
     const unsigned = await restore(damaged, join(source.folder, "fresh2"));

@@ -75,10 +75,10 @@ class Scene {
     const client = this.cluster.clientOf(this.former);
     const found = await waitFor(
       () => client.getAll().prefix("written/").count(),
-      "an answer of the former leader",
+      "a response from the former leader",
     );
     assert.equal(found, this.#written);
-    assert.equal(this.#isLeaseLost, false, "the client was told that its lease is gone");
+    assert.equal(this.#isLeaseLost, false, "the client was told that its lease had expired");
     assert.equal(await client.get("held").string(), "1");
     await lease.revoke();
     assert.equal(await client.get("held").string(), null);

@@ -67,7 +67,7 @@ test("a code cache in a directory writable by others is not used", async () => {
   const before = statSync(file).ino;
   assert.equal(await run(), "one\n");
   const after = statSync(file).ino;
-  assert.notEqual(after, before, "the code was written again, as it was not taken from there");
+  assert.notEqual(after, before, "the cache was rewritten, so it was not used");
 });
 
 test("the bundle runs even if the code cache cannot be saved", async () => {
@@ -106,7 +106,7 @@ test("a bundle that is older than a module is not used", async () => {
   const ask = `console.log(require("./bin/is-current.cjs")(${JSON.stringify(bundle)}))`;
   const answer = async (): Promise<string> =>
     (await runCommand(process.execPath, ["-e", ask], { cwd: folder })).stdout.trim();
-  assert.equal(await answer(), "false", "nothing tells what is built");
+  assert.equal(await answer(), "false", "without build info, the bundle is not current");
   const compiled = ["proto", "client", "server"].map((name) => join(folder, "packages", name));
   for (const module of compiled) {
     mkdirSync(join(module, "dist"), { recursive: true });

@@ -70,10 +70,10 @@ test("npm's node-etcd", { skip: "skip" in installed && installed.skip }, async (
 
   const watcher = client.watcher("app", last.node.modifiedIndex, { recursive: true });
   const [past] = (await once(watcher, "change")) as [Answer];
-  assert.equal(past.node.value, "second", "from the past");
+  assert.equal(past.node.value, "second", "historical event");
   const next = once(watcher, "change");
   await call("set", "app/b", "3");
-  assert.equal(((await next) as [Answer])[0].node.key, "/app/b", "while it waits");
+  assert.equal(((await next) as [Answer])[0].node.key, "/app/b", "live event");
   watcher.stop();
 
   assert.equal((await call("compareAndDelete", "app/a", "2")).action, "compareAndDelete");

@@ -16,7 +16,7 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
   const [keys = "", users = "", ...more] = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(
     ([, commands = ""]) => commands,
   );
-  assert.deepEqual(more, [], "each block of commands has its place in this test");
+  assert.deepEqual(more, [], "every command block must be covered by this test");
   const [start = "", ...commands] = keys.split("\n");
   const [wait = ""] = WAITS.exec(keys) ?? [];
   // The watch request gets its response with the next change.
@@ -47,5 +47,5 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
       `${String(expected)} in ${stdout}`,
     );
   }
-  assert.match(stdout, /"value":"80".*\n$/, "the worker may read in the end");
+  assert.match(stdout, /"value":"80".*\n$/, "the worker can read at the end");
 });
