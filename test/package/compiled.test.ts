@@ -67,7 +67,7 @@ test("a code cache in a directory writable by others is not used", async () => {
   const before = statSync(file).ino;
   assert.equal(await run(), "one\n");
   const after = statSync(file).ino;
-  assert.notEqual(after, before, "the cache was rewritten, so it was not used");
+  assert.notEqual(after, before, "the cache was not rewritten, so the untrusted one was used");
 });
 
 test("the bundle runs even if the code cache cannot be saved", async () => {
