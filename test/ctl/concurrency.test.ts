@@ -29,7 +29,7 @@ compare("locks and elections", [
 ]);
 
 for (const name of ["etcdctl", "kvorumctl"] as const) {
-  test(`${name} holds a lock, or leads, until a signal comes`, async (t) => {
+  test(`${name} holds a lock or leadership until it receives a signal`, async (t) => {
     const cluster = await startCluster(t, { size: 1 });
     const opened = await openCtl(name, cluster.endpoints);
     if (opened.skip !== false) return t.skip(opened.skip);
@@ -41,12 +41,15 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
     const leader = hold("elect", "office", "me");
     await waitFor(() => /^office\/[0-9a-f]+\nme\n$/.test(leader.output()), "the leader's key");
     const observer = hold("elect", "-l", "office");
-    await waitFor(() => /^office\/[0-9a-f]+\nme\n$/.test(observer.output()), "the observer's news");
+    await waitFor(
+      () => /^office\/[0-9a-f]+\nme\n$/.test(observer.output()),
+      "the observer to report the leader",
+    );
     assert.equal(second.output(), "");
     assert.equal(await first.interrupt(), 0);
     await waitFor(
       () => /^mine\/[0-9a-f]+\n\n$/.test(second.output()),
-      "the second to have the lock",
+      "the second client to acquire the lock",
     );
     assert.equal(await second.interrupt(), 0);
     assert.equal(await leader.interrupt(), 0);
@@ -55,7 +58,7 @@ for (const name of ["etcdctl", "kvorumctl"] as const) {
   });
 }
 
-test("a signal ends the wait for a lock at any time", async (t) => {
+test("a signal cancels the wait for a lock at any point", async (t) => {
   const silent = createServer();
   t.after(() => silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");

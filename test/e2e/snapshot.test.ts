@@ -65,7 +65,7 @@ async function everything(client: Etcd3, revision: number): Promise<Entry[]> {
 
 const skip = utl === undefined && "no etcdutl on this machine";
 describe("a snapshot", { skip }, () => {
-  test("saved under load and restored into three members holds everything", async () => {
+  test("saved under load and restored into three members contains all data", async () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     const client = source.clientOf(source.member(0));
@@ -93,7 +93,7 @@ describe("a snapshot", { skip }, () => {
     }
     const status = JSON.parse(await offline("snapshot", "status", file, "-w", "json")) as Status;
     const expected = await everything(client, status.revision);
-    assert.equal(status.totalKey, expected.length, "living keys");
+    assert.equal(status.totalKey, expected.length, "live keys");
 
     const copy = await Cluster.create({ size: 3 });
     after(() => copy.dispose());
@@ -112,7 +112,7 @@ describe("a snapshot", { skip }, () => {
       );
     }
     const { revision } = await copy.statusOf(leader);
-    assert.equal(revision, status.revision, "the revision goes on where the snapshot ended");
+    assert.equal(revision, status.revision, "the revision continues from the snapshot's");
     const put = await copy.clientOf(leader).put("new").value("life").exec();
     assert.equal(Number(put.header.revision), status.revision + 1);
     await copy.clientOf(leader).leaseClient.leaseRevoke({ ID: leaseId });
@@ -120,7 +120,7 @@ describe("a snapshot", { skip }, () => {
     assert.equal(new Set((await copy.hashes()).values()).size, 1, "members disagree");
   });
 
-  test("is refused when it is damaged, and never overwrites other data", async () => {
+  test("is rejected if it is corrupt, and never overwrites other data", async () => {
     const source = await Cluster.start({ size: 1 });
     after(() => source.dispose());
     await source.clientOf(source.member(0)).put("a").value("b");
@@ -141,7 +141,7 @@ describe("a snapshot", { skip }, () => {
     const refused = await restore(damaged, fresh);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /Error: expected sha256 \[.*\], got \[.*\]/);
-    assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing of it is restored");
+    assert.equal(existsSync(join(fresh, "member", "wal")), false, "nothing should be restored");
 
     writeFileSync(damaged, bytes.subarray(0, bytes.length - 32));
     const unsigned = await restore(damaged, join(source.folder, "fresh2"));
@@ -155,7 +155,7 @@ describe("a snapshot", { skip }, () => {
   });
 });
 
-/** Saves with the command line that belongs to the server. */
+/** Saves a snapshot with the server's own CLI. */
 async function save(cluster: Cluster, file: string): Promise<void> {
   const name = cluster.kind === "kvorum" ? "kvorumctl" : "etcdctl";
   const opened = await openCtl(name, cluster.member(0).endpoint);

@@ -1,6 +1,6 @@
 /**
- * npm's `node-etcd`, a client of etcd's v2 API. Its own tests answer its requests themselves, so this is a
- * session with it instead.
+ * Runs a session with npm's `node-etcd`, a v2 client. Its own tests mock the server, so they cannot be used
+ * here.
  */
 import assert from "node:assert/strict";
 import type { EventEmitter } from "node:events";
@@ -31,7 +31,7 @@ interface Client {
 
 const installed = await npmInstall("node-etcd", "node-etcd@7.0.0", "--ignore-scripts");
 
-/** Its synchronous calls need a native library, which is left out. */
+/** Its synchronous calls need a native library, which is not installed. */
 function load(folder: string): new (hosts: readonly string[]) => Client {
   const require = createRequire(join(folder, "package.json"));
   const unused = require.resolve("deasync");
@@ -70,10 +70,10 @@ test("npm's node-etcd", { skip: "skip" in installed && installed.skip }, async (
 
   const watcher = client.watcher("app", last.node.modifiedIndex, { recursive: true });
   const [past] = (await once(watcher, "change")) as [Answer];
-  assert.equal(past.node.value, "second", "from the past");
+  assert.equal(past.node.value, "second", "historical event");
   const next = once(watcher, "change");
   await call("set", "app/b", "3");
-  assert.equal(((await next) as [Answer])[0].node.key, "/app/b", "while it waits");
+  assert.equal(((await next) as [Answer])[0].node.key, "/app/b", "live event");
   watcher.stop();
 
   assert.equal((await call("compareAndDelete", "app/a", "2")).action, "compareAndDelete");
