@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { type EtcdError, EtcdErrors, toText } from "@kvorum/proto";
-import { Election, LeaderLatch, prefixRange } from "@kvorum/client";
+import {
+  Election,
+  LeaderLatch,
+  type LeaderWork,
+  type LeadOptions,
+  prefixRange,
+} from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
 
@@ -76,7 +82,21 @@ describe("leader latches", () => {
     );
     assert.deepEqual([result, runs], ["me", 2]);
     await candidates("work", 0);
-    const failing = client.withLead("work", () => Promise.reject(new Error("no")), { again: true });
+    const failing = client.withLeadership("work", () => Promise.reject(new Error("no")), {
+      requeue: true,
+    });
     await assert.rejects(failing, /^Error: no$/);
+  });
+
+  test("the deprecated withLead and its option `again` still requeue", async () => {
+    let runs = 0;
+    const work: LeaderWork<void> = async (lead, election) => {
+      if (++runs === 2) return;
+      await client.kv.deleteRange({ key: election.key });
+      await waitFor(() => lead.aborted, "the loss");
+    };
+    const options: LeadOptions = { again: true };
+    await client.withLead("deprecated", work, options);
+    assert.equal(runs, 2);
   });
 });

@@ -12,9 +12,8 @@ import {
   KeyValue,
 } from "@kvorum/proto";
 import * as rpc from "@kvorum/proto";
-import { type Client, type ClientOptions, createClient } from "./client.ts";
+import { type Client, type ClientOptions, createClient, passwordToken } from "./client.ts";
 import { UnreachableError } from "./diagnostics/errors.ts";
-import { passwordToken } from "./password-token.ts";
 import { WatchCompactedError } from "./rpc/watcher.ts";
 import { ScriptedServer, toStatus } from "./testing/scripted-server.ts";
 import type { ClientLog } from "./transport/options.ts";

@@ -1,4 +1,4 @@
-import type { MethodDefinition } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
@@ -109,4 +109,28 @@ export class Client extends Namespace {
 
 export function createClient(options: ClientOptions): Client {
   return new Client(options);
+}
+
+export interface Credentials {
+  readonly name: string;
+  readonly password: string;
+}
+
+/**
+ * Exchanges a user name and password for a token, for use in `ClientOptions.authToken`. If authentication is
+ * disabled, ignores the credentials and returns undefined, as etcd's clients do.
+ */
+export async function passwordToken(
+  client: Client,
+  credentials: Credentials,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  try {
+    const options = { withoutToken: true, timeoutMs };
+    const { token } = await client.call(Auth.authenticate, { ...credentials }, options);
+    return token;
+  } catch (error) {
+    if (error instanceof EtcdError && error.is(EtcdErrors.authNotEnabled)) return undefined;
+    throw error;
+  }
 }

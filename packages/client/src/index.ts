@@ -22,7 +22,13 @@ export {
   toText,
   txnOp,
 } from "@kvorum/proto";
-export { Client, type ClientOptions, createClient } from "./client.ts";
+export {
+  Client,
+  type ClientOptions,
+  createClient,
+  type Credentials,
+  passwordToken,
+} from "./client.ts";
 export { Group, type JoinOptions } from "./concurrency/group/group.ts";
 export type { GroupMember } from "./concurrency/group/group-keys.ts";
 export type { GroupChange } from "./concurrency/group/group-state.ts";
@@ -57,7 +63,6 @@ export { type Endpoint, parseEndpoint } from "./net/endpoint.ts";
 export { type Proxy, proxyFor } from "./net/proxy.ts";
 export { lookUpService, type ServiceAddress } from "./net/srv-records.ts";
 export { type TlsOptions, verifyHost } from "./net/tls.ts";
-export { type Credentials, passwordToken } from "./password-token.ts";
 export type { ClusterClient, Identity } from "./rpc/cluster-client.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";

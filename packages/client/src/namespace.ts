@@ -12,7 +12,7 @@ import { runStm, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 import type { StmTransaction } from "./concurrency/stm-transaction.ts";
 import { type LockOptions, withLock } from "./concurrency/with-session.ts";
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
-import { LeaseClient } from "./rpc/lease-client.ts";
+import type { LeaseClient } from "./rpc/lease-client.ts";
 import type { Invoker } from "./transport/invoker.ts";
 
 /** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */

@@ -1,7 +1,7 @@
 import { leaveQueue, type TxnResponse } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
-import { retryTransient } from "./retry.ts";
+import { repeatable, retryTransient } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForChange } from "./wait.ts";
 
@@ -106,8 +106,7 @@ export class KeyCleaner {
   }
 
   #delete(createRevision: number, scope: CallScope): Promise<TxnResponse> {
-    const options = { ...scope.callOptions(), retry: "repeatable" } as const;
-    return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), options);
+    return this.#session.client.kv.txn(leaveQueue(this.#key, createRevision), repeatable(scope));
   }
 
   #evictIfIdle(): void {

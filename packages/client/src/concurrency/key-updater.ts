@@ -2,6 +2,7 @@ import { compare, getOp, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { LocalMutex } from "./local-mutex.ts";
+import { repeatable } from "./retry.ts";
 
 /**
  * Updates the value of a session's key, such as a leader's address.
@@ -55,6 +56,6 @@ export class KeyUpdater {
       success: [putOp(this.#key, value, { lease: this.#lease })],
       failure: [getOp(this.#key)],
     };
-    return this.#client.kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
+    return this.#client.kv.txn(request, repeatable(scope));
   }
 }

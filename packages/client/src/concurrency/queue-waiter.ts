@@ -24,6 +24,7 @@ import {
 import { CallScope } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
+import { repeatable } from "./retry.ts";
 import type { Session } from "./session.ts";
 import { waitForDeletes, waitForPermit, type WaitOptions } from "./wait.ts";
 
@@ -129,7 +130,7 @@ export class QueueWaiter {
       if (AMBIGUOUS_CODES.has(code)) this.#cleaner.expectLatePut();
       if (code !== GrpcCode.Unavailable) throw thrown;
     }
-    return kv.txn(request, { ...scope.callOptions(), retry: "repeatable" });
+    return kv.txn(request, repeatable(scope));
   }
 
   /** Looked up on each use, because idle cleaners are evicted. */

@@ -15,7 +15,7 @@ export async function retryTransient<Result>(
 ): Promise<Result> {
   for (;;) {
     try {
-      return await call({ ...scope.callOptions(), retry: "repeatable" });
+      return await call(repeatable(scope));
     } catch (error) {
       if (scope.isAborted || scope.isExpired || !isTransient(error)) throw error;
     }
@@ -37,4 +37,9 @@ function isTransient(thrown: unknown): boolean {
 export function throwUnlessTransient(thrown: unknown): void {
   const error = toEtcdError(thrown);
   if (!(error instanceof WatchCompactedError) && !error.is(EtcdErrors.noLeader)) throw error;
+}
+
+/** Options for an idempotent write within `scope`. */
+export function repeatable(scope: CallScope): WriteOptions {
+  return { ...scope.callOptions(), retry: "repeatable" };
 }

@@ -18,6 +18,7 @@ import {
 import type { KeyspaceClient } from "../rpc/keyspace-client.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import { keyToString } from "./keys.ts";
+import { repeatable } from "./retry.ts";
 
 /**
  * The isolation levels of STM transactions, as in clientv3/concurrency:
@@ -204,9 +205,8 @@ export class StmTransaction {
     const allowsStale = isolation === "readCommitted" || attempt === 0;
     const serializable = !isPinned(isolation) && allowsStale;
     const success = names.map((name) => getOp(keyOf(name), { revision, serializable }));
-    const options = { ...scope.callOptions(), retry: "repeatable" } as const;
     try {
-      return toSnapshot(names, await client.kv.txn({ success }, options));
+      return toSnapshot(names, await client.kv.txn({ success }, repeatable(scope)));
     } catch (error) {
       this.#isStale = error instanceof EtcdError && error.is(EtcdErrors.compacted);
       throw error;

@@ -1,11 +1,15 @@
-import { type Bytes, queuePrefix } from "@kvorum/proto";
+import { type Bytes, type Event, type KeyRange, prefixRange, queuePrefix } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
+import { WatchCompactedError } from "../../rpc/watcher.ts";
+import { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
+import { throwUnlessTransient } from "../retry.ts";
 import type { WaitOptions } from "../wait.ts";
 import { assertMemberName, type GroupMember, groupRange, toMember } from "./group-keys.ts";
-import type { GroupChange } from "./group-state.ts";
+import { type GroupChange, GroupState } from "./group-state.ts";
 import { Membership, type MembershipOptions } from "./membership.ts";
-import { watchGroup } from "./watch-group.ts";
+
+const RETRY_DELAY_MS = 100;
 
 export interface JoinOptions extends MembershipOptions, WaitOptions {}
 
@@ -58,5 +62,105 @@ export class Group {
       await membership.leave();
       throw error;
     }
+  }
+}
+
+async function* watchGroup(
+  client: KeyspaceClient,
+  prefix: Uint8Array,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<GroupChange, void, void> {
+  const scope = new CallScope(undefined, signal);
+  const state = new GroupState(prefix);
+  // Undefined if a full read is needed: initially, and when the events after the last known revision are
+  // unavailable.
+  let revision: number | undefined;
+  while (!scope.isAborted) {
+    try {
+      if (revision === undefined) {
+        const { kvs, header } = await client.kv.range(groupRange(prefix), { signal });
+        revision = header?.revision ?? 0;
+        state.load(kvs);
+        if (state.hasChanges) yield state.take(revision);
+      }
+      for await (const events of revisionsAfter(client, prefix, revision, signal)) {
+        revision = events[0]?.kv?.modRevision ?? revision;
+        for (const event of events) state.apply(event);
+        if (state.hasChanges) yield state.take(revision);
+      }
+    } catch (thrown) {
+      if (scope.isAborted) return;
+      throwUnlessTransient(thrown);
+      if (thrown instanceof WatchCompactedError) revision = undefined;
+      await scope.sleep(RETRY_DELAY_MS);
+    }
+  }
+}
+
+/** Yields the events after `revision`, grouped by revision. */
+async function* revisionsAfter(
+  client: KeyspaceClient,
+  prefix: Uint8Array,
+  revision: number,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<readonly Event[], void, void> {
+  const range = prefixRange(prefix);
+  let next = revision + 1;
+  for (;;) {
+    try {
+      // Progress notifications keep an idle watch from falling behind compaction.
+      const more = { startRevision: next, signal, hasLeader: true, progressNotify: true };
+      for await (const { events } of client.watch({ ...range, ...more })) {
+        yield* byRevision(events);
+        next = (events.at(-1)?.kv?.modRevision ?? next - 1) + 1;
+      }
+      return;
+    } catch (error) {
+      if (!(error instanceof WatchCompactedError)) throw error;
+      const to = error.compactRevision;
+      const events = await compactedEvents(client, { ...range, from: next, to }, signal);
+      if (events === undefined) throw error;
+      yield* byRevision(events);
+      next = to + 1;
+    }
+  }
+}
+
+function* byRevision(events: readonly Event[]): Generator<readonly Event[], void, void> {
+  for (let first = 0; first < events.length; ) {
+    const revision = events[first]?.kv?.modRevision;
+    const next = events.findIndex(({ kv }, i) => i > first && kv?.modRevision !== revision);
+    const end = next < 0 ? events.length : next;
+    yield events.slice(first, end);
+    first = end;
+  }
+}
+
+/** A key range and an inclusive range of revisions. */
+interface Gap extends KeyRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Reads the events that a watch missed due to compaction from Kvorum's history. Returns undefined if the
+ * responding member does not have them, as with etcd.
+ */
+async function compactedEvents(
+  client: KeyspaceClient,
+  { from, to, ...range }: Gap,
+  signal: AbortSignal | undefined,
+): Promise<Event[] | undefined> {
+  const found: Event[] = [];
+  const request = { ...range, fromRevision: from, toRevision: to };
+  try {
+    for await (const { header, reach, changes } of client.history.changes(request, { signal })) {
+      const isComplete = (reach?.revision ?? 0) < from && (header?.revision ?? to) >= to;
+      if (!isComplete) return undefined;
+      found.push(...changes.flatMap(({ event }) => event ?? []));
+    }
+    return found;
+  } catch {
+    return undefined; // The caller falls back to a full read, which reports a persistent error.
   }
 }

@@ -5,7 +5,7 @@
 import { compare, getOp, keyMissing, type KeyValue, putOp, type TxnResponse } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
-import type { WriteOptions } from "../../transport/options.ts";
+import { repeatable } from "../retry.ts";
 import { waitForDelete } from "../wait.ts";
 import { memberKey, sequentialName } from "./group-keys.ts";
 
@@ -86,8 +86,4 @@ function joinedAt(
 /** The keys that the failure branch has read. */
 function found({ responses }: TxnResponse): (KeyValue | undefined)[] {
   return responses.map(({ responseRange }) => responseRange?.kvs[0]);
-}
-
-function repeatable(scope: CallScope): WriteOptions {
-  return { ...scope.callOptions(), retry: "repeatable" };
 }
