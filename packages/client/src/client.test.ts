@@ -247,7 +247,7 @@ describe("unary calls", () => {
     const client = connect(t, { endpoints: [await deadEndpoint()] });
     await assert.rejects(client.kv.put({}, { timeoutMs: 150 }), (error: EtcdError) => {
       assert.ok(error.is(EtcdErrors.contextDeadlineExceeded));
-      assert.match(String(error.cause), /connection rejection/);
+      assert.match(String(error.cause), /connection refused/);
       return true;
     });
   });

@@ -28,8 +28,9 @@ async function openQueue(t: TestContext, first?: Partial<rpc.KeyValue>) {
     }
     const { key, value } = change.requestPut;
     const idempotencyKey = idempotencyKeys.get(toText(key));
-    if (idempotencyKey !== undefined)
+    if (idempotencyKey !== undefined) {
       return rpc.TxnResponse.create({ responses: [found(idempotencyKey)] });
+    }
     idempotencyKeys.set(toText(key), rpc.KeyValue.create({ key, value }));
     if (applied.push(request) === 1) throw toStatus({ code: 14, message: "connection lost" });
     return rpc.TxnResponse.create({ succeeded: true });
