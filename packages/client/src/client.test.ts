@@ -12,9 +12,8 @@ import {
   KeyValue,
 } from "@kvorum/proto";
 import * as rpc from "@kvorum/proto";
-import { type Client, type ClientOptions, createClient } from "./client.ts";
+import { type Client, type ClientOptions, createClient, passwordToken } from "./client.ts";
 import { UnreachableError } from "./diagnostics/errors.ts";
-import { passwordToken } from "./password-token.ts";
 import { WatchCompactedError } from "./rpc/watcher.ts";
 import { ScriptedServer, toStatus } from "./testing/scripted-server.ts";
 import type { ClientLog } from "./transport/options.ts";
@@ -248,7 +247,7 @@ describe("unary calls", () => {
     const client = connect(t, { endpoints: [await deadEndpoint()] });
     await assert.rejects(client.kv.put({}, { timeoutMs: 150 }), (error: EtcdError) => {
       assert.ok(error.is(EtcdErrors.contextDeadlineExceeded));
-      assert.match(String(error.cause), /connection rejection/);
+      assert.match(String(error.cause), /connection refused/);
       return true;
     });
   });
