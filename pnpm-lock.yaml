@@ -45,6 +45,9 @@ importers:
       '@types/yargs':
         specifier: 17.0.35
         version: 17.0.35
+      '@types/yargs-parser':
+        specifier: 21.0.3
+        version: 21.0.3
       '@xterm/headless':
         specifier: 6.0.0
         version: 6.0.0
@@ -130,6 +133,9 @@ importers:
       yargs:
         specifier: 18.2.0
         version: 18.2.0
+      yargs-parser:
+        specifier: 22.0.0
+        version: 22.0.0
 
   packages/proto: {}
 

@@ -52,9 +52,12 @@ export async function buildDaemon(root: string, target: string): Promise<string[
 
 /** `kvorumctl` in one file. */
 export async function buildCommandLine(root: string, target: string): Promise<string[]> {
+  const options = common(root);
   const { metafile, outputFiles } = await bundle({
-    ...common(root),
+    ...options,
     format: "cjs",
+    // yargs-parser passes this URL to `createRequire` when it loads.
+    define: { ...options.define, "import.meta.url": "moduleUrl" },
     entryPoints: { kvorumctl: "packages/ctl/src/main.ts" },
     outdir: target,
     write: false,

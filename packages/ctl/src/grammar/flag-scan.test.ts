@@ -104,3 +104,73 @@ test("the last value of a flag counts, lists grow, and absent flags have their d
   );
   assert.deepEqual(scannedFlags(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
 });
+
+const VERBATIM = [
+  ...["007", "1e3", "0x10", "1.50", "99999999999999999999", "true", "false"],
+  ...["'q'", '"q"', "", " ", "a\nb", "a=b", "=", "_", "__proto__", "\udc80\udcff", "\0", "-"],
+];
+
+test("positionals and values are not converted, unquoted or trimmed", () => {
+  for (const text of VERBATIM) {
+    assert.deepEqual(scanArguments(FLAGS, ["--all", text, "--", text]).args, [text, text]);
+    for (const args of [["--format", text], [`--format=${text}`], ["-f", text]]) {
+      assert.deepEqual(given(...args), [["format", text]], JSON.stringify(args));
+    }
+  }
+});
+
+test("an argument that looks like a flag is unchanged as a value and after two dashes", () => {
+  const texts = [
+    "--all",
+    "--all=true",
+    "-a",
+    "-abfx",
+    "-f=x",
+    "-af",
+    "--limit",
+    "--no",
+    "-5",
+    "---",
+  ];
+  for (const text of texts) {
+    const scanned = scanArguments(FLAGS, ["--format", text, "--all", "--", text]);
+    assert.deepEqual(scanned.args, [text]);
+    assert.equal(scannedFlags(FLAGS, scanned).string("format"), text);
+    assert.deepEqual(given(`--format=${text}`), [["format", text]]);
+  }
+});
+
+test("a group of shorthands may end in a flag with a value", () => {
+  for (const args of [["-af", "5"], ["-af5"], ["-af=5"]]) {
+    assert.deepEqual(given(...args), [
+      ["all", true],
+      ["format", "5"],
+    ]);
+  }
+  assert.deepEqual(given("-f.x=1"), [["format", ".x=1"]]);
+  assert.deepEqual(given("-ab=F"), [
+    ["all", true],
+    ["bare", false],
+  ]);
+});
+
+test("a repeated flag keeps its order across spellings", () => {
+  const values = given("-f", "1", "--format=2", "-f3", "--format", "4");
+  assert.deepEqual(
+    values,
+    ["1", "2", "3", "4"].map((value) => ["format", value]),
+  );
+});
+
+test("trailing dashes are recorded, unless they are a value", () => {
+  assert.equal(scanArguments(FLAGS, ["k", "--"]).dashAt, 1);
+  assert.equal(scanArguments(FLAGS, ["k", "--format", "--"]).dashAt, undefined);
+});
+
+test("parsing stops at the leftmost error", () => {
+  const args = ["a", "--limit=1", "-fx", "--wait=x", "b", "--limit=x", "--nosuch", "-fy", "-f"];
+  const scanned = scanArguments(FLAGS, args);
+  assert.match(scanned.error ?? "", /^invalid argument "x" for "--wait"/);
+  assert.deepEqual(scanned.args, ["a"]);
+  assert.equal(scannedFlags(FLAGS, scanned).string("format"), "x");
+});

@@ -1,164 +1,154 @@
 /**
- * Reads an argument list by the rules of Go's pflag, as etcdctl does. yargs cannot follow them: a flag that
- * needs a value takes the next argument, even if it looks like a flag; a boolean never takes one (`put
- * --prev-kv true x` writes the key "true"); everything after `--` is an argument.
+ * Parses a command's arguments with yargs-parser, and reports errors in the words of Go's pflag, as etcdctl does.
+ * `pflag-tokens.ts` prepares the input so that both libraries read it the same way.
  *
- * The first rule lets an unset shell variable turn `--prefix $PREFIX --dry-run` into a real run. So it holds only
- * where etcdctl dictates it: between two of its own flags, in one of its own commands.
+ * In pflag, a flag that needs a value consumes the next argument even if that looks like a flag, so an unset shell
+ * variable turns `--prefix $PREFIX --dry-run` into a real run. That rule therefore applies only where compatibility
+ * requires it: between two etcdctl flags in an etcdctl command.
  */
 import { looksLikeFlag } from "@kvorum/proto";
+import yargsParser from "yargs-parser";
 import { quote, quoteRune } from "../go/quote.ts";
 import type { FlagSpec, FlagValue } from "./command-spec.ts";
 import { unitHint } from "./flag-units.ts";
 import { defaultOf, FlagValues, parseFlagValue } from "./flag-values.ts";
+import { END, type Grammar, inlineValue, tokenize } from "./pflag-tokens.ts";
 
-/** A flag that was given, with the text of its value. */
+/** One occurrence of a flag on the command line. */
 export interface GivenFlag {
   readonly flag: FlagSpec;
-  readonly text: string;
   readonly value: FlagValue;
 }
 
 export interface ScannedArguments {
+  /** The occurrences of a repeated flag are in command-line order. */
   readonly given: readonly GivenFlag[];
-  /** Arguments that are neither flags nor their values, in order, without the `--`. */
+  /** The positional arguments, in order, without the `--`. */
   readonly args: readonly string[];
   /** Number of `args` before the `--`; undefined without a `--`. */
   readonly dashAt?: number;
-  /** The error at which reading stopped. `given` holds the flags before it. */
+  /** The leftmost error. `given` and `args` then cover only the arguments before it. */
   readonly error?: string;
 }
 
-/** Never a value, even in commands that lack the flag: whoever types it expects that nothing changes. */
+interface ParseResult extends ScannedArguments {
+  /** The last flag, if the arguments end before its value. */
+  readonly incomplete?: FlagSpec;
+}
+
+/** Disables the conversions that pflag does not have, and lets a value start with a dash. */
+const CONFIGURATION = {
+  "boolean-negation": false,
+  "camel-case-expansion": false,
+  "dot-notation": false,
+  "nargs-eats-options": true,
+  "parse-numbers": false,
+  "parse-positional-numbers": false,
+  "populate--": true,
+};
+
+/** Never accepted as a value, even in commands without the flag: a user who types it expects no changes. */
 const DRY_RUN = /^--?dry[-_]?run(?:=|$)/i;
 
-class FlagScanner {
-  readonly given: GivenFlag[] = [];
-  readonly args: string[] = [];
-  dashAt: number | undefined;
-  readonly #flags: readonly FlagSpec[];
-  readonly #rest: string[];
-  readonly #isOwnCommand: boolean;
+/** Returns an error if `next`, the argument after `flag`, is more likely another flag than a value. */
+function checkSeparateValue(grammar: Grammar, flag: FlagSpec, next: string): string | undefined {
+  const name = /^--([^=]+)/.exec(next)?.[1];
+  const isFlag =
+    grammar.isOwnCommand || flag.own === true
+      ? looksLikeFlag(next)
+      : DRY_RUN.test(next) || grammar.flags.some((one) => one.own === true && one.name === name);
+  if (!isFlag) return undefined;
+  // The message omits the argument, which may be a password.
+  return (
+    `flag needs an argument: --${flag.name} is followed by ${next === "--" ? "--" : "a flag"}; ` +
+    `give it a value, as --${flag.name}=VALUE if the value begins with a dash`
+  );
+}
 
-  constructor(flags: readonly FlagSpec[], args: readonly string[], isOwnCommand: boolean) {
-    this.#isOwnCommand = isOwnCommand;
-    this.#flags = flags;
-    this.#rest = [...args];
-  }
+function invalidValue(grammar: Grammar, flag: FlagSpec, text: string, cause: string): string {
+  const short = flag.shorthand === undefined ? "" : `-${flag.shorthand}, `;
+  const hint = grammar.isOwnCommand || flag.own === true ? unitHint(flag) : undefined;
+  return `invalid argument ${quote(text)} for "${short}--${flag.name}" flag: ${hint ?? cause}`;
+}
 
-  /** The first error, or undefined when all arguments have been read. */
-  scan(): string | undefined {
-    for (let next = this.#rest.shift(); next !== undefined; next = this.#rest.shift()) {
-      if (next === "--") {
-        this.dashAt = this.args.length;
-        this.args.push(...this.#rest.splice(0));
-        return undefined;
+/** Runs yargs-parser and converts the values. If there are several errors, any one of them is returned. */
+function parse(grammar: Grammar, words: readonly string[]): ParseResult {
+  const { tokens, original, errors } = tokenize(grammar, words);
+  const { flags } = grammar;
+  const shorthands = flags.flatMap(({ name, shorthand }) => (shorthand ? [[shorthand, name]] : []));
+  const argv = yargsParser(tokens, {
+    configuration: CONFIGURATION,
+    narg: Object.fromEntries(flags.map(({ name }) => [name, 1])),
+    alias: Object.fromEntries(shorthands.toReversed()) as Record<string, string>,
+  });
+  const positionals = argv._.map(String).filter((token) => token !== END);
+  const afterDash = argv["--"]?.map(String).slice(0, -1);
+
+  const given: GivenFlag[] = [];
+  let error = positionals.map((token) => errors.get(token)).find(Boolean);
+  let incomplete: FlagSpec | undefined;
+  for (const [name, values] of Object.entries(argv)) {
+    const flag = flags.find((candidate) => candidate.name === name);
+    if (flag === undefined) continue;
+    // A boolean inside a group of shorthands, like the i of -iw, has the value `true`.
+    for (const token of [values as unknown].flat()) {
+      if (token === END) {
+        incomplete = flag;
+        continue;
       }
-      const error = this.#one(next);
-      if (error !== undefined) return error;
+      const inline = token === true ? "true" : inlineValue(String(token));
+      const text = inline ?? original(String(token));
+      if (inline === undefined) error ??= checkSeparateValue(grammar, flag, text);
+      const parsed = parseFlagValue(flag, text);
+      if (parsed.error === undefined) given.push({ flag, value: parsed.value });
+      else error ??= invalidValue(grammar, flag, text, parsed.error);
     }
-    return undefined;
   }
-
-  #one(argument: string): string | undefined {
-    if (!argument.startsWith("-") || argument === "-") {
-      this.args.push(argument);
-      return undefined;
-    }
-    return argument.startsWith("--") ? this.#long(argument) : this.#shorts(argument.slice(1));
-  }
-
-  #long(argument: string): string | undefined {
-    const text = argument.slice(2);
-    if (text.startsWith("-") || text.startsWith("=")) return `bad flag syntax: ${argument}`;
-    const equals = text.indexOf("=");
-    const name = equals < 0 ? text : text.slice(0, equals);
-    const flag = this.#flags.find((candidate) => candidate.name === name);
-    if (flag === undefined) return `unknown flag: --${name}`;
-    if (equals >= 0) return this.#inline(flag, text.slice(equals + 1));
-    if (flag.kind === "bool") return this.#set(flag, "true");
-    return this.#takeNext(flag, `flag needs an argument: --${name}`);
-  }
-
-  /** `--prefix` takes a value in some commands and none in others, so ours accept `--prefix=/app/` in both. */
-  #inline(flag: FlagSpec, text: string): string | undefined {
-    const isPrefixSwitch = this.#isOwnCommand && flag.name === "prefix" && flag.kind === "bool";
-    if (!isPrefixSwitch || parseFlagValue(flag, text).error === undefined) {
-      return this.#set(flag, text);
-    }
-    // An unset variable must not select all keys.
-    if (text === "") return `--prefix= is empty; give a prefix, or --prefix '' for all keys`;
-    this.args.push(text);
-    return this.#set(flag, "true");
-  }
-
-  #takeNext(flag: FlagSpec, missing: string): string | undefined {
-    const next = this.#rest.shift();
-    if (next === undefined) return missing;
-    if (!this.#isMistakenForValue(next, flag)) return this.#set(flag, next);
-    // The argument is not repeated, because it may be a password.
-    return (
-      `flag needs an argument: --${flag.name} is followed by ${next === "--" ? "--" : "a flag"}; ` +
-      `give it a value, as --${flag.name}=VALUE if the value begins with a dash`
-    );
-  }
-
-  #isMistakenForValue(next: string, flag: FlagSpec): boolean {
-    if (this.#isOwn(flag)) return looksLikeFlag(next);
-    const name = /^--([^=]+)/.exec(next)?.[1];
-    return DRY_RUN.test(next) || this.#flags.some((one) => one.own === true && one.name === name);
-  }
-
-  #isOwn(flag: FlagSpec): boolean {
-    return this.#isOwnCommand || flag.own === true;
-  }
-
-  #shorts(letters: string): string | undefined {
-    let rest = letters;
-    while (rest !== "") {
-      const letter = String.fromCodePoint(rest.codePointAt(0) as number);
-      const flag = this.#flags.find((candidate) => candidate.shorthand === letter);
-      if (flag === undefined) return `unknown shorthand flag: ${quoteRune(letter)} in -${rest}`;
-      const after = rest.slice(letter.length);
-      if (after.startsWith("=") && after.length > 1) return this.#set(flag, after.slice(1));
-      if (flag.kind !== "bool") return this.#shortValue(flag, letter, after, rest);
-      const error = this.#set(flag, "true");
-      if (error !== undefined) return error;
-      rest = after;
-    }
-    return undefined;
-  }
-
-  #shortValue(flag: FlagSpec, letter: string, after: string, all: string): string | undefined {
-    if (after !== "") return this.#set(flag, after);
-    return this.#takeNext(flag, `flag needs an argument: ${quoteRune(letter)} in -${all}`);
-  }
-
-  #set(flag: FlagSpec, text: string): string | undefined {
-    const parsed = parseFlagValue(flag, text);
-    if (parsed.error === undefined) {
-      this.given.push({ flag, text, value: parsed.value });
-      return undefined;
-    }
-    const short = flag.shorthand === undefined ? "" : `-${flag.shorthand}, `;
-    const why = (this.#isOwn(flag) ? unitHint(flag) : undefined) ?? parsed.error;
-    return `invalid argument ${quote(text)} for "${short}--${flag.name}" flag: ${why}`;
-  }
+  return {
+    given,
+    args: [...positionals, ...(afterDash ?? [])].map(original),
+    ...(afterDash && { dashAt: positionals.length }),
+    ...(error && { error }),
+    ...(incomplete && { incomplete }),
+  };
 }
 
 export function scanArguments(
   flags: readonly FlagSpec[],
-  args: readonly string[],
+  words: readonly string[],
   isOwnCommand = false,
 ): ScannedArguments {
-  const scanner = new FlagScanner(flags, args, isOwnCommand);
-  const error = scanner.scan();
-  const dash = scanner.dashAt === undefined ? {} : { dashAt: scanner.dashAt };
-  const scanned = { given: scanner.given, args: scanner.args, ...dash };
-  return error === undefined ? scanned : { ...scanned, error };
+  const grammar = { flags, isOwnCommand };
+  const { incomplete, ...scanned } = parse(grammar, words);
+  if (scanned.error !== undefined) return upToFirstError(grammar, words, scanned.error);
+  if (incomplete === undefined) return scanned;
+  const { name, shorthand = "" } = incomplete;
+  const isLong = words.at(-1) === `--${name}`;
+  const spelling = isLong ? `--${name}` : `${quoteRune(shorthand)} in -${shorthand}`;
+  return { ...scanned, error: `flag needs an argument: ${spelling}` };
 }
 
-/** The flags given, and the defaults of the others. */
+/**
+ * pflag stops at the leftmost error, but yargs-parser does not report positions. A binary search finds the shortest
+ * prefix of the arguments that fails.
+ */
+function upToFirstError(
+  grammar: Grammar,
+  words: readonly string[],
+  anyError: string,
+): ScannedArguments {
+  let [valid, invalid, error] = [0, words.length, anyError];
+  while (invalid - valid > 1) {
+    const middle = (valid + invalid) >>> 1;
+    const found = parse(grammar, words.slice(0, middle)).error;
+    if (found === undefined) valid = middle;
+    else [invalid, error] = [middle, found];
+  }
+  const { given, args } = parse(grammar, words.slice(0, valid));
+  return { given, args, error };
+}
+
+/** Returns the values of the given flags and the defaults of all others. */
 export function scannedFlags(flags: readonly FlagSpec[], scanned: ScannedArguments): FlagValues {
   const values = new Map(flags.map((flag) => [flag.name, defaultOf(flag)]));
   const changed = new Set<string>();
