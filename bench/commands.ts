@@ -1,6 +1,6 @@
 /**
  * CPU time of short commands as whole processes, and the size of the installed package: `pnpm bench:commands`.
- * Installs the package as users do, runs the commands in turns, and prints a table for docs/benchmarks.md.
+ * Installs the package as users do, interleaves the commands, and prints a table for docs/benchmarks.md.
  */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -13,9 +13,9 @@ import { INSTALLERS, packTarball } from "../test/package/installed.ts";
 import { spreadOf } from "./statistics.ts";
 
 const RUNS = 10;
-/** The first runs fill the kernel's cache of files, and kvorumctl's of compiled code. */
+/** The first runs fill the page cache and kvorumctl's code cache. */
 const WARM_UP = 2;
-/** bash reports milliseconds of user and system time, more exactly than /proc does. */
+/** bash reports user and system time in milliseconds, which is more precise than /proc. */
 const TIMED = `TIMEFORMAT="%3U %3S"; time "$@" >/dev/null`;
 
 async function cpuMs(command: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
@@ -40,12 +40,12 @@ const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 
 const folder = temporaryFolder("commands");
 const tarball = await packTarball();
-const programs = await INSTALLERS.npm(tarball, folder);
+const binDir = await INSTALLERS.npm(tarball, folder);
 const size = sizeOf(join(folder, "node_modules"));
 const [port] = await freePorts(1);
 const env = bareEnvironment({ ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` });
-const kvorumctl = join(programs, "kvorumctl");
-start(join(programs, "kvorum"), ["dev", "--port", String(port)], { env });
+const kvorumctl = join(binDir, "kvorumctl");
+start(join(binDir, "kvorum"), ["dev", "--port", String(port)], { env });
 await waitFor(
   async () => (await runCommand(kvorumctl, ["endpoint", "health"], { env })).code === 0,
   "the member to serve",
@@ -57,14 +57,14 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   "kvorumctl put a b": [kvorumctl, "put", "a", "b"],
   "kvorumctl get a": [kvorumctl, "get", "a"],
   "kvorumctl version": [kvorumctl, "version"],
-  "kvorum --version": [join(programs, "kvorum"), "--version"],
+  "kvorum --version": [join(binDir, "kvorum"), "--version"],
   ...(tools.skip === false ? { "etcdctl put a b": [tools.path.etcdctl, "put", "a", "b"] } : {}),
 };
 const times = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]));
 for (let run = -WARM_UP; run < RUNS; run++) {
   for (const [name, command] of Object.entries(commands)) {
-    const taken = await cpuMs(command, env);
-    if (run >= 0) times.get(name)?.push(taken);
+    const cpuTime = await cpuMs(command, env);
+    if (run >= 0) times.get(name)?.push(cpuTime);
   }
 }
 
@@ -76,6 +76,6 @@ for (const [name, values] of times) {
   console.log(`| \`${name}\` | ${range} | ${(typical / bare).toFixed(2)} |`);
 }
 console.log(
-  `\nThe package's file has ${mib(statSync(tarball).size)}, the installed one ${mib(size)}.`,
+  `\nThe package tarball is ${mib(statSync(tarball).size)}; the installed size is ${mib(size)}.`,
 );
 process.exit(0);

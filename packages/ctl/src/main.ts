@@ -1,8 +1,8 @@
-/** The program: runs the command line of this process and ends it with the command's status. */
+/** The kvorumctl entry point: runs the command and exits with its exit code. */
 import { processHost } from "./host/host.ts";
 import { run } from "./run.ts";
 
-// Node's deprecation warnings concern authors of libraries, not operators, and extra output breaks scripts.
+// Node's deprecation warnings are for library authors, not operators, and extra output breaks scripts.
 // `--no-deprecation` makes the property read-only.
 if (!process.throwDeprecation && !process.noDeprecation) process.noDeprecation = true;
 
@@ -10,12 +10,12 @@ async function main(): Promise<void> {
   const host = processHost();
   // gRPC prints some failures itself, once for each attempt. Commands report them anyway.
   process.env["GRPC_VERBOSITY"] ??= "NONE";
-  // Libraries that draw on terminals read FORCE_COLOR, but not NO_COLOR.
+  // The terminal rendering libraries read FORCE_COLOR, but not NO_COLOR.
   if (host.env["NO_COLOR"]) process.env["FORCE_COLOR"] = "0";
   const status = await run(host);
   await host.flush();
   process.exit(status);
 }
 
-// No top-level await: the package bundles this module as CommonJS, which has none, to cache compiled code.
+// No top-level await: the package bundles this module as CommonJS to use V8's code cache.
 void main();

@@ -1,4 +1,4 @@
-/** From an argument list to an exit status: finds the command, reads its flags, runs it. */
+/** Runs a command line: resolves the command, parses its flags, calls its handler and returns the exit code. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext } from "./command.ts";
 import { ROOT } from "./commands/tree/root.ts";
@@ -11,14 +11,15 @@ import {
   COMPLETE_COMMAND,
   type CommandPath,
   HELP_FLAG,
+  isOwnCommand,
   pathName,
 } from "./grammar/command-spec.ts";
 import { findCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, scannedFlags } from "./grammar/flag-scan.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
+import { scanCommand } from "./grammar/scan-command.ts";
 import { multiline } from "./host/escape.ts";
 import { type EscapePolicy, escapingHost } from "./host/escaping-host.ts";
-import { scanCommand } from "./grammar/scan-command.ts";
 import type { Host } from "./host/host.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
@@ -26,23 +27,23 @@ import type { Report } from "./report.ts";
 import { choosePrinter } from "./session/choose-printer.ts";
 import type { OpenSession } from "./session/session.ts";
 
-/** An invalid command line. `after` is printed below the message. */
+/** An invalid command line. `usage` is printed below the message. */
 class UsageError extends Error {
-  readonly after: string;
+  readonly usage: string;
 
-  constructor(message: string, after: string) {
+  constructor(message: string, usage: string) {
     super(message);
-    this.after = after;
+    this.usage = usage;
   }
 }
 
-/** One run of one command: opens at most one session, and closes it. */
-class Run {
+/** One command invocation. It opens at most one session and closes it. */
+class Invocation {
   readonly #host: Host;
   readonly #path: CommandPath;
   readonly #flags: FlagValues;
   readonly #policy: EscapePolicy;
-  readonly #toldCauses = new Set<string>();
+  readonly #printedCauses = new Set<string>();
   #session: Promise<OpenSession> | undefined;
   #printer: Promise<Printer> | undefined;
 
@@ -73,10 +74,10 @@ class Run {
       await this.#endOutput();
     } catch (error) {
       const isExplained = await this.#explain(error);
-      // Scripts look for etcdctl's last line. At a terminal it is left out, because the printed causes say
-      // more.
-      const isEnough = isExplained && this.#host.stderrHasAudience;
-      throw isEnough ? new SilentExit(verdict(error).code) : error;
+      // Scripts look for etcdctl's last line. On a terminal it is omitted, because the printed causes are
+      // more specific.
+      const omitsMessage = isExplained && this.#host.stderrHasAudience;
+      throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
       await this.#close();
     }
@@ -85,11 +86,11 @@ class Run {
   async #explain(error: unknown): Promise<boolean> {
     if (!(error instanceof Error) || error.cause === undefined) return false;
     const { printCauses } = await import("./session/causes.ts");
-    return printCauses(this.#host, error, this.#toldCauses);
+    return printCauses(this.#host, error, this.#printedCauses);
   }
 
   #open(): Promise<OpenSession> {
-    // Commands on files need no client, so they do not wait until it is loaded.
+    // The client is imported lazily, because offline commands do not need it.
     this.#session ??= import("./session/session.ts").then(({ openSession }) =>
       openSession(this.#path, this.#flags, this.#host),
     );
@@ -100,7 +101,7 @@ class Run {
     try {
       (await this.#session)?.close();
     } catch {
-      // The session never opened, and the command has received that error.
+      // The session never opened, and the command already received that error.
     }
   }
 
@@ -115,7 +116,7 @@ class Run {
 
   async #print(report: Report): Promise<void> {
     const printer = await this.#openPrinter();
-    // etcdctl has no listings, even where one of its commands prints them for a flag of ours.
+    // Listings are always Kvorum's own output, even when an etcdctl command prints one for a Kvorum flag.
     const isOwn = this.#policy.escapesInPipes || report.kind === "listing";
     await this.#write((output) => printer.print(report, output), isOwn);
   }
@@ -151,10 +152,10 @@ async function showHelp(host: Host, path: CommandPath): Promise<void> {
 
 async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
   if (host.args[0] === COMPLETE_COMMAND) {
-    return (await import("./completion/answer-shell.ts")).answerShell(ROOT, host);
+    return (await import("./completion/shell-request.ts")).printCompletions(ROOT, host);
   }
   const { path, args, error } = findCommand(ROOT, host.args);
-  policy.escapesInPipes = path.some(({ own }) => own === true);
+  policy.escapesInPipes = isOwnCommand(path);
   if (error !== undefined) {
     throw new UsageError(multiline(error), `Run '${pathName(path)} --help' for usage.\n`);
   }
@@ -164,28 +165,28 @@ async function dispatch(host: Host, policy: EscapePolicy): Promise<void> {
   const command = commandOf(path);
   const isHelp = scanned.given.findLast(({ flag }) => flag.name === HELP_FLAG)?.value === true;
   if (isHelp || command.load === undefined) return showHelp(host, path);
-  const wrong = command.argumentRule?.(scanned.args, pathName(path));
-  if (wrong !== undefined) throw await usageError(wrong, path);
+  const argumentError = command.argumentRule?.(scanned.args, pathName(path));
+  if (argumentError !== undefined) throw await usageError(argumentError, path);
   policy.escapesInPipes ||= scanned.given.some(({ flag }) => flag.name === "output");
-  return new Run(host, path, scannedFlags(flags, scanned), policy).command(scanned);
+  return new Invocation(host, path, scannedFlags(flags, scanned), policy).command(scanned);
 }
 
-/** The message and the exit status for an error. */
-function verdict(error: unknown): { message: string; code: number; after: string } {
-  if (error instanceof CtlError) return { message: error.message, code: error.exitCode, after: "" };
+/** Maps an error to its message and exit code. */
+function describeError(error: unknown): { message: string; code: number; usage: string } {
+  if (error instanceof CtlError) return { message: error.message, code: error.exitCode, usage: "" };
   if (error instanceof UsageError) {
-    return { message: error.message, code: ExitCode.error, after: error.after };
+    return { message: error.message, code: ExitCode.error, usage: error.usage };
   }
   if (error instanceof EtcdError || error instanceof DecodeError) {
-    return { message: errorText(error), code: ExitCode.error, after: "" };
+    return { message: errorText(error), code: ExitCode.error, usage: "" };
   }
   const isBug = error instanceof TypeError || error instanceof RangeError;
   const stack = isBug && multiline(error.stack ?? "");
   const text = error instanceof Error ? stack || error.message : String(error);
-  return { message: text, code: ExitCode.error, after: "" };
+  return { message: text, code: ExitCode.error, usage: "" };
 }
 
-/** Runs one command line; resolves to its exit status and never rejects. */
+/** Runs one command line; resolves to its exit code and never rejects. */
 export async function run(rawHost: Host): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
   const host = escapingHost(rawHost, policy);
@@ -194,11 +195,11 @@ export async function run(rawHost: Host): Promise<number> {
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;
-    const { message, code, after } = verdict(error);
+    const { message, code, usage } = describeError(error);
     const { bad } = await host.styleOf("stderr");
     const advice = host.stderrHasAudience && (await import("./session/advice.ts")).adviceOn(error);
     host.err(`${bad("Error:")} ${message}${advice ? `; ${advice}` : ""}\n`);
-    if (after !== "") host.err(multiline(after));
+    if (usage !== "") host.err(multiline(usage));
     return code;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Answers a shell that asks how a command line may go on. Names in the cluster are offered if it answers at once. A person
- * is typing: nothing is asked, printed or waited for.
+ * Computes shell completions for a partial command line. It runs while the user types, so it never prompts or prints
+ * errors, and it offers names from the cluster only if the cluster responds within a short timeout.
  */
 import { Readable } from "node:stream";
 import {
@@ -16,18 +16,18 @@ import { findCommand } from "../grammar/find-command.ts";
 import { scanArguments, scannedFlags } from "../grammar/flag-scan.ts";
 import type { Host } from "../host/host.ts";
 import { openSession, type OpenSession } from "../session/session.ts";
-import { canBeTyped } from "./can-be-typed.ts";
+import { isPrintable } from "./shell-line.ts";
 
-const PATIENCE_MS = 1000;
+const LOOKUP_TIMEOUT_MS = 1000;
 
-/** The person is typing this: the value of a flag, or an argument. */
-interface Place {
+/** The word being completed: a flag value or an argument. */
+interface Target {
   readonly path: CommandPath;
   readonly before: readonly string[];
   readonly text: string;
-  readonly thing: NamedThing | undefined;
-  /** The grammar may know candidates, too: commands, flags, values of a flag. */
-  readonly isGrammars: boolean;
+  readonly resource: NamedThing | undefined;
+  /** True if the command tree may supply candidates: commands, flags or a flag's choices. */
+  readonly usesGrammar: boolean;
 }
 
 function flagBefore(path: CommandPath, word: string | undefined): FlagSpec | undefined {
@@ -37,23 +37,23 @@ function flagBefore(path: CommandPath, word: string | undefined): FlagSpec | und
   return flag?.kind === "bool" ? undefined : flag;
 }
 
-function placeOf(root: CommandSpec, words: readonly string[]): Place {
+function targetOf(root: CommandSpec, words: readonly string[]): Target {
   const text = words.at(-1) ?? "";
   const { path, args: before } = findCommand(root, words.slice(0, -1));
   const flag = flagBefore(path, before.at(-1));
   if (flag !== undefined) {
-    const isGrammars = flag.choices !== undefined;
-    return { path, before: before.slice(0, -1), text, thing: flag.completes, isGrammars };
+    const usesGrammar = flag.choices !== undefined;
+    return { path, before: before.slice(0, -1), text, resource: flag.completes, usesGrammar };
   }
   const { completes = [], commands = [] } = commandOf(path);
   const { args } = scanArguments(allFlags(path), before, isOwnCommand(path));
   const isFlag = text.startsWith("-");
-  const isGrammars = isFlag || (commands.length > 0 && args.length === 0);
-  return { path, before, text, thing: isFlag ? undefined : completes[args.length], isGrammars };
+  const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
+  return { path, before, text, resource: isFlag ? undefined : completes[args.length], usesGrammar };
 }
 
-/** A host that nobody hears, and that has no answers. */
-const silent = (host: Host): Host => ({
+/** Returns a host with empty stdin that discards all output. */
+const quietHost = (host: Host): Host => ({
   args: host.args,
   env: host.env,
   stdin: Readable.from([]),
@@ -66,41 +66,41 @@ const silent = (host: Host): Host => ({
   styleOf: (output) => host.styleOf(output),
 });
 
-/** Looks names up with a session of its own, which `close` ends at any time. */
-function lookUp(host: Host, { path, before, text, thing }: Place) {
+/** Looks up names in a dedicated session. `close` may be called at any time. */
+function lookUp(host: Host, { path, before, text, resource }: Target) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
     const given = scannedFlags(flags, scanArguments(flags, before, isOwnCommand(path)));
-    session ??= openSession(path, given, silent(host));
+    session ??= openSession(path, given, quietHost(host));
     return session;
   };
   const names = async (): Promise<readonly string[]> => {
-    if (thing === undefined) return [];
-    return (await import("./live-names.ts")).liveNames(thing, text, { host, open });
+    if (resource === undefined) return [];
+    return (await import("./live-names.ts")).liveNames(resource, text, { host, open });
   };
   const close = (): void => void session?.then((opened) => opened.close()).catch(() => undefined);
   return { names: names(), close };
 }
 
-/** Finds no names if the answer comes too late. */
-async function namesInTime(host: Host, place: Place): Promise<readonly string[]> {
+/** Returns no names if the lookup fails or times out. */
+async function lookUpWithTimeout(host: Host, target: Target): Promise<readonly string[]> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<readonly string[]>((resolve) => {
-    timer = setTimeout(() => resolve([]), PATIENCE_MS);
+  const timeout = new Promise<readonly string[]>((resolve) => {
+    timer = setTimeout(() => resolve([]), LOOKUP_TIMEOUT_MS);
   });
-  const { names, close } = lookUp(host, place);
+  const { names, close } = lookUp(host, target);
   try {
-    return await Promise.race([names, late]);
+    return await Promise.race([names, timeout]);
   } catch {
-    return []; // The command itself will say what is wrong.
+    return []; // The command reports the error when it runs.
   } finally {
     clearTimeout(timer);
     close();
   }
 }
 
-/** Completions for the last of `words`, a command line without the program's name. */
+/** Returns completions for the last of `words`, a command line without the program name. */
 export async function complete(
   root: CommandSpec,
   words: readonly string[],
@@ -111,11 +111,11 @@ export async function complete(
     const found = await complete(root, [...words.slice(0, -1), flag, value], host);
     return found.map((candidate) => `${flag}=${candidate}`);
   }
-  const place = placeOf(root, words);
-  const known = place.isGrammars
+  const target = targetOf(root, words);
+  const known = target.usesGrammar
     ? await (await import("./grammar-completions.ts")).grammarCompletions(root, words)
     : [];
-  const names = await namesInTime(host, place);
-  const fitting = names.filter((name) => name.startsWith(place.text) && canBeTyped(name));
-  return [...known, ...fitting.toSorted()];
+  const names = await lookUpWithTimeout(host, target);
+  const matching = names.filter((name) => name.startsWith(target.text) && isPrintable(name));
+  return [...known, ...matching.toSorted()];
 }

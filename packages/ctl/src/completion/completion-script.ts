@@ -1,10 +1,10 @@
-/** Shell scripts that ask kvorumctl for completions. `complete` computes the answers. */
+/** The shell completion scripts. Each one calls kvorumctl, where `complete` computes the candidates. */
 
 import { COMPLETE_COMMAND } from "../grammar/command-spec.ts";
 
 /**
- * Bash splits COMP_WORDS at ":" and "=" too, leaves the quotes in them, and inserts replies as they are. So kvorumctl gets
- * the line itself, and answers with quoted text.
+ * Bash splits COMP_WORDS at ":" and "=" too, leaves the quotes in them, and inserts replies verbatim. The script
+ * therefore passes the raw line, and kvorumctl returns quoted text.
  */
 function bashScript(name: string): string {
   return `# bash completion for ${name}
@@ -16,7 +16,7 @@ _${name}_complete()
     while IFS= read -r found; do
         COMPREPLY+=("$found")
     done < <("\${COMP_WORDS[0]}" ${COMPLETE_COMMAND} --bash "\${COMP_LINE:0:COMP_POINT}" "$COMP_WORDBREAKS" 2>/dev/null)
-    # A folder, or a flag's name, goes on.
+    # Add no space after a key prefix or --flag=.
     [[ \${#COMPREPLY[@]} == 1 && "\${COMPREPLY[0]}" == *[/=] ]] && compopt -o nospace 2>/dev/null
     return 0
 }
@@ -25,7 +25,7 @@ complete -o bashdefault -o default -F _${name}_complete ${name}
 `;
 }
 
-/** zsh quotes the candidates itself, but cannot take an open quote off a word. */
+/** zsh quotes the candidates itself, but cannot remove an unclosed quote from a word. */
 function zshScript(name: string): string {
   return `#compdef ${name}
 
@@ -34,28 +34,28 @@ _${name}()
     local -a found open
     local line="\${(j: :)words[1,CURRENT-1]} $QIPREFIX$PREFIX"
     found=("\${(@f)$("\${(Q)words[1]}" ${COMPLETE_COMMAND} --line "$line" 2>/dev/null)}")
-    # A folder, or a flag's name, goes on.
+    # Add no space after a key prefix or --flag=.
     open=(\${(M)found:#*[/=]})
     found=(\${found:#*[/=]})
     if (( \${#found} + \${#open} )); then
         compadd -S '' -- $open
         compadd -- $found
     elif [[ $words[CURRENT] != *[\\\`\\(]* ]]; then
-        # _files would run a command substitution in the name of a folder.
+        # _files would run a command substitution in a directory name.
         _files
     fi
 }
 
 compdef _${name} ${name}
 
-# Loaded from $fpath, this file is the function's body and has to answer the first Tab itself.
+# Loaded from $fpath, this file is the function's body and must handle the first Tab itself.
 if [[ $funcstack[1] == _${name} ]]; then
     _${name} "$@"
 fi
 `;
 }
 
-/** fish takes the quotes off all words but the last, whose open quote or backslash must be dealt with first. */
+/** fish unquotes all words but the last, so the script closes that word's open quote or drops its trailing backslash. */
 function fishScript(name: string): string {
   return `# fish completion for ${name}
 
@@ -81,8 +81,8 @@ complete -c ${name} -a '(__${name}_complete)' -f
 }
 
 /**
- * Words and candidates travel in base64: before 7.3, PowerShell drops empty arguments and quotes on their way to a
- * program, and on Windows it reads the answer in the console's code page.
+ * Words and candidates are base64-encoded: before 7.3, PowerShell drops empty arguments and quotes when it calls a
+ * native command, and on Windows it decodes the output with the console's code page.
  */
 function powershellScript(name: string): string {
   return `# powershell completion for ${name}

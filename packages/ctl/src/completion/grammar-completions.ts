@@ -1,4 +1,7 @@
-/** Completes names of commands and flags, and values that the grammar knows. No other file uses yargs. */
+/**
+ * Completes command names, flag names and flag choices with yargs. Loading yargs costs more CPU than a short command
+ * can afford, so only completion imports it; commands are parsed with yargs-parser alone.
+ */
 import type { Argv, Options } from "yargs";
 import {
   allFlags,
@@ -9,7 +12,7 @@ import {
 } from "../grammar/command-spec.ts";
 import { findCommand } from "../grammar/find-command.ts";
 
-/** Turns off yargs' own interpretations, so that words mean the same here as for etcdctl. */
+/** Disables the conversions that etcdctl does not have. */
 const CONFIGURATION = {
   "boolean-negation": false,
   "camel-case-expansion": false,
@@ -48,7 +51,7 @@ function declare(yargs: Argv, path: CommandPath): Argv {
 }
 
 /**
- * Lists completions for the last of `words`, a command line without the program's name. The words before it
+ * Lists completions for the last of `words`, a command line without the program name. The words before it
  * select the command by the same rules as when it runs, abbreviations included.
  */
 export async function grammarCompletions(

@@ -1,4 +1,4 @@
-/** Names of things that are there now, for completion. */
+/** Looks up the names of existing keys, members, leases, users, roles and contexts for completion. */
 import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
 import { fromBytes } from "../go/byte-string.ts";
@@ -9,14 +9,14 @@ import { FolderNames } from "../keyspace/folders.ts";
 import { after, PinnedReader } from "../keyspace/pages.ts";
 import { hexId, leaseId } from "../printers/rows.ts";
 import type { Session } from "../session/session.ts";
-import { canBeTyped } from "./can-be-typed.ts";
+import { isPrintable } from "./shell-line.ts";
 
-/** A shell asks before it shows more. */
+/** Shells prompt before they list more candidates than this. */
 const NAMES_MAX = 100;
 
 /**
- * Keys and folders that begin with `text`, up to the next "/". If there are too many, `text` itself is among them: a shell
- * then shows the list and adds nothing that only the first ones have in common.
+ * Returns the keys and directories that start with `text`, up to the next "/". A truncated list includes `text` itself,
+ * so that the shell does not insert a prefix that only the listed names share.
  */
 async function keys(store: Session, text: string): Promise<readonly string[]> {
   const folders = new FolderNames(text.slice(0, text.lastIndexOf("/") + 1), "/");
@@ -27,17 +27,17 @@ async function keys(store: Session, text: string): Promise<readonly string[]> {
     const { kvs, more } = await reader.page(rest, true);
     for (const { key } of kvs) {
       const name = fromBytes(key.subarray(0, folders.ends(key, 1)[0]));
-      if (canBeTyped(name)) found.add(name);
+      if (isPrintable(name)) found.add(name);
       if (found.size > NAMES_MAX) return [text, ...found];
     }
     const last = kvs.at(-1)?.key;
-    rest = more && last !== undefined ? behind(rest, last, folders) : undefined;
+    rest = more && last !== undefined ? rangeAfter(rest, last, folders) : undefined;
   }
   return [...found];
 }
 
-/** The rest of the range after a key, or after its whole folder. */
-function behind(range: KeyRange, key: Uint8Array, folders: FolderNames): KeyRange | undefined {
+/** Returns the rest of the range after `key`, skipping the key's directory if it is in one. */
+function rangeAfter(range: KeyRange, key: Uint8Array, folders: FolderNames): KeyRange | undefined {
   const [end] = folders.ends(key, 1);
   if (end === undefined) return { ...range, key: after(key) };
   const next = prefixEnd(key.subarray(0, end));
@@ -45,9 +45,9 @@ function behind(range: KeyRange, key: Uint8Array, folders: FolderNames): KeyRang
   return isLast ? undefined : { ...range, key: next };
 }
 
-type Look = (store: Session, text: string) => Promise<readonly string[]>;
+type Lookup = (store: Session, text: string) => Promise<readonly string[]>;
 
-const LOOKS: Readonly<Record<Exclude<NamedThing, "context" | "setting">, Look>> = {
+const LOOKUPS: Readonly<Record<Exclude<NamedThing, "context" | "setting">, Lookup>> = {
   key: keys,
   member: async ({ client, call }) => {
     const { members } = await call((limits) => client.cluster.memberList(limits));
@@ -68,12 +68,12 @@ function contexts({ env }: Host): readonly string[] {
   return path === undefined ? [] : [...(readContexts(path)?.all.keys() ?? [])];
 }
 
-/** Opens the session only for what the cluster knows. */
+/** Opens the session only for names that are stored in the cluster. */
 export async function liveNames(
-  thing: NamedThing,
+  resource: NamedThing,
   text: string,
   { host, open }: { readonly host: Host; readonly open: () => Promise<Session> },
 ): Promise<readonly string[]> {
-  if (thing === "setting") return CLUSTER_SETTINGS;
-  return thing === "context" ? contexts(host) : LOOKS[thing](await open(), text);
+  if (resource === "setting") return CLUSTER_SETTINGS;
+  return resource === "context" ? contexts(host) : LOOKUPS[resource](await open(), text);
 }

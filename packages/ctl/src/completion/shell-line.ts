@@ -1,10 +1,11 @@
 /** Splits an unfinished command line of bash or zsh into words. Nothing is expanded or evaluated: `$x` is text. */
+import { escapeCell } from "../host/escape.ts";
 
-/** The quotes that are open at some place in a line. */
+/** The kind of quote that is open at a position in the line. */
 export type Quote = "" | "'" | '"' | "$'";
 
 export interface ShellLine {
-  /** Without their quotes and backslashes. The last one is being typed, and may be empty. */
+  /** The words with quotes and escapes removed. The last one is being typed and may be empty. */
   readonly words: readonly string[];
   /** The quote that is open at the end of the line. */
   readonly quote: Quote;
@@ -12,7 +13,7 @@ export interface ShellLine {
   readonly kept: string;
 }
 
-/** The escapes of each kind of quotes. At the end of the line, a backslash has yet to get its character. */
+/** The escape sequences within each kind of quote. A trailing backslash is an incomplete escape. */
 const ESCAPES: Readonly<Record<Quote, RegExp | undefined>> = {
   "": /^\\(.|$)/su,
   '"': /^\\([$`"\\\n]|$)/,
@@ -58,7 +59,7 @@ function quotedWithin(text: string, quote: Quote): string {
     case "":
       return text.replaceAll(/[^\w@%+=:,./\u0080-\uffff-]/g, "\\$&");
     case '"':
-      // Within double quotes, nothing keeps "!" from being a history expansion.
+      // Within double quotes, "!" cannot be escaped from history expansion.
       return text.replaceAll(/[$`"\\]/g, "\\$&").replaceAll("!", String.raw`"\!"`);
     case "'":
       return text.replaceAll("'", String.raw`'\''`);
@@ -67,11 +68,14 @@ function quotedWithin(text: string, quote: Quote): string {
   }
 }
 
-/** The text that bash must insert in place of the typed one, for the last word to become `candidate`. */
+/** Returns the text that bash must insert so that the last word becomes `candidate`. */
 export function bashReply(candidate: string, { quote, kept }: ShellLine): string {
   const reply = quotedWithin(candidate.slice(kept.length), quote);
   const mark = quote.at(-1);
   if (mark === undefined) return reply;
-  // Readline takes a quote at the start of a reply for the opening one, and one at its end for the closing one.
+  // Readline treats a leading quote in a reply as the opening quote, and a trailing one as the closing quote.
   return `${reply.startsWith(mark) ? mark : ""}${reply}${reply.endsWith(mark) ? mark : ""}`;
 }
+
+/** Shells print candidates verbatim, and escaping would change the name, so unprintable names are not offered. */
+export const isPrintable = (name: string): boolean => escapeCell(name) === name;

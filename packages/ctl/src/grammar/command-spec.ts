@@ -1,79 +1,79 @@
 /**
- * The command tree as data. Nothing here loads a command's code: `load` is called for the one
- * command that runs.
+ * The command tree as data. Handlers are imported lazily: `load` is called only for the invoked command.
  */
-/** The kinds of flag values of Go's pflag, by the names that help prints for them. */
+
+/** The value types of Go's pflag, named as help prints them. */
 export type FlagKind = "bool" | "string" | "strings" | "int" | "uint" | "duration";
 
 /** A duration is a number of nanoseconds. */
 export type FlagValue = boolean | string | number | bigint | readonly string[];
 
-/** Things whose names completion looks up: keys in the cluster, contexts in their file, settings here. */
+/** A kind of resource whose names shell completion can look up. */
 export type NamedThing = "key" | "member" | "lease" | "user" | "role" | "context" | "setting";
 
 export interface FlagSpec {
   readonly name: string;
   readonly shorthand?: string;
   readonly kind: FlagKind;
-  /** The unit of a plain number. The flag also takes a size or a duration with a unit. */
+  /** The unit of a bare number. The flag also accepts a size or a duration with a unit suffix. */
   readonly unit?: "bytes" | "seconds";
-  /** The kind's zero value when absent. */
+  /** Defaults to the zero value of `kind`. */
   readonly default?: FlagValue;
   readonly usage: string;
-  /** Left out of help. */
+  /** True if help omits the flag. */
   readonly hidden?: boolean;
-  /** Offered by shell completion. */
+  /** The values that shell completion offers. */
   readonly choices?: readonly string[];
-  /** The value names such a thing. Completion looks it up. */
+  /** The kind of resource that the value names, for shell completion. */
   readonly completes?: NamedThing;
-  /** True when etcdctl's command has no such flag. Help lists it apart. */
+  /** True if etcdctl's command has no such flag. Help lists these flags separately. */
   readonly own?: boolean;
 }
 
-/** Checks a command's arguments before it runs. Returns the text of the error, or undefined. */
+/** Validates a command's positional arguments. Returns an error message, or undefined. */
 export type ArgumentRule = (args: readonly string[], commandPath: string) => string | undefined;
 
 export interface CommandSpec {
   readonly name: string;
-  /** The usage line after the path of the parent: "get [options] <key> [range_end]". */
+  /** The usage line without the parent commands: "get [options] <key> [range_end]". */
   readonly use: string;
   readonly short: string;
-  /** Printed in place of `short` by help. */
+  /** Replaces `short` on the command's own help page. */
   readonly long?: string;
   readonly example?: string;
-  /** Title of the group that the root's help lists it under. */
+  /** The heading that the command is listed under in the top-level help. */
   readonly group?: string;
   readonly flags?: readonly FlagSpec[];
-  /** Flags that subcommands take, too. */
+  /** Flags that subcommands inherit. */
   readonly persistentFlags?: readonly FlagSpec[];
   readonly commands?: readonly CommandSpec[];
-  /** True when etcdctl has no such command. An abbreviation that fits both means etcdctl's command. */
+  /** True if etcdctl has no such command. An ambiguous abbreviation resolves to the etcdctl command. */
   readonly own?: boolean;
-  /** Leaves "[flags]" out of the usage line. */
+  /** Omits "[flags]" from the usage line. */
   readonly plainUseLine?: boolean;
   readonly argumentRule?: ArgumentRule;
-  /** The arguments name these things, one after another. Completion looks them up. */
+  /** The kind of resource that each positional argument names, for shell completion. */
   readonly completes?: readonly NamedThing[];
   /**
-   * Loads the command's code, which `run.ts` calls. The grammar does not depend on the type of its context.
+   * Imports the handler. Its context is typed `never` so that the grammar does not depend on `CommandContext`.
    */
   readonly load?: () => Promise<(context: never) => Promise<unknown>>;
 }
 
-/** A command together with the commands above it, the root first. */
+/** A command and its ancestors, root first. */
 export type CommandPath = readonly [CommandSpec, ...CommandSpec[]];
 
 export function commandOf(path: CommandPath): CommandSpec {
   return path[path.length - 1] as CommandSpec;
 }
 
-/** "kvorumctl lease grant". */
+/** Returns the full command name, such as "kvorumctl lease grant". */
 export function pathName(path: CommandPath): string {
   return path.map((command) => command.name).join(" ");
 }
 
 export const HELP_FLAG = "help";
-/** The hidden command that completion scripts call, with the words of the line so far. */
+/** The hidden command that completion scripts call with the partial command line. */
 export const COMPLETE_COMMAND = "__complete";
 
 function helpFlag(path: CommandPath): FlagSpec {
@@ -101,7 +101,7 @@ export function allFlags(path: CommandPath): FlagSpec[] {
   return [...localFlags(path), ...inheritedFlags(path)];
 }
 
-/** True when etcdctl lacks the command, or one above it. */
+/** True if etcdctl lacks the command or one of its ancestors. */
 export function isOwnCommand(path: CommandPath): boolean {
   return path.some(({ own }) => own === true);
 }

@@ -1,6 +1,6 @@
 /**
- * Each global flag can be set by an ETCDCTL_* variable. A flag given both ways ends the command with an
- * error. A variable without a flag causes a warning.
+ * Each global flag can be set by an ETCDCTL_* variable. Setting both the flag and its variable is an
+ * error. A variable that matches no flag causes a warning.
  */
 import type { FlagSpec, FlagValue } from "./command-spec.ts";
 import { type FlagValues, parseFlagValue } from "./flag-values.ts";
@@ -9,9 +9,9 @@ const PREFIX = "ETCDCTL_";
 
 export interface EnvironmentFlags {
   readonly values: ReadonlyMap<string, FlagValue>;
-  /** The variable whose flag is given on the command line too. */
+  /** A variable whose flag is also set on the command line. */
   readonly conflict?: string;
-  /** Variables with the prefix that belong to no flag, as NAME=value. */
+  /** ETCDCTL_* variables that match no flag, as NAME=value. */
   readonly unrecognized: readonly string[];
 }
 

@@ -39,15 +39,18 @@ test("an abbreviation that etcdctl understands means the same here", () => {
   for (const name of known) {
     for (let length = 1; length <= name.length; length++) {
       const short = name.slice(0, length);
-      const isClear = short === name || known.filter((one) => one.startsWith(short)).length === 1;
-      if (isClear) assert.equal(pathName(findCommand(ROOT, [short]).path), `kvorumctl ${name}`);
+      const isUnambiguous =
+        short === name || known.filter((one) => one.startsWith(short)).length === 1;
+      if (isUnambiguous) {
+        assert.equal(pathName(findCommand(ROOT, [short]).path), `kvorumctl ${name}`);
+      }
     }
   }
   assert.equal(pathName(findCommand(ROOT, ["snapshot", "s"]).path), "kvorumctl snapshot save");
   assert.equal(pathName(findCommand(ROOT, ["snapshot", "st"]).path), "kvorumctl snapshot status");
   assert.equal(pathName(findCommand(ROOT, ["t"]).path), "kvorumctl txn");
   assert.equal(pathName(findCommand(ROOT, ["el"]).path), "kvorumctl elect");
-  // To etcdctl these fit several of its commands, so they mean none here either.
+  // These prefixes are ambiguous in etcdctl, so they are ambiguous here too.
   for (const name of ["e", "co", "a", "m", "l", "d"]) assert.ok(findCommand(ROOT, [name]).error);
 });
 

@@ -1,6 +1,6 @@
 /**
- * Finds the command that an argument list names. Skips flags, accepts abbreviations, and suggests names for
- * typos.
+ * Resolves the invoked command as Cobra's `Find` does: skips flags, accepts abbreviations, and suggests names for
+ * typos. This precedes flag parsing, because the command determines which flags exist.
  */
 import { distance } from "fastest-levenshtein";
 import { quote } from "../go/quote.ts";
@@ -17,12 +17,12 @@ const SUGGESTION_DISTANCE_MAX = 2;
 
 export interface FoundCommand {
   readonly path: CommandPath;
-  /** The arguments without the names that led to the command. */
+  /** The arguments without the command names. */
   readonly args: readonly string[];
   readonly error?: string;
 }
 
-/** True when the flag takes the next argument as its value. */
+/** Reports whether `argument` consumes the next one. As in Cobra, an unknown flag does. */
 function takesNext(path: CommandPath, argument: string): boolean {
   if (argument.includes("=") || !argument.startsWith("-")) return false;
   const flags = allFlags(path);
@@ -33,8 +33,8 @@ function takesNext(path: CommandPath, argument: string): boolean {
   return flags.find((flag) => flag.shorthand === argument[1])?.kind !== "bool";
 }
 
-/** Index of the first argument that is neither a flag nor the value of one, or -1. */
-function firstName(path: CommandPath, args: readonly string[]): number {
+/** Returns the index of the first positional argument, or -1. */
+function firstPositional(path: CommandPath, args: readonly string[]): number {
   for (let i = 0; i < args.length; i++) {
     const argument = args[i] as string;
     if (argument === "--") return -1;
@@ -55,24 +55,24 @@ function matchCommand(parent: CommandSpec, name: string): CommandSpec | undefine
   const commands = parent.commands ?? [];
   const exact = commands.find((command) => command.name === name);
   if (exact !== undefined || isRunnable(parent)) return exact;
-  const begun = commands.filter((command) => command.name.startsWith(name));
-  if (begun.length === 1) return begun[0];
-  const known = begun.filter((command) => command.own !== true);
-  return known.length === 1 ? known[0] : undefined;
+  const matches = commands.filter((command) => command.name.startsWith(name));
+  if (matches.length === 1) return matches[0];
+  const inEtcdctl = matches.filter((command) => command.own !== true);
+  return inEtcdctl.length === 1 ? inEtcdctl[0] : undefined;
 }
 
-/** Names that the typed one resembles: those that etcdctl would suggest, or else our own. */
+/** Returns the similar names that etcdctl would suggest or, if there are none, similar Kvorum commands. */
 function suggestions(root: CommandSpec, name: string): string[] {
   const typed = name.toLowerCase();
   const commands = (root.commands ?? []).filter((command) => command.name !== "help");
-  const [own, theirs] = [true, false].map((isOwn) =>
+  const [own, etcdctl] = [true, false].map((isOwn) =>
     commands.filter((command) => (command.own === true) === isOwn).map((command) => command.name),
   );
-  const alike = theirs?.filter(
+  const similar = etcdctl?.filter(
     (known) => distance(typed, known) <= SUGGESTION_DISTANCE_MAX || known.startsWith(typed),
   );
-  if (alike !== undefined && alike.length > 0) return alike;
-  // Some of our own names are so short that every typo is near.
+  if (similar !== undefined && similar.length > 0) return similar;
+  // The limit scales with the length, because any typo is within two edits of a name such as `ls`.
   return (own ?? []).filter((known) => distance(typed, known) <= known.length / 3);
 }
 
@@ -87,7 +87,7 @@ export function findCommand(root: CommandSpec, args: readonly string[]): FoundCo
   let path: CommandPath = [root];
   let rest = args;
   for (;;) {
-    const at = firstName(path, rest);
+    const at = firstPositional(path, rest);
     const name = rest[at];
     if (name === undefined) return { path, args: rest };
     const next = matchCommand(commandOf(path), name);

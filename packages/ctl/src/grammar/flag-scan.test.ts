@@ -56,11 +56,21 @@ test("everything after two dashes is an argument, and so is one dash", () => {
   assert.equal(scanned.dashAt, 2);
 });
 
-const mistakes: readonly (readonly [readonly string[], string])[] = [
+const usageErrors: readonly (readonly [readonly string[], string])[] = [
   [["--nosuch=1"], "unknown flag: --nosuch"],
   [["--limit"], "flag needs an argument: --limit"],
   [["--=x"], "bad flag syntax: --=x"],
   [["---x"], "bad flag syntax: ---x"],
+  [["---"], "bad flag syntax: ---"],
+  [["--no-all"], "unknown flag: --no-all"],
+  [["--format.x=1"], "unknown flag: --format.x"],
+  [["--all\n"], "unknown flag: --all\n"],
+  [["--f=x"], "unknown flag: --f"],
+  [["--_=x"], "unknown flag: --_"],
+  [["--__proto__=x"], "unknown flag: --__proto__"],
+  [["--constructor"], "unknown flag: --constructor"],
+  [["-5"], "unknown shorthand flag: '5' in -5"],
+  [["-a="], "unknown shorthand flag: '=' in -="],
   [["-abz"], "unknown shorthand flag: 'z' in -z"],
   [["-af"], "flag needs an argument: 'f' in -f"],
   [
@@ -74,19 +84,19 @@ const mistakes: readonly (readonly [readonly string[], string])[] = [
   [["--wait=5"], 'invalid argument "5" for "--wait" flag: time: missing unit in duration "5"'],
 ];
 
-for (const [args, error] of mistakes) {
-  test(`a mistake: ${args.join(" ")}`, () => {
+for (const [args, error] of usageErrors) {
+  test(`usage error: ${JSON.stringify(args)}`, () => {
     assert.equal(scanArguments(FLAGS, args).error, error);
   });
 }
 
-test("a list that is given replaces its default, and grows when given again", () => {
+test("a list flag replaces its default, and appends when repeated", () => {
   const scanned = scanArguments(FLAGS, ["--list=a,b", '--list="c,d"']);
   assert.deepEqual(scannedFlags(FLAGS, scanned).strings("list"), ["a", "b", "c,d"]);
   assert.deepEqual(scannedFlags(FLAGS, scanArguments(FLAGS, [])).strings("list"), ["x"]);
 });
 
-test("the last value of a flag counts, lists grow, and absent flags have their defaults", () => {
+test("the last value of a flag wins, lists append, and absent flags have their defaults", () => {
   const args = ["-f", "x", "-f", "y", "--list=a,b", "--list=c", "--bare=false"];
   const flags = scannedFlags(FLAGS, scanArguments(FLAGS, args));
   assert.equal(flags.string("format"), "y");

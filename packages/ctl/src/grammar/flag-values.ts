@@ -1,8 +1,8 @@
-/** Typed values of flags: parses their text, and gives commands access by name. */
+/** Parses flag values and provides typed access to them by flag name. */
 import { formatDuration, parseDuration } from "../go/duration.ts";
 import { type Parsed, parseBool, parseInt64, parseUint64, toSafeNumber } from "../go/strconv.ts";
 import type { FlagKind, FlagSpec, FlagValue } from "./command-spec.ts";
-import { inSyntaxOfKind } from "./flag-units.ts";
+import { normalizeUnit } from "./flag-units.ts";
 
 const ZERO: Readonly<Record<FlagKind, FlagValue>> = {
   bool: false,
@@ -22,7 +22,7 @@ export function isDefaultZero(flag: FlagSpec): boolean {
   return Array.isArray(value) ? value.length === 0 : value === ZERO[flag.kind];
 }
 
-/** One record of comma-separated values; a field may stand in double quotes. */
+/** Parses one CSV record. A field may be enclosed in double quotes. */
 function parseList(text: string): Parsed<readonly string[]> {
   if (text === "") return { value: [] };
   const fields: string[] = [];
@@ -40,9 +40,9 @@ function parseList(text: string): Parsed<readonly string[]> {
   return { value: fields };
 }
 
-/** Parses a flag's text. Error texts are Go's. */
+/** Parses a flag's value. The error messages match Go's. */
 export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue> {
-  const text = inSyntaxOfKind(flag, given);
+  const text = normalizeUnit(flag, given);
   switch (flag.kind) {
     case "bool":
       return parseBool(text);
@@ -63,7 +63,7 @@ export function parseFlagValue(flag: FlagSpec, given: string): Parsed<FlagValue>
   }
 }
 
-/** A value as Go prints it. */
+/** Formats a value as Go does. */
 export function valueText(kind: FlagKind, value: FlagValue): string {
   if (kind === "duration") return formatDuration(Number(value));
   return Array.isArray(value) ? `[${value.join(",")}]` : String(value);
@@ -79,7 +79,7 @@ export class FlagValues {
     this.#changed = changed;
   }
 
-  /** True when the flag was given, on the command line or by the environment. */
+  /** Reports whether the flag was set on the command line or in the environment. */
   changed(name: string): boolean {
     return this.#changed.has(name);
   }
@@ -109,15 +109,15 @@ export class FlagValues {
     return BigInt(this.#get(name) as bigint | number);
   }
 
-  /** The value as Go prints it. */
+  /** Formats the value as Go does. */
   text({ name, kind }: FlagSpec): string {
     return valueText(kind, this.#get(name));
   }
 
-  /** A copy in which the given flags have been set. */
-  with(more: ReadonlyMap<string, FlagValue>): FlagValues {
-    const changed = new Set([...this.#changed, ...more.keys()]);
-    return new FlagValues(new Map([...this.#values, ...more]), changed);
+  /** Returns a copy with the given flags set. */
+  with(overrides: ReadonlyMap<string, FlagValue>): FlagValues {
+    const changed = new Set([...this.#changed, ...overrides.keys()]);
+    return new FlagValues(new Map([...this.#values, ...overrides]), changed);
   }
 
   #get(name: string): FlagValue {

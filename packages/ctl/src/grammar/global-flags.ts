@@ -153,7 +153,7 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = ALL.map((flag) => ({ ...flag, h
 
 const isTimeOrSize = ({ kind }: FlagSpec): boolean => kind === "duration" || kind === "int";
 
-/** A context can hold these flags: they say where the cluster is, and who asks. */
+/** The flags that a context can store: endpoints, TLS settings and credentials. */
 export const CONTEXT_FLAGS: readonly FlagSpec[] = [...connection, ...security].filter(
   (flag) => !isTimeOrSize(flag),
 );

@@ -1,4 +1,4 @@
-/** Help and usage, in the words and the layout of Cobra. */
+/** Renders help and usage text in Cobra's format. */
 import { quote } from "../go/quote.ts";
 import {
   commandOf,
@@ -15,7 +15,7 @@ import { defaultOf, isDefaultZero, valueText } from "./flag-values.ts";
 const NAME_WIDTH_MIN = 11;
 export const OWN_FLAGS = "Flags that etcdctl does not have:";
 
-/** Makes the titles of sections stand out on a terminal. */
+/** Highlights section headings on a terminal. */
 export type Emphasis = (text: string) => string;
 const plain: Emphasis = (text) => text;
 
@@ -27,17 +27,17 @@ function defaultText(flag: FlagSpec): string {
   return flag.kind === "string" ? quote(String(value)) : valueText(flag.kind, value);
 }
 
-/** One line per flag, with aligned descriptions. */
+/** Formats one line per flag, with aligned descriptions. */
 export function flagUsages(flags: readonly FlagSpec[]): string {
-  const shown = flags.filter((flag) => flag.hidden !== true).toSorted(byName);
-  const heads = shown.map((flag) => {
+  const visible = flags.filter((flag) => flag.hidden !== true).toSorted(byName);
+  const heads = visible.map((flag) => {
     const short = flag.shorthand === undefined ? "    " : `-${flag.shorthand}, `;
     return `  ${short}--${flag.name}${flag.kind === "bool" ? "" : ` ${flag.kind}`}`;
   });
   const width = Math.max(0, ...heads.map((head) => head.length)) + 3;
-  const lines = shown.map((flag, i) => {
-    const standard = isDefaultZero(flag) ? "" : ` (default ${defaultText(flag)})`;
-    return `${(heads[i] ?? "").padEnd(width)}${flag.usage}${standard}\n`;
+  const lines = visible.map((flag, i) => {
+    const defaultNote = isDefaultZero(flag) ? "" : ` (default ${defaultText(flag)})`;
+    return `${(heads[i] ?? "").padEnd(width)}${flag.usage}${defaultNote}\n`;
   });
   return lines.join("");
 }
@@ -53,7 +53,7 @@ function commandSection(command: CommandSpec, strong: Emphasis): string {
   if (groups.length === 0) {
     return `\n\n${strong("Available Commands:")}${commandLines(commands, width)}`;
   }
-  return groupOrder(groups)
+  return GROUPS.filter((title) => groups.includes(title))
     .map((title) => {
       const members = commands.filter(({ group }) => group === title);
       return `\n\n${strong(title)}${commandLines(members, width)}`;
@@ -61,12 +61,7 @@ function commandSection(command: CommandSpec, strong: Emphasis): string {
     .join("");
 }
 
-/** Sorts group titles in the order of `GROUPS`. */
-function groupOrder(groups: readonly string[]): readonly string[] {
-  return GROUPS.filter((title) => groups.includes(title));
-}
-
-/** Titles of the groups of commands, in the order of the root's help. */
+/** The command group headings, in the order of the top-level help. */
 const GROUPS = [
   "Key-value commands",
   "Cluster maintenance commands",
@@ -86,7 +81,7 @@ function flagSection(title: string, flags: readonly FlagSpec[]): string {
   return usages === "" ? "" : `\n\n${title}\n${usages}`;
 }
 
-/** The usage text, which follows an error of the command line. Ends with a newline. */
+/** Returns the usage text that is printed after a usage error. It ends with a newline. */
 export function usageText(
   path: CommandPath,
   strong: Emphasis = plain,
@@ -117,13 +112,13 @@ export function usageText(
   return `${parts.join("")}\n`;
 }
 
-/** The help of a command, with these examples. */
+/** Returns a command's help page. */
 export function helpText(path: CommandPath, strong: Emphasis = plain, example?: string): string {
   const command = commandOf(path);
-  const about = (command.long ?? command.short).trimEnd();
+  const description = (command.long ?? command.short).trimEnd();
   const root = path[0].name;
   return (
-    `${about}\n\n${usageText(path, strong, example)}` +
+    `${description}\n\n${usageText(path, strong, example)}` +
     `Use "${root} options" for a list of global command-line options (applies to all commands).\n`
   );
 }

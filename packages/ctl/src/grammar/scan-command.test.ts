@@ -24,7 +24,7 @@ function pathsBelow(path: CommandPath): CommandPath[] {
 
 const SWALLOWED = /^flag needs an argument: --[\w-]+ is followed by /;
 
-test("no flag of any command swallows a flag where either one is our own", () => {
+test("no flag consumes another flag as its value if either is Kvorum-specific", () => {
   for (const path of pathsBelow([ROOT])) {
     for (const flag of allFlags(path).filter(({ kind }) => kind !== "bool")) {
       const isOwn = isOwnCommand(path) || flag.own === true;
@@ -51,7 +51,7 @@ test("flags before the name of the command follow the same rules", () => {
   }
 });
 
-test("the refusal does not repeat what may be a password", () => {
+test("the error omits an argument that may be a password", () => {
   assert.doesNotMatch(scan("ls --password -secret").error ?? "secret", /secret/);
 });
 
@@ -65,12 +65,13 @@ test("values may still begin with a dash", () => {
   assert.deepEqual(valuesOf("del a --password -one"), { password: "-one" });
 });
 
-test("a boolean --prefix of our own takes the prefix after an equals sign", () => {
+test("the boolean --prefix of a Kvorum command takes the prefix after an equals sign", () => {
   for (const command of ["history", "undo", "cp", "mv", "diff"]) {
     assert.deepEqual(scan(`${command} --prefix=/a/ /b/`), scan(`${command} --prefix /a/ /b/`));
   }
   assert.deepEqual(valuesOf("undo a --prefix=false"), { prefix: false });
   assert.deepEqual(scan("undo a --prefix=true").args, ["a"]);
+  assert.deepEqual(scan("cp /a/ --prefix=-b -- --prefix=/c/").args, ["/a/", "-b", "--prefix=/c/"]);
   assert.match(scan("undo --prefix= --to 5").error ?? "", /^--prefix= is empty/);
   assert.match(scan("del --prefix=/a/").error ?? "", /strconv\.ParseBool/);
 });
@@ -88,7 +89,7 @@ test("sizes and durations take units", () => {
   assert.match(scan("lock x --ttl 1500ms").error ?? "", /parsing "1500ms": invalid syntax$/);
 });
 
-test("with --exit-code, a usage error does not have the status of differences", () => {
+test("with --exit-code, a usage error does not use the exit code that means differences", () => {
   assert.throws(() => scan("diff /a/ --nosuch --exit-code"), { exitCode: 128 });
   assert.equal(scan("diff /a/ --nosuch").error, "unknown flag: --nosuch");
 });

@@ -4,8 +4,8 @@ import { allFlags, type CommandPath, isOwnCommand } from "./command-spec.ts";
 import { type ScannedArguments, scanArguments } from "./flag-scan.ts";
 
 /**
- * Reads the arguments of a command by the rules that apply to it. A usage error normally ends with status 1. With
- * `--exit-code` that status is an answer, so the error is thrown with another one.
+ * Parses the arguments of a command. A usage error normally exits with code 1. With `--exit-code`, 1 reports the
+ * command's result, so the error is thrown with a different code.
  */
 export function scanCommand(path: CommandPath, args: readonly string[]): ScannedArguments {
   const flags = allFlags(path);
