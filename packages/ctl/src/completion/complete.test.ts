@@ -23,3 +23,11 @@ test("known values are completed", async () => {
   assert.deepEqual(await complete("get --sort-by V"), ["VALUE", "VERSION"]);
   assert.deepEqual(await complete("get --sort-by=V"), ["--sort-by=VALUE", "--sort-by=VERSION"]);
 });
+
+test("candidates have no description when the login shell is zsh", async (t) => {
+  const { env } = process;
+  t.after(() => (process.env = env));
+  process.env = { ...env, SHELL: "/bin/zsh" };
+  assert.deepEqual(await complete("me"), ["member"]);
+  assert.deepEqual(await complete("get --pr"), ["--prefix", "--print-value-only"]);
+});

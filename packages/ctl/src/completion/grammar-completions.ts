@@ -62,5 +62,7 @@ export async function grammarCompletions(
   const { path, args } = findCommand(root, words.slice(0, -1));
   const yargs = declare(await newYargs(), path);
   const found = await yargs.getCompletion([...args, last]);
-  return found.filter((candidate) => candidate.startsWith(last)).toSorted();
+  // If $SHELL is zsh, yargs appends ":description", which the completion scripts would insert as part of the word.
+  const candidates = found.map((candidate) => candidate.replace(/^([\w-]+):.*/s, "$1"));
+  return candidates.filter((candidate) => candidate.startsWith(last)).toSorted();
 }
