@@ -40,7 +40,7 @@ export async function buildModules(root: string, target: string): Promise<string
       client: "packages/client/src/index.ts",
       offline: "packages/server/src/offline/index.ts",
       "show-live-table": "packages/ctl/src/views/show-live-table.tsx",
-      "draw-lines": "packages/ctl/src/views/draw-lines.tsx",
+      "draw-lines": "packages/ctl/src/ui/terminal/ink-renderer.tsx",
       "grammar-completions": "packages/ctl/src/completion/grammar-completions.ts",
     },
     outdir: target,

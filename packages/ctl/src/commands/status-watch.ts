@@ -2,7 +2,7 @@
 import type { Diagnosis } from "../diagnosis/run-checks.ts";
 import type { Host } from "../host/host.ts";
 import { requireTerminal } from "../host/require-terminal.ts";
-import { textLine } from "../ui/picture.ts";
+import { textLine } from "../ui/frame.ts";
 import type { Key } from "../ui/terminal/keyboard.ts";
 import { Painter } from "../ui/terminal/painter.ts";
 import { PlainPainter } from "../ui/terminal/plain-painter.ts";

@@ -33,7 +33,7 @@ export const ui: Command = async (context) => {
   try {
     const collector = new Collector(session, await tlsOptions(session.flags));
     const collect = () => collector.collect();
-    const { drawLines } = await import("../views/draw-lines.tsx");
+    const { drawLines } = await import("../ui/terminal/ink-renderer.tsx");
     // If the cluster does not answer, the guard decides at the first write.
     const isReadOnly =
       flags.bool("read-only") ||

@@ -4,7 +4,7 @@ import { CtlError } from "../ctl-error.ts";
 import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { withPrefix } from "../input/key-range.ts";
-import { LiveRows } from "../views/live-rows.ts";
+import { LiveRows } from "../ui/live/live-rows.ts";
 import { badArguments } from "./arguments.ts";
 
 /** Maximum number of keys loaded at the start. Other keys appear when they change. */

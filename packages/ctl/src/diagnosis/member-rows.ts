@@ -3,7 +3,7 @@ import { humanizeBytes } from "../go/humanize.ts";
 import type { Style } from "../host/style.ts";
 import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
 import { cut } from "../printers/display-width.ts";
-import { ageText } from "../views/live-rows.ts";
+import { ageText } from "../ui/live/live-rows.ts";
 import { entriesBehind } from "./checks/behind.ts";
 import { type ClusterFacts, type MemberFacts, valueOf } from "./facts.ts";
 import { plain } from "./findings-text.ts";

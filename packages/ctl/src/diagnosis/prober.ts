@@ -9,7 +9,7 @@ import {
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { connectionAdvice } from "../session/causes.ts";
 import type { Session } from "../session/session.ts";
-import { problemText } from "../ui/problem-text.ts";
+import { problemText } from "../session/problem-text.ts";
 import type { Fact, Missing } from "./facts.ts";
 
 interface Waiting {

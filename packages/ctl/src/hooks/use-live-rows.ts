@@ -1,6 +1,6 @@
 import type { WatchResponse } from "@kvorum/proto";
 import { useEffect, useState } from "react";
-import type { LiveRows } from "../views/live-rows.ts";
+import type { LiveRows } from "../ui/live/live-rows.ts";
 
 /** Minimum time between frames, however fast changes arrive. */
 const FRAME_MS = 100;

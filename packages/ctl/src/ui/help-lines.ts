@@ -1,6 +1,6 @@
 /** The page behind `?`. */
-import type { Hint } from "./desk.ts";
-import { EMPTY_LINE, type Line, textLine } from "./picture.ts";
+import type { Hint } from "./context.ts";
+import { EMPTY_LINE, type Line, textLine } from "./frame.ts";
 
 const EVERYWHERE: readonly Hint[] = [
   ["1 2 3 …, Tab", "another page"],

@@ -3,7 +3,7 @@ import { type DrawLines, type Paint, Painter } from "./terminal/painter.ts";
 import { PlainPainter } from "./terminal/plain-painter.ts";
 import type { Key } from "./terminal/keyboard.ts";
 import { Terminal } from "./terminal/terminal.ts";
-import { Program, type ProgramOptions } from "./program.ts";
+import { Program, type ProgramOptions } from "./app.ts";
 
 const REFRESH_MS = 1000;
 /** Reading keys must not slow down a busy cluster: it takes a sixth of the time. */

@@ -1,6 +1,6 @@
 /** Fills a terminal that has no room for the pages. */
-import { type Line, type Size, textLine } from "./picture.ts";
-import { byWords } from "./wrapped-lines.ts";
+import { type Line, type Size, textLine } from "./frame.ts";
+import { byWords } from "./wrap.ts";
 
 const [COLUMNS_MIN, ROWS_MIN] = [60, 12];
 

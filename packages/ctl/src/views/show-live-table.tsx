@@ -1,5 +1,5 @@
 import { render } from "ink";
-import { LiveTable, type LiveTableProps } from "./live-table.tsx";
+import { LiveTable, type LiveTableProps } from "../ui/live/live-table.tsx";
 
 const COLUMNS_DEFAULT = 80;
 const LINES_DEFAULT = 24;

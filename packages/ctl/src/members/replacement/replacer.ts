@@ -7,7 +7,7 @@ import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
 import { hexId } from "../../printers/rows.ts";
 import type { Session } from "../../session/session.ts";
-import { problemText } from "../../ui/problem-text.ts";
+import { problemText } from "../../session/problem-text.ts";
 import type { ClusterView, MemberState } from "./cluster-view.ts";
 import { nameOf, nextStep, type Replacement, type Step } from "./next-step.ts";
 import { quorumProblem } from "./plan.ts";

@@ -5,7 +5,7 @@ import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { CHECKS, type Diagnosis, diagnose } from "../../diagnosis/run-checks.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { unstyled } from "../../host/style.ts";
-import type { Hint, Page } from "../desk.ts";
+import type { Hint, Page } from "../context.ts";
 import {
   type Cell,
   EMPTY_LINE,
@@ -14,8 +14,8 @@ import {
   type Pane,
   type Size,
   textLine,
-} from "../picture.ts";
-import { byWords } from "../wrapped-lines.ts";
+} from "../frame.ts";
+import { byWords } from "../wrap.ts";
 import { curve } from "./curve.ts";
 import { RequestRate } from "./request-rate.ts";
 

@@ -3,9 +3,9 @@ import { authorOf, kindOf } from "../../past/change-text.ts";
 import { timestampText } from "../../past/wall-time.ts";
 import { leaseId } from "../../printers/rows.ts";
 import { ListCursor } from "../list-cursor.ts";
-import { EMPTY_LINE, facts, type Line, type Look, type Size, textLine } from "../picture.ts";
+import { EMPTY_LINE, facts, type Line, type Look, type Size, textLine } from "../frame.ts";
 import type { KeyDetails, ListedChange } from "./key-details.ts";
-import { wrapped } from "../wrapped-lines.ts";
+import { wrapped } from "../wrap.ts";
 
 /** Rows for the list of changes; what the chosen one did is below. */
 const CHANGES_SHARE = 0.4;

@@ -3,10 +3,10 @@
  * here after Enter, and in the list again after Escape.
  */
 import { shown } from "../../keyspace/key-text.ts";
-import type { Desk } from "../desk.ts";
-import { Latest } from "../latest.ts";
+import type { Desk } from "../context.ts";
+import { Latest } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
-import { EMPTY_LINE, type Line, type Size, textLine } from "../picture.ts";
+import { EMPTY_LINE, type Line, type Size, textLine } from "../frame.ts";
 import type { Key } from "../terminal/keyboard.ts";
 import { aboutKey, diffLines, historyLines, scrolled } from "./details-lines.ts";
 import { KeyDetails } from "./key-details.ts";

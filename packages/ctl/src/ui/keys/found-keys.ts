@@ -1,7 +1,7 @@
 /** The keys whose names contain a text, as a flat list. */
 import { shown } from "../../keyspace/key-text.ts";
 import { ListCursor } from "../list-cursor.ts";
-import { type Line, type Size, textLine } from "../picture.ts";
+import { type Line, type Size, textLine } from "../frame.ts";
 import type { Key } from "../terminal/keyboard.ts";
 import type { ChosenKey, KeyList } from "./key-list.ts";
 import type { KeySearch } from "./key-search.ts";

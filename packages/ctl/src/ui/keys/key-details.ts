@@ -5,9 +5,9 @@ import { fromBytes } from "../../go/byte-string.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { type Change, openPast } from "../../past/past.ts";
 import { loadValueDiff } from "../../past/value-diff.ts";
-import { problemText } from "../problem-text.ts";
+import { problemText } from "../../session/problem-text.ts";
 import { evenText, valueLines } from "./value-lines.ts";
-import { wrapped } from "../wrapped-lines.ts";
+import { wrapped } from "../wrap.ts";
 
 const CHANGES_MAX = 100;
 

@@ -1,5 +1,5 @@
 /** A list of keys from which the user chooses one: the tree, or what a search has found. */
-import type { Line, Size } from "../picture.ts";
+import type { Line, Size } from "../frame.ts";
 import type { Key } from "../terminal/keyboard.ts";
 
 export interface ChosenKey {

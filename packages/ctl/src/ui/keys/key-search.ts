@@ -2,7 +2,7 @@
 import type { Store } from "../../keyspace/pages.ts";
 import { despiteCompactions, pagesOf } from "../../keyspace/pages.ts";
 import { withPrefix } from "../../input/key-range.ts";
-import { problemText } from "../problem-text.ts";
+import { problemText } from "../../session/problem-text.ts";
 
 /** More matches than this help nobody. */
 const MATCHES_MAX = 1000;

@@ -2,12 +2,12 @@
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { shown } from "../../keyspace/key-text.ts";
-import type { Desk } from "../desk.ts";
-import { Latest } from "../latest.ts";
+import type { Desk } from "../context.ts";
+import { Latest } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
-import type { Line, Size } from "../picture.ts";
+import type { Line, Size } from "../frame.ts";
 import type { Key } from "../terminal/keyboard.ts";
-import { Folder, type Item } from "./folder.ts";
+import { Folder, type Item } from "./directory.ts";
 import type { ChosenKey, KeyList } from "./key-list.ts";
 import { indexOf, type Row, rowAt, rowCount } from "./tree-rows.ts";
 import { evenText } from "./value-lines.ts";

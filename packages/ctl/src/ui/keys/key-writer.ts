@@ -18,7 +18,7 @@ import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../past/last-change.ts";
 import { openPast } from "../../past/past.ts";
 import { summary } from "../../past/value-text.ts";
-import type { Lend } from "../desk.ts";
+import type { Lend } from "../context.ts";
 import type { ChosenKey } from "./key-list.ts";
 
 /** A change that waits for the user's consent. */

@@ -1,6 +1,6 @@
 /** The rows of a tree of open folders. They are found by number, without a list of all of them. */
 import { startsWith } from "../../input/key-range.ts";
-import type { Folder, Item } from "./folder.ts";
+import type { Folder, Item } from "./directory.ts";
 
 export interface Row {
   readonly kind: "item" | "before" | "after";

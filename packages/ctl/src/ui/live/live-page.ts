@@ -3,12 +3,12 @@ import type { Watcher } from "@kvorum/client";
 import { toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { shown } from "../../keyspace/key-text.ts";
-import { ageText } from "../../views/live-rows.ts";
-import { Choice } from "../choice.ts";
-import type { Desk, Hint, Page } from "../desk.ts";
+import { ageText } from "./live-rows.ts";
+import { Choice } from "../select-list.ts";
+import type { Desk, Hint, Page } from "../context.ts";
 import { evenText } from "../keys/value-lines.ts";
-import { type Line, type Pane, type Size, textLine } from "../picture.ts";
-import { problemText } from "../problem-text.ts";
+import { type Line, type Pane, type Size, textLine } from "../frame.ts";
+import { problemText } from "../../session/problem-text.ts";
 import type { Key } from "../terminal/keyboard.ts";
 import { type RecentChange, RecentChanges } from "./recent-changes.ts";
 

@@ -2,7 +2,7 @@
  * Turns panes into the bytes that change the screen, and sends only rows that are different. Each pane begins at its
  * own column, so a character whose width the terminal sees differently shifts nothing beside it.
  */
-import { escapedLine, type Pane } from "../picture.ts";
+import { escapedLine, type Pane } from "../frame.ts";
 
 export type DrawLines = (lines: Pane["lines"], width: number) => readonly string[];
 

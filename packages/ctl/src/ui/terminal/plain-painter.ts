@@ -1,6 +1,6 @@
 /** Prints the whole screen again below the last one when it has changed, for terminals that only print lines. */
 import { displayWidth } from "../../printers/display-width.ts";
-import { escapedLine, type Pane } from "../picture.ts";
+import { escapedLine, type Pane } from "../frame.ts";
 import type { DrawLines, Paint } from "./painter.ts";
 
 export class PlainPainter implements Paint {

@@ -2,7 +2,7 @@
  * The terminal while a program fills its screen. However the program ends, the terminal gets back its lines, its
  * cursor and its usual input.
  */
-import type { Size } from "../picture.ts";
+import type { Size } from "../frame.ts";
 import { type Key, readKeys } from "./keyboard.ts";
 
 const ESCAPE = "\u001b[";

@@ -1,6 +1,6 @@
 /** What the pages of the `ui` share: the cluster, and ways to reach the user. */
 import type { Session } from "../session/session.ts";
-import type { Pane, Size } from "./picture.ts";
+import type { Pane, Size } from "./frame.ts";
 import type { Key } from "./terminal/keyboard.ts";
 
 export type Lend = <T>(work: () => Promise<T>) => Promise<T>;

@@ -2,7 +2,7 @@
 import { NoLeaderError, UnreachableError } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { errorText } from "../error-text.ts";
-import { adviceOn } from "../session/advice.ts";
+import { adviceOn } from "./advice.ts";
 
 const isReason = (error: unknown): error is UnreachableError | NoLeaderError =>
   error instanceof UnreachableError || error instanceof NoLeaderError;

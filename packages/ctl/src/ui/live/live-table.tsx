@@ -2,8 +2,8 @@
 import type { WatchResponse } from "@kvorum/proto";
 import { Box, Text, useApp, useInput, useStdout } from "ink";
 import type { ReactNode } from "react";
-import { useLiveRows } from "../hooks/use-live-rows.ts";
-import { escapeCell } from "../host/escape.ts";
+import { useLiveRows } from "../../hooks/use-live-rows.ts";
+import { escapeCell } from "../../host/escape.ts";
 import { ageText, FRESH_MS, type LiveRow, type LiveRows } from "./live-rows.ts";
 
 /** Lines besides the rows: title, column heads, the count of hidden rows, and the cursor's line. */

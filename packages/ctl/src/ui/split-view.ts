@@ -1,5 +1,5 @@
 /** A list on the left, and on the right what is known about its chosen row. */
-import { EMPTY_LINE, type Line, type Pane, type Size } from "./picture.ts";
+import { EMPTY_LINE, type Line, type Pane, type Size } from "./frame.ts";
 
 const LIST_SHARE = 0.48;
 const RULE = { text: "│", width: 1, look: "dim" } as const;

@@ -1,14 +1,14 @@
 /** The users, their roles, and what these allow. */
 import { Auth, EtcdError, GrpcCode } from "@kvorum/proto";
-import { evenText } from "../keys/value-lines.ts";
-import { Choice } from "../choice.ts";
-import type { Desk, Hint, Page } from "../desk.ts";
-import { Latest } from "../latest.ts";
-import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "../picture.ts";
-import { problemText } from "../problem-text.ts";
-import { sideBySide } from "../side-by-side.ts";
-import type { Key } from "../terminal/keyboard.ts";
-import { permissionText } from "./permission-text.ts";
+import { evenText } from "./keys/value-lines.ts";
+import { Choice } from "./select-list.ts";
+import type { Desk, Hint, Page } from "./context.ts";
+import { Latest } from "./latest-task-runner.ts";
+import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
+import { problemText } from "../session/problem-text.ts";
+import { sideBySide } from "./split-view.ts";
+import type { Key } from "./terminal/keyboard.ts";
+import { permissionText } from "./users/permission-text.ts";
 
 /** The role that may do everything, without any permission of its own. */
 const ROOT = "root";

@@ -5,18 +5,18 @@
 import type { ClusterFacts } from "../diagnosis/facts.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
-import type { Desk, Hint, Page } from "./desk.ts";
-import { Dialog } from "./dialog.ts";
+import type { Desk, Hint, Page } from "./context.ts";
+import { Dialog } from "./status-bar.ts";
 import { helpLines } from "./help-lines.ts";
 import { type EditKey, KeyWriter } from "./keys/key-writer.ts";
 import { KeysPage } from "./keys/keys-page.ts";
-import { LeasesPage } from "./leases/leases-page.ts";
+import { LeasesPage } from "./leases-page.ts";
 import { LivePage } from "./live/live-page.ts";
-import { type Cell, type Pane, type Size } from "./picture.ts";
-import { isConnectionProblem, problemText } from "./problem-text.ts";
+import { type Cell, type Pane, type Size } from "./frame.ts";
+import { isConnectionProblem, problemText } from "../session/problem-text.ts";
 import type { Key } from "./terminal/keyboard.ts";
 import { tooSmall } from "./too-small.ts";
-import { UsersPage } from "./users/users-page.ts";
+import { UsersPage } from "./users-page.ts";
 
 export interface ProgramOptions {
   readonly session: Session;

@@ -1,14 +1,14 @@
 /** The leases, the time that they have left, and the keys that end with them. */
-import { shown } from "../../keyspace/key-text.ts";
-import { keyCount } from "../../keyspace/key-count.ts";
-import { leaseId } from "../../printers/rows.ts";
-import { Choice } from "../choice.ts";
-import type { Desk, Hint, Page } from "../desk.ts";
-import { Latest } from "../latest.ts";
-import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "../picture.ts";
-import { problemText } from "../problem-text.ts";
-import { sideBySide } from "../side-by-side.ts";
-import type { Key } from "../terminal/keyboard.ts";
+import { shown } from "../keyspace/key-text.ts";
+import { keyCount } from "../keyspace/key-count.ts";
+import { leaseId } from "../printers/rows.ts";
+import { Choice } from "./select-list.ts";
+import type { Desk, Hint, Page } from "./context.ts";
+import { Latest } from "./latest-task-runner.ts";
+import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
+import { problemText } from "../session/problem-text.ts";
+import { sideBySide } from "./split-view.ts";
+import type { Key } from "./terminal/keyboard.ts";
 
 interface Lease {
   readonly id: bigint;

@@ -1,7 +1,7 @@
 /** Draws lines of the `ui` command. Loaded with ink, for this command alone. */
 import { Box, renderToString, Text } from "ink";
 import type { ReactNode } from "react";
-import type { Cell, Line, Look } from "../ui/picture.ts";
+import type { Cell, Line, Look } from "../frame.ts";
 
 const LOOKS: Readonly<Record<Look, object>> = {
   good: { color: "green" },

@@ -3,8 +3,8 @@
  * moment, so that the user sees the deletion. Times are milliseconds of one clock.
  */
 import type { Event, KeyValue } from "@kvorum/proto";
-import { fromBytes } from "../go/byte-string.ts";
-import { quote } from "../go/quote.ts";
+import { fromBytes } from "../../go/byte-string.ts";
+import { quote } from "../../go/quote.ts";
 
 /** How long a deleted key is still shown. */
 export const DELETED_SHOWN_MS = 5_000;

@@ -1,6 +1,6 @@
 /** A list of things, all in memory, from which the user chooses one. */
 import { ListCursor } from "./list-cursor.ts";
-import type { Cell, Line } from "./picture.ts";
+import type { Cell, Line } from "./frame.ts";
 import type { Key } from "./terminal/keyboard.ts";
 
 export interface ChoiceOptions<T> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { byWords, wrapped } from "./wrapped-lines.ts";
+import { byWords, wrapped } from "./wrap.ts";
 
 test("a line is broken by the columns that its characters take", () => {
   const cases: readonly (readonly [string, readonly string[]])[] = [

@@ -1,7 +1,7 @@
 /** The bottom line: hints, a message, a question, or text that the user types. */
 import { cut, displayWidth, graphemesOf } from "../printers/display-width.ts";
-import type { Hint } from "./desk.ts";
-import { type Line, textLine } from "./picture.ts";
+import type { Hint } from "./context.ts";
+import { type Line, textLine } from "./frame.ts";
 import { Prompt } from "./prompt.ts";
 import type { Key } from "./terminal/keyboard.ts";
 

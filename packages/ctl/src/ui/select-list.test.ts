@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Choice } from "./choice.ts";
+import { Choice } from "./select-list.ts";
 
 function choiceOf(staysFirst: boolean): Choice<string> {
   const choice = new Choice<string>({ nameOf: String, cells: (text) => [{ text }], staysFirst });

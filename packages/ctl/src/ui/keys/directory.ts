@@ -7,8 +7,8 @@ import { fromBytes } from "../../go/byte-string.ts";
 import { prefixEnd, withPrefix } from "../../input/key-range.ts";
 import { FolderNames } from "../../keyspace/folders.ts";
 import { after, type Store } from "../../keyspace/pages.ts";
-import { nearEnd } from "./near-end.ts";
-import { problemText } from "../problem-text.ts";
+import { nearEnd } from "./seek-near-end.ts";
+import { problemText } from "../../session/problem-text.ts";
 
 export interface Item {
   /** The whole key. A folder's name ends with the separator. */
