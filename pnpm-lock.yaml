@@ -112,9 +112,6 @@ importers:
       fastest-levenshtein:
         specifier: 1.0.16
         version: 1.0.16
-      get-east-asian-width:
-        specifier: 1.7.0
-        version: 1.7.0
       ink:
         specifier: 6.8.0
         version: 6.8.0(@types/react@19.3.0)(react@19.3.1)
@@ -124,6 +121,9 @@ importers:
       react:
         specifier: 19.3.1
         version: 19.3.1
+      string-width:
+        specifier: 8.3.0
+        version: 8.3.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1

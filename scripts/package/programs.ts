@@ -100,7 +100,7 @@ const elsewhere: Plugin = {
   name: "elsewhere",
   setup(build) {
     build.onResolve({ filter: /^@kvorum\/server\/offline$/ }, () => external("./offline.js"));
-    const modules = /\/(show-live-table|draw-lines|grammar-completions)\.tsx?$/;
+    const modules = /\/(ink-renderer|grammar-completions)\.tsx?$/;
     build.onResolve({ filter: modules }, ({ path }) =>
       external(`./${basename(path, extname(path))}.js`),
     );

@@ -1,17 +1,17 @@
-/** Records `kvorumctl ui` on a cluster of its own as docs/ui.svg: `pnpm picture`. It takes a minute. */
+/** Records `kvorumctl ui` on a temporary cluster and writes docs/ui.svg: `pnpm picture`. It takes a minute. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, createClient } from "@kvorum/client";
 import { Screen } from "../../test/ctl/screen.ts";
 import { Cluster } from "../../test/harness/cluster.ts";
 import { launcher } from "../../test/harness/server-kind.ts";
-import { drawPicture, drawScreen } from "./svg.ts";
+import { drawAnimation, drawScreen } from "./svg.ts";
 
 const SIZE = { columns: 80, rows: 24 };
 const LOAD_MS = 60_000;
 
-async function fill(client: Client): Promise<void> {
+async function seed(client: Client): Promise<void> {
   const put = (key: string, value: string): Promise<unknown> => client.kv.put({ key, value });
   for (let i = 1; i <= 1204; i++) await put(`/shop/orders/${i}`, "paid");
   for (let i = 1; i <= 86; i++) await put(`/shop/customers/${i}`, "Ada");
@@ -25,19 +25,19 @@ async function fill(client: Client): Promise<void> {
   await put("/shop/config", JSON.stringify({ ...config, limits, payment: ["card", "transfer"] }));
 }
 
-/** Customers come and go, which gives the curve something to show. */
+/** Generates a varying write load for the request rate chart. */
 async function load(client: Client, until: number): Promise<void> {
   while (performance.now() < until) {
     const busy = 1 + Math.sin(performance.now() / 6000) + Math.sin(performance.now() / 2500) / 3;
     const order = 1 + Math.floor(performance.now() % 1204);
     await client.kv.put({ key: `/shop/orders/${order}`, value: "packed" });
-    await pause(8 / (0.2 + Math.max(busy, 0)));
+    await sleep(8 / (0.2 + Math.max(busy, 0)));
   }
 }
 
 const cluster = await Cluster.start({ size: 3 });
 const client = createClient({ endpoints: cluster.members.map(({ endpoint }) => endpoint) });
-await fill(client);
+await seed(client);
 
 const command = [...launcher("kvorumctl"), `--endpoints=${cluster.endpoints}`, "ui", "/shop/"];
 const screen = new Screen(command, SIZE);
@@ -62,4 +62,4 @@ await screen.ended;
 client.close();
 await cluster.dispose();
 const file = join(import.meta.dirname, "../../docs/ui.svg");
-writeFileSync(file, drawPicture("kvorumctl ui: keys, history, members, changes", screens, SIZE));
+writeFileSync(file, drawAnimation("kvorumctl ui: keys, history, members, changes", screens, SIZE));

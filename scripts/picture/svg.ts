@@ -1,27 +1,28 @@
-/** Draws screens of a terminal as one SVG, which shows them in turn. */
+/** Draws terminal screens as one animated SVG. */
 import type { IBuffer, IBufferCell, IBufferLine } from "@xterm/headless";
 
-/** Of a character, in pixels. */
+/** The size of a character cell and of the font, in pixels. */
 const [WIDTH, HEIGHT, FONT_SIZE] = [8.4, 18, 14];
 const MARGIN = 14;
 const SECONDS_PER_SCREEN = 5;
-const [BLOCKS, RULE] = ["▁▂▃▄▅▆▇█", "│"];
-/** The colours of the terminal's palette that the program uses. */
-const COLOURS: Readonly<Record<number, string>> = { 1: "bad", 2: "good", 6: "chosen" };
+const [BLOCKS, DIVIDER] = ["▁▂▃▄▅▆▇█", "│"];
+/** The CSS class for each palette color that the UI uses. */
+const COLORS: Readonly<Record<number, string>> = { 1: "bad", 2: "good", 6: "selected" };
 
 interface Word {
   readonly column: number;
-  readonly look: string;
+  readonly classes: string;
   text: string;
   columns: number;
 }
 
-const isShape = (text: string): boolean => text !== "" && (text === RULE || BLOCKS.includes(text));
+const isShape = (text: string): boolean =>
+  text !== "" && (text === DIVIDER || BLOCKS.includes(text));
 const escaped = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
-function lookOf(cell: IBufferCell): string {
-  const colour = cell.isFgPalette() ? COLOURS[cell.getFgColor()] : undefined;
-  return [colour, cell.isBold() && "strong", cell.isDim() && "dim"].filter(Boolean).join(" ");
+function classesOf(cell: IBufferCell): string {
+  const color = cell.isFgPalette() ? COLORS[cell.getFgColor()] : undefined;
+  return [color, cell.isBold() && "strong", cell.isDim() && "dim"].filter(Boolean).join(" ");
 }
 
 function cellsOf(line: IBufferLine): readonly (readonly [IBufferCell, column: number])[] {
@@ -31,41 +32,41 @@ function cellsOf(line: IBufferLine): readonly (readonly [IBufferCell, column: nu
   });
 }
 
-/** Each word gets a place of its own, so that no font can move the columns. */
+/** Each word is positioned separately, so that font metrics cannot shift the columns. */
 function wordsOf(line: IBufferLine): readonly Word[] {
   const words: Word[] = [];
   let open: Word | undefined;
   for (const [cell, column] of cellsOf(line)) {
-    const [text, columns, look] = [cell.getChars(), cell.getWidth(), lookOf(cell)];
+    const [text, columns, classes] = [cell.getChars(), cell.getWidth(), classesOf(cell)];
     if (text.trim() === "" || isShape(text)) {
       open = undefined;
-    } else if (open?.look === look) {
+    } else if (open?.classes === classes) {
       open.text += text;
       open.columns += columns;
     } else {
-      open = { column, look, text, columns };
+      open = { column, classes, text, columns };
       words.push(open);
     }
   }
   return words;
 }
 
-function drawWord({ column, columns, look, text }: Word, row: number): string {
+function drawWord({ column, columns, classes, text }: Word, row: number): string {
   const [x, width] = [column * WIDTH, columns * WIDTH].map((length) => length.toFixed(1));
-  const style = look === "" ? "" : ` class="${look}"`;
-  const place = `x="${x}" y="${row * HEIGHT + FONT_SIZE}" textLength="${width}"`;
-  return `<text ${place}${style}>${escaped(text)}</text>\n`;
+  const style = classes === "" ? "" : ` class="${classes}"`;
+  const position = `x="${x}" y="${row * HEIGHT + FONT_SIZE}" textLength="${width}"`;
+  return `<text ${position}${style}>${escaped(text)}</text>\n`;
 }
 
-/** Blocks and rules are drawn, because fonts leave gaps between them. */
+/** Blocks and dividers are drawn as paths, because fonts leave gaps between them. */
 function drawShape(text: string, column: number, row: number): string {
   const [x, y] = [column * WIDTH, row * HEIGHT].map((length) => Number(length.toFixed(1)));
-  if (text === RULE) return `M${x} ${y}h1v${HEIGHT}h-1z`;
+  if (text === DIVIDER) return `M${x} ${y}h1v${HEIGHT}h-1z`;
   const height = ((BLOCKS.indexOf(text) + 1) * HEIGHT) / BLOCKS.length;
   return `M${x} ${Number(y) + HEIGHT - height}h${WIDTH}v${height}h-${WIDTH}z`;
 }
 
-/** What a terminal shows now. */
+/** Draws the current contents of a terminal buffer. */
 export function drawScreen(buffer: IBuffer, rows: number): string {
   const lines = Array.from({ length: rows }, (_, row) => buffer.getLine(buffer.baseY + row));
   const words = lines.flatMap((line, row) =>
@@ -79,30 +80,30 @@ export function drawScreen(buffer: IBuffer, rows: number): string {
   return `${words.join("")}<path d="${shapes.join("")}"/>\n`;
 }
 
-/** Shows one screen after the other; only the first one to those who want no motion. */
+/** Cycles through the screens. With `prefers-reduced-motion`, only the first one is displayed. */
 function style(count: number): string {
-  const share = 100 / count;
+  const percent = 100 / count;
   return `
 text { white-space: pre }
 .strong { font-weight: bold } .dim { opacity: .6 }
-.good { fill: #7ee787 } .bad { fill: #ff7b72 } .chosen { fill: #79c0ff }
+.good { fill: #7ee787 } .bad { fill: #ff7b72 } .selected { fill: #79c0ff }
 .screen + .screen { opacity: 0 }
 @media (prefers-reduced-motion: no-preference) {
-  .screen { animation: turn ${count * SECONDS_PER_SCREEN}s step-end infinite }
+  .screen { animation: cycle ${count * SECONDS_PER_SCREEN}s step-end infinite }
 }
-@keyframes turn { 0% { opacity: 1 } ${share}% { opacity: 0 } }
+@keyframes cycle { 0% { opacity: 1 } ${percent}% { opacity: 0 } }
 `;
 }
 
-export function drawPicture(
+export function drawAnimation(
   title: string,
   screens: readonly string[],
   { columns, rows }: { readonly columns: number; readonly rows: number },
 ): string {
   const [width, height] = [columns * WIDTH + 2 * MARGIN, rows * HEIGHT + 2 * MARGIN];
   const groups = screens.map((screen, i) => {
-    const turn = (i - screens.length) * SECONDS_PER_SCREEN;
-    return `<g class="screen" style="animation-delay:${turn}s">\n${screen}</g>\n`;
+    const delay = (i - screens.length) * SECONDS_PER_SCREEN;
+    return `<g class="screen" style="animation-delay:${delay}s">\n${screen}</g>\n`;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}">
 <title>${title}</title>

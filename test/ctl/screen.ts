@@ -1,4 +1,4 @@
-/** A person at a terminal: sees the screen of a program, and presses keys. */
+/** Runs a command on an emulated terminal, so that tests can press keys and inspect the screen. */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { execFileSync } from "node:child_process";
@@ -26,7 +26,7 @@ export interface ScreenOptions {
 }
 
 const [BEFORE, SAME_MODES] = ["a line from before", "the terminal works as before"];
-/** Runs a command on a terminal of a known size, and compares the terminal's modes. */
+/** Runs a command on a terminal of a given size, and checks that it restores the terminal modes. */
 const SHELL = `
   tty >"$0"; stty rows "$1" cols "$2"; shift 2
   echo ${BEFORE}; modes=$(stty -g)
@@ -39,7 +39,7 @@ export class Screen {
   readonly #terminal: xterm.Terminal;
   readonly #child: ChildProcess;
   readonly #ttyFile: string;
-  /** Everything that the program has written. */
+  /** The raw output of the command. */
   written = "";
   readonly ended: Promise<number | null>;
 
@@ -57,22 +57,22 @@ export class Screen {
       this.#terminal.write(chunk);
     });
     this.ended = new Promise((resolve) => {
-      // The emulator takes what has been written a little later.
+      // The emulator processes writes asynchronously.
       this.#child.once("close", (code) => this.#terminal.write("", () => resolve(code)));
     });
   }
 
-  /** Ends the program if it still runs. */
+  /** Kills the command if it is still running. */
   close(): void {
     this.#child.kill("SIGKILL");
   }
 
-  /** The screen with its colours. */
+  /** The screen buffer, including colors. */
   get buffer(): xterm.IBuffer {
     return this.#terminal.buffer.active;
   }
 
-  /** The rows of the screen, without spaces at their ends. */
+  /** The screen as text, without trailing spaces. */
   get text(): string {
     const { active } = this.#terminal.buffer;
     const rows = Array.from({ length: this.#terminal.rows }, (_, row) =>
@@ -90,10 +90,13 @@ export class Screen {
 
   /** Resolves when the screen shows all of these. */
   async shows(...expected: readonly (string | RegExp)[]): Promise<void> {
-    const isThere = (one: string | RegExp): boolean =>
+    const isVisible = (one: string | RegExp): boolean =>
       typeof one === "string" ? this.text.includes(one) : one.test(this.text);
     try {
-      await waitFor(() => expected.every(isThere), String(expected.find((one) => !isThere(one))));
+      await waitFor(
+        () => expected.every(isVisible),
+        String(expected.find((one) => !isVisible(one))),
+      );
     } catch (error) {
       throw new Error(`${(error as Error).message}; the screen:\n${this.text}`, { cause: error });
     }
@@ -104,7 +107,7 @@ export class Screen {
     await waitFor(() => !this.text.includes(text), `a screen without "${text}"`);
   }
 
-  /** Sends a signal to the program. */
+  /** Sends a signal to the Node process on this terminal. */
   signal(name: NodeJS.Signals): void {
     const tty = basename(readFileSync(this.#ttyFile, "utf8").trim());
     const found = execFileSync("ps", ["-t", `pts/${tty}`, "-o", "pid=,comm="], {
@@ -120,13 +123,13 @@ export class Screen {
     execFileSync("stty", ["-F", tty, "rows", String(rows), "cols", String(columns)]);
   }
 
-  /** Checks that the terminal shows and does what it did before the program, and what the program has `said` last. */
-  assertRestored(said = "(?:Terminated\n)?"): void {
+  /** Asserts that the screen and the modes are restored. `output` is a pattern for what the command printed last. */
+  assertRestored(output = "(?:Terminated\n)?"): void {
     const { active, normal } = this.#terminal.buffer;
-    assert.equal(active, normal, "the other screen is left open");
-    assert.match(this.text, new RegExp(`${BEFORE}\n${said}${SAME_MODES}`));
+    assert.equal(active, normal, "the alternate screen is still active");
+    assert.match(this.text, new RegExp(`${BEFORE}\n${output}${SAME_MODES}`));
     const modes = this.written.match(/\[\?(25|7)[hl]/g)?.slice(-2);
-    assert.deepEqual(modes?.toSorted(), ["[?25h", "[?7h"], "cursor and line ends");
+    assert.deepEqual(modes?.toSorted(), ["[?25h", "[?7h"], "cursor and line wrapping");
   }
 }
 

@@ -1,4 +1,4 @@
-/** kvorumctl in the environments of people and init systems: terminals, links, bare environments. */
+/** kvorumctl on terminals, in pipes, through symlinks and with a minimal environment. */
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -10,15 +10,15 @@ import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const [node = "", program = ""] = launcher("kvorumctl");
-const folder = temporaryFolder("ctl-terminal");
-const COLOUR_TERMINAL = { TERM: "xterm-256color" };
+const directory = temporaryFolder("ctl-terminal");
+const COLOR_TERMINAL = { TERM: "xterm-256color" };
 const ESCAPE = "\u001b[";
 const plain = (text: string): string => text.replaceAll(/\p{Cc}\[\d+m/gu, "");
 const cluster = await startCluster({ after }, { size: 1 });
 const at = `--endpoints=${cluster.endpoints}`;
 
-test("it starts through a link from any folder", async () => {
-  const link = join(folder, "ctl");
+test("it starts through a symlink from any directory", async () => {
+  const link = join(directory, "ctl");
   symlinkSync(program, link);
   const env = bareEnvironment({ PATH: `${join(node, "..")}:${process.env["PATH"]}` });
   const result = await runCommand(link, [at, "put", "link", "ok"], { env, cwd: "/" });
@@ -32,7 +32,7 @@ test("a quiet command prints nothing, even on a terminal", async () => {
   }
 });
 
-test("colours are for people at terminals that have them, unless NO_COLOR is set", async () => {
+test("output is colored only on color terminals, and never with NO_COLOR", async () => {
   const sized = 'stty rows 24 cols 90; exec "$0" "$@"';
   const health = [node, program, at, "endpoint", "health"];
   const run = async (env: NodeJS.ProcessEnv, pty: boolean, shell = sized): Promise<boolean> => {
@@ -41,15 +41,15 @@ test("colours are for people at terminals that have them, unless NO_COLOR is set
     assert.match(plain(result.stdout), /is healthy: successfully/);
     return result.stdout.includes(ESCAPE);
   };
-  assert.equal(await run(COLOUR_TERMINAL, true), true);
-  assert.equal(await run({ ...COLOUR_TERMINAL, NO_COLOR: "1" }, true), false);
+  assert.equal(await run(COLOR_TERMINAL, true), true);
+  assert.equal(await run({ ...COLOR_TERMINAL, NO_COLOR: "1" }, true), false);
   assert.equal(await run({}, true), false);
-  assert.equal(await run(COLOUR_TERMINAL, false), false);
+  assert.equal(await run(COLOR_TERMINAL, false), false);
   // Programs that drive kvorumctl through a terminal do not set its size.
-  assert.equal(await run(COLOUR_TERMINAL, true, 'stty rows 0 cols 0; exec "$0" "$@"'), false);
+  assert.equal(await run(COLOR_TERMINAL, true, 'stty rows 0 cols 0; exec "$0" "$@"'), false);
 });
 
-test("a variable beside its flag is refused in a sentence for people, and as by etcdctl for programs", async () => {
+test("a variable that conflicts with its flag is rejected: readably on a terminal, with etcdctl's log line in a pipe", async () => {
   const env = bareEnvironment({ ETCDCTL_ENDPOINTS: cluster.endpoints });
   const run = async (shell: string): Promise<string> => {
     const args = ["-c", `${shell} exec "$0" "$@"`, node, program, at, "get", "a"];
@@ -67,7 +67,7 @@ test("a variable beside its flag is refused in a sentence for people, and as by 
   );
 });
 
-test("tables fit the terminal, and are whole in a pipe", async () => {
+test("tables fit the terminal, and are not truncated in a pipe", async () => {
   const table = [node, program, at, "endpoint", "status", "-w", "table"];
   const widest = async (pty: boolean, columns: number): Promise<number> => {
     const args = ["-c", `${pty ? `stty rows 24 cols ${columns}; ` : ""}exec "$0" "$@"`, ...table];
@@ -95,7 +95,7 @@ test("a slow reader gets the whole output", async () => {
   assert.equal(result.stdout.length, "slow\n".length + value.length + 1);
 });
 
-test("a pipe that closes early ends it without a message", async () => {
+test("it exits silently when a pipe closes early", async () => {
   await runCommand(node, [program, at, "put", "pipe"], { input: "x".repeat(500_000) });
   const shell = '"$0" "$1" "$2" get pipe | head -c 1';
   const result = await runCommand("sh", ["-c", shell, node, program, at]);
@@ -103,23 +103,24 @@ test("a pipe that closes early ends it without a message", async () => {
 });
 
 test("saving a snapshot shows its progress on a terminal, and only there", async () => {
-  mkdirSync(join(folder, "snapshots"));
-  const path = join(folder, "snapshots", "s.db");
+  mkdirSync(join(directory, "snapshots"));
+  const path = join(directory, "snapshots", "s.db");
   const shell = `stty rows 24 cols 90; '${node}' '${program}' ${at} snapshot save ${path}`;
-  const env = bareEnvironment(COLOUR_TERMINAL);
+  const env = bareEnvironment(COLOR_TERMINAL);
   const result = await runCommand("sh", ["-c", shell], { pty: true, env });
   assert.equal(result.code, 0);
   assert.match(result.stdout, /saving snapshot of/);
   assert.match(result.stdout, /Snapshot saved at .*s\.db/);
   const piped = await runCommand(node, [program, at, "snapshot", "save", path]);
   assert.doesNotMatch(piped.stderr, /saving snapshot of/);
-  assert.deepEqual(readdirSync(join(folder, "snapshots")), ["s.db"]);
+  assert.deepEqual(readdirSync(join(directory, "snapshots")), ["s.db"]);
 });
 
-test("watch --live follows the changes of a prefix until q", async () => {
+test("watch --live follows the changes under a prefix until q, even with CI set", async () => {
   const ctl = (...args: string[]): Promise<unknown> => runCommand(node, [program, at, ...args]);
   await ctl("put", "live/first", "one");
-  const child = start(node, [program, at, "watch", "--live", "live/"], { pty: true });
+  const env = bareEnvironment({ CI: "true" });
+  const child = start(node, [program, at, "watch", "--live", "live/"], { pty: true, env });
   let shown = "";
   child.stdout?.on("data", (chunk: Buffer) => (shown += chunk.toString()));
   await waitFor(() => shown.includes("live/first"), "the first key on the screen");
@@ -132,8 +133,8 @@ test("watch --live follows the changes of a prefix until q", async () => {
   assert.equal(await ended, 0);
 });
 
-test("watch --live has no colours under NO_COLOR", async () => {
-  const env = bareEnvironment({ ...COLOUR_TERMINAL, NO_COLOR: "1" });
+test("watch --live has no colors with NO_COLOR", async () => {
+  const env = bareEnvironment({ ...COLOR_TERMINAL, NO_COLOR: "1" });
   await runCommand(node, [program, at, "put", "plain/key", "value"]);
   const words = [program, at, "watch", "--live", "plain/"];
   const child = start(node, words, { pty: true, env });
@@ -146,7 +147,7 @@ test("watch --live has no colours under NO_COLOR", async () => {
   assert.doesNotMatch(shown, /\p{Cc}\[[\d;]*m/u);
 });
 
-test("watch --live without a terminal says what to do", async () => {
+test("watch --live without a terminal suggests an alternative", async () => {
   const result = await runCommand(node, [program, at, "watch", "--live", "live/"]);
   assert.equal(result.code, 4);
   assert.equal(result.stdout, "");

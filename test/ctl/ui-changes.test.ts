@@ -1,4 +1,4 @@
-/** `kvorumctl ui` creates keys, and takes back deletions. */
+/** `kvorumctl ui` creates keys and undoes deletions. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { runHere } from "../golden/programs.ts";
@@ -24,40 +24,40 @@ async function confirm(screen: Screen, key: string, question: string, done: stri
   await screen.shows(done);
 }
 
-test("u takes back the deletion, and leaves neighbours and later writes alone", async (t) => {
+test("u undoes a deletion without touching neighbors or later writes", async (t) => {
   for (const key of ["a/1", "a/2", "a/3", "b", "c"]) await ctl("put", `/u/${key}`, "old");
   const screen = ui.open(t, ["--prefix", "/u/"]);
   await screen.shows(/> ▸ a\/ +3/);
-  await confirm(screen, KEYS.ctrlD, "delete the 3 keys in /u/a/?", "u brings them back");
+  await confirm(screen, KEYS.ctrlD, "delete the 3 keys in /u/a/?", "u restores them");
   await screen.shows(/> +b/);
-  await confirm(screen, KEYS.ctrlD, "delete /u/b?", "u brings it back");
+  await confirm(screen, KEYS.ctrlD, "delete /u/b?", "u restores it");
   await screen.shows(/> +c/);
-  // Neither the help nor a declined question makes it forget the deletion.
+  // The deletion stays on the undo stack after the help and after a declined confirmation.
   screen.press("?", "?", "u");
-  await screen.shows("bring back /u/b? y/n");
+  await screen.shows("restore /u/b? y/n");
   screen.press("n");
   await screen.shows("? help");
-  await confirm(screen, "u", "undo the deletion: bring back /u/b?", "brought back /u/b");
+  await confirm(screen, "u", "undo the deletion: restore /u/b?", "restored /u/b");
   await ctl("put", "/u/a/2", "theirs");
   await ctl("put", "/u/a/4", "theirs");
-  await confirm(screen, "u", "2 keys in /u/a/, but not 1 (written since)?", "brought back 2 keys");
+  await confirm(screen, "u", "2 keys in /u/a/, skipping 1 (rewritten since)?", "restored 2 keys");
   const expected = "/u/a/1=old\n/u/a/2=theirs\n/u/a/3=old\n/u/a/4=theirs\n/u/b=old\n/u/c=old\n";
   assert.equal(await stored("/u/"), expected);
 
   screen.press("G");
   await screen.shows(/> +c/);
-  await confirm(screen, KEYS.ctrlD, "delete /u/c?", "u brings it back");
+  await confirm(screen, KEYS.ctrlD, "delete /u/c?", "u restores it");
   screen.press("u");
-  await screen.shows("bring back /u/c? y/n");
+  await screen.shows("restore /u/c? y/n");
   await ctl("put", "/u/c", "theirs");
   screen.press("y");
-  await screen.shows("somebody wrote there meanwhile");
+  await screen.shows("a concurrent write interfered");
   screen.press("u");
-  await screen.shows("nothing to bring back (written since): /u/c");
+  await screen.shows("nothing to restore (rewritten since): /u/c");
   assert.equal(await stored("/u/c"), "/u/c=theirs\n");
 });
 
-test("n creates a key in the current folder, and never overwrites one", async (t) => {
+test("n creates a key in the current directory, and never overwrites one", async (t) => {
   const screen = ui.open(t, ["/n/"]);
   await screen.shows("no keys");
   screen.press("n");
@@ -67,9 +67,9 @@ test("n creates a key in the current folder, and never overwrites one", async (t
   screen.press("n");
   await screen.shows("new key: /n/db/_");
   screen.press("host\rother\r");
-  await screen.shows("nothing was written: /n/db/host exists");
+  await screen.shows("not created: /n/db/host already exists");
   screen.press("n\u0015/outside\rv\r");
-  await screen.shows("nothing was written: only keys below /n/");
+  await screen.shows("not created: this view is limited to keys under /n/");
   screen.press(`nlong\r${"x".repeat(100)}end`);
   await screen.shows(/^…x+end_$/m);
   screen.press(KEYS.ctrlC);
@@ -77,9 +77,9 @@ test("n creates a key in the current folder, and never overwrites one", async (t
   assert.equal((await stored("/n/")) + (await stored("/outside")), "/n/db/host=quite 日本\n");
 });
 
-test("with --read-only, n asks for nothing", async (t) => {
+test("with --read-only, n does not prompt", async (t) => {
   const screen = ui.open(t, ["--read-only", "/n/"]);
   await screen.shows("read-only");
   screen.press("n");
-  await screen.shows("nothing can be changed: --read-only");
+  await screen.shows("cannot modify anything with --read-only");
 });

@@ -1,4 +1,4 @@
-/** A member for the tests of `kvorumctl ui`, with the command line beside the screen. */
+/** A cluster fixture for the `kvorumctl ui` tests, which opens screens and runs other commands. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { Cluster, type ClusterOptions } from "../harness/cluster.ts";
@@ -19,7 +19,7 @@ export class UiCluster {
     return new UiCluster(await Cluster.start({ size: 1, ...options }));
   }
 
-  /** Runs another command to its end, and resolves to its output. */
+  /** Runs a kvorumctl command and resolves to its stdout. */
   async ctl(...args: readonly string[]): Promise<string> {
     const result = await runCommand(node, [...program, this.#at, ...args]);
     assert.equal(result.code, 0, result.stderr);

@@ -1,4 +1,4 @@
-/** `kvorumctl ui` and its terminal: sizes, colours, signals, and what is left when it ends. */
+/** `kvorumctl ui` and its terminal: resizing, colors, input, signals and cleanup. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { runCommand } from "../harness/run-command.ts";
@@ -14,7 +14,7 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("it fits another size, and says when there is too little room", async (context) => {
+test("it adapts to a resize, and reports a terminal that is too small", async (context) => {
   await ui.ctl("put", "/size/key", "v");
   const screen = ui.open(context, ["/size/"]);
   await screen.shows("/size/key");
@@ -27,7 +27,7 @@ test("it fits another size, and says when there is too little room", async (cont
   await screen.shows("/size/key", "help");
 });
 
-test("SIGTERM ends it like other programs, and the terminal is as it was", async (context) => {
+test("SIGTERM terminates it and restores the terminal", async (context) => {
   const screen = ui.open(context, []);
   await screen.shows("[1 keys]");
   screen.signal("SIGTERM");
@@ -35,25 +35,59 @@ test("SIGTERM ends it like other programs, and the terminal is as it was", async
   screen.assertRestored();
 });
 
-test("without colours, everything is there", async (context) => {
+test("with CI set, it draws each frame and preserves the scrollback", async (context) => {
+  const screen = ui.open(context, [], { env: { CI: "true" } });
+  await screen.shows("[1 keys]");
+  screen.press("2");
+  await screen.shows("[2 cluster]");
+  screen.press("q");
+  assert.equal(await screen.ended, 0);
+  screen.assertRestored();
+  assert.ok(!screen.written.includes("\u001b[3J"), "the scrollback was erased");
+});
+
+test("one chunk can hold many keys, and unbound keys are ignored", async (context) => {
+  const screen = ui.open(context);
+  await screen.shows("[1 keys]");
+  const [ctrlF1, menu, del, altX] = ["\u001b[1;5P", "\u001b[29~", "\u001b[3~", "\u001bx"];
+  screen.press(`:old\u0015é日本😀x\u007f${ctrlF1}${menu}${del}${altX}${KEYS.up}!`);
+  await screen.shows(/^:é日本😀! ?_$/m);
+  screen.press(KEYS.escape);
+  await screen.shows("? help");
+});
+
+test("the editor receives the keyboard, and the UI resumes afterwards", async (context) => {
+  await ui.ctl("put", "/editor/key", "old");
+  const env = { EDITOR: "echo editing; head -n 1 >" };
+  const screen = ui.open(context, ["/editor/"], { env });
+  await screen.shows(/│ old$/m);
+  screen.press("e");
+  await screen.shows("editing");
+  screen.press("typed\r");
+  await screen.shows(/│ typed$/m);
+  screen.press("q");
+  assert.equal(await screen.ended, 0);
+});
+
+test("NO_COLOR disables all styling", async (context) => {
   await ui.ctl("put", "/plain/key", "v");
   const screen = ui.open(context, ["/plain/"], { env: { NO_COLOR: "1" } });
   await screen.shows(/> +key/, "/plain/key");
   assert.doesNotMatch(screen.written, /\p{Cc}\[[\d;]*m/u);
 });
 
-test("a terminal that only prints lines gets each screen below the last one", async (context) => {
+test("a dumb terminal gets each frame below the previous one", async (context) => {
   await ui.ctl("put", "/dumb/key", "v");
   const screen = ui.open(context, ["/dumb/"], { env: { TERM: "dumb" } });
   await screen.shows(/^\[1 keys\]/, /> +key +│ \/dumb\/key/, /help .*$/);
   screen.press("?");
-  await screen.shows(/^\[1 keys\].*\nEverywhere/);
+  await screen.shows(/^\[1 keys\].*\nOn all pages/);
   screen.press("q", "q");
   assert.equal(await screen.ended, 0);
   assert.ok(!screen.written.includes("\u001b"), "no escape sequence");
 });
 
-test("after a crash, the terminal is as it was and shows the error", async (context) => {
+test("after a crash, the terminal is restored and shows the error", async (context) => {
   const crash = 'process.on("SIGUSR2",()=>{throw%20Error("a%20fault")})';
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${crash.replaceAll('"', "'")}` };
   const screen = ui.open(context, [], { env });
@@ -63,7 +97,7 @@ test("after a crash, the terminal is as it was and shows the error", async (cont
   screen.assertRestored("[^]*Error: a fault[^]*");
 });
 
-test("Ctrl-Z under a shell that cannot resume it does not end in a dead terminal", async (context) => {
+test("Ctrl-Z without job control reopens the screen", async (context) => {
   const screen = ui.open(context);
   await screen.shows("[1 keys]");
   screen.press(KEYS.ctrlZ);
@@ -72,7 +106,7 @@ test("Ctrl-Z under a shell that cannot resume it does not end in a dead terminal
   await screen.shows("[2 cluster]");
 });
 
-test("without a terminal, it says so in one line", async () => {
+test("without a terminal, it fails with a one-line error", async () => {
   const [node = "", ...program] = launcher("kvorumctl");
   const result = await runCommand(node, [...program, "ui"]);
   assert.equal(result.code, 4);

@@ -1,4 +1,4 @@
-/** `kvorumctl ui` on a terminal: keys go in, screens come out. */
+/** `kvorumctl ui` end to end, on an emulated terminal. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";
@@ -12,7 +12,7 @@ before(async () => {
 });
 after(() => ui.dispose());
 
-test("keys are a tree, with the chosen key's value beside it", async (context) => {
+test("keys are a tree, with the selected key's value beside it", async (context) => {
   await ui.ctl("put", "/shop/config", '{"port":8080,"host":"db.example","features":["a","b"]}');
   await ui.ctl("put", "/shop/db/host", "db1");
   await ui.ctl("put", "/shop/db/port", "5432");
@@ -29,7 +29,7 @@ test("keys are a tree, with the chosen key's value beside it", async (context) =
   screen.assertRestored();
 });
 
-test("a key is edited, its history shown, the change undone, and the key deleted and brought back", async (context) => {
+test("a key is edited, its history shown, the change undone, and the key deleted and restored", async (context) => {
   await ui.ctl("put", "/life/name", "first");
   await ui.ctl("put", "/life/name", "second");
   const screen = ui.open(context, ["/life/"], { env: { EDITOR: "sed -i s/second/third/" } });
@@ -41,9 +41,9 @@ test("a key is edited, its history shown, the change undone, and the key deleted
   screen.press(KEYS.escape);
   await screen.shows(/│ third$/m);
   screen.press("u");
-  await screen.shows("make /life/name second again? y/n");
+  await screen.shows("revert /life/name to second? y/n");
   screen.press("y");
-  await screen.shows("/life/name is what it was");
+  await screen.shows("/life/name reverted");
   assert.equal(await ui.ctl("get", "/life/name"), "/life/name\nsecond\n");
   screen.press(KEYS.ctrlD);
   await screen.shows("delete /life/name? y/n");
@@ -52,15 +52,15 @@ test("a key is edited, its history shown, the change undone, and the key deleted
   screen.press(KEYS.ctrlD);
   await screen.shows("delete /life/name? y/n");
   screen.press("y");
-  await screen.shows("deleted; u brings it back", "no keys");
+  await screen.shows("deleted; u restores it", "no keys");
   screen.press("u");
-  await screen.shows("undo the deletion: bring back /life/name? y/n");
+  await screen.shows("undo the deletion: restore /life/name? y/n");
   screen.press("y");
-  await screen.shows("brought back /life/name", /> +name/);
+  await screen.shows("restored /life/name", /> +name/);
   assert.equal(await ui.ctl("get", "/life/name"), "/life/name\nsecond\n");
 });
 
-test("long values and long changes can be read to their ends", async (context) => {
+test("long values and long changes can be scrolled to the end", async (context) => {
   const lines = Array.from({ length: 60 }, (_, i) => `line ${i}`);
   await ui.ctl("put", "/long/text", lines.join("\n"));
   await ui.ctl("put", "/long/text", lines.map((line) => `${line} ${"x".repeat(50)}`).join("\n"));
@@ -78,7 +78,7 @@ test("long values and long changes can be read to their ends", async (context) =
   await screen.shows("created", "-line 0");
 });
 
-test("a member that is down is told, with what to do", async (context) => {
+test("a member that is down is reported with a remedy", async (context) => {
   const three = await UiCluster.start({ size: 3 });
   context.after(() => three.dispose());
   const screen = three.open(context);
@@ -90,7 +90,7 @@ test("a member that is down is told, with what to do", async (context) => {
   await screen.shows(/^m0 +(?:leader|follower) +ok .*\d$/m);
   screen.resize(80, 24);
   await three.cluster.member(1).kill();
-  await screen.shows("no leader: keys may be old");
+  await screen.shows("no leader: keys may be stale");
 });
 
 test("members, changes, leases and users have pages of their own", async (context) => {
@@ -104,7 +104,7 @@ test("members, changes, leases and users have pages of their own", async (contex
   const screen = ui.open(context, []);
   await screen.shows("/leased");
   screen.press("2");
-  await screen.shows(/m0 +leader +ok +kvorum/, "All is well.", "requests a second");
+  await screen.shows(/m0 +leader +ok +kvorum/, "All is well.", "requests per second");
   screen.press("3");
   await screen.shows("all keys: waiting for changes");
   await ui.ctl("put", "/live/a", "hello");
@@ -112,7 +112,7 @@ test("members, changes, leases and users have pages of their own", async (contex
   screen.press("4");
   await screen.shows(lease, "/leased", "600 s");
   screen.press("5");
-  await screen.shows("authentication is off", "> alice", "read /app/*");
+  await screen.shows("authentication is disabled", "> alice", "read /app/*");
   screen.press("?");
   await screen.shows("Ctrl-C");
   assertGolden(screen.text, "ui-help.txt");
@@ -121,14 +121,14 @@ test("members, changes, leases and users have pages of their own", async (contex
   screen.assertRestored();
 });
 
-test("with --read-only, no key changes anything", async (context) => {
+test("with --read-only, no key binding writes", async (context) => {
   await ui.ctl("put", "/safe/key", "value");
   const before = await ui.ctl("get", "/safe/key", "-w", "json");
   const screen = ui.open(context, ["--read-only", "/safe/"]);
   await screen.shows("read-only", /│ value$/m);
   for (const key of ["n", "e", "u", KEYS.ctrlD]) {
     screen.press(key);
-    await screen.shows("nothing can be changed: --read-only");
+    await screen.shows("cannot modify anything with --read-only");
     screen.press("y");
     await screen.shows("? help");
   }
@@ -146,12 +146,12 @@ test("a filter finds keys anywhere, and : goes to one", async (context) => {
   screen.press(":/find/gamma/port", KEYS.enter);
   await screen.shows(/> +port/, "▾ gamma/", /│ gamma$/m);
   screen.press(":/find/delta", KEYS.enter);
-  await screen.shows("there is no /find/delta");
+  await screen.shows("/find/delta not found");
   screen.press(":/shop/config", KEYS.enter);
-  await screen.shows("only keys below /find/ are here");
+  await screen.shows("this view is limited to keys under /find/");
 });
 
-test("control characters and bytes that are no text harm nobody", async (context) => {
+test("control characters and binary data are escaped", async (context) => {
   await ui.ctl("put", "/odd/a", "\u001b[2J\u001b[31mred\ttab 👍🏽 👨‍👩‍👧");
   await ui.ctl("put", "/odd/\u001b[31m", "v");
   const screen = ui.open(context, ["/odd/"]);
@@ -161,7 +161,7 @@ test("control characters and bytes that are no text harm nobody", async (context
   assert.doesNotMatch(screen.written, /\p{Cc}\[31m/u);
 });
 
-test("a broken connection is told, and comes back by itself", async (context) => {
+test("a lost connection is reported and recovers automatically", async (context) => {
   const alone = await UiCluster.start();
   context.after(() => alone.dispose());
   const member = alone.cluster.member(0);
@@ -175,7 +175,7 @@ test("a broken connection is told, and comes back by itself", async (context) =>
   await screen.shows(/> +back/, "again");
 });
 
-test("with etcd, the pages are the same, and one sentence says what its history lacks", async (context) => {
+test("with etcd, the pages are the same, and a message explains its limited history", async (context) => {
   const tools = await goTools("etcd");
   if (tools.skip !== false) return context.skip(tools.skip);
   const etcd = await UiCluster.start({ kind: "etcd" });
@@ -187,12 +187,12 @@ test("with etcd, the pages are the same, and one sentence says what its history 
   screen.press("h");
   await screen.shows("-first", "+second", "no history before its last compaction");
   screen.press("u");
-  await screen.shows("make /life/name first again? y/n");
+  await screen.shows("revert /life/name to first? y/n");
   screen.press("y");
-  await screen.shows("/life/name is what it was");
+  await screen.shows("/life/name reverted");
   assert.equal(await etcd.ctl("get", "/life/name"), "/life/name\nfirst\n");
   screen.press("2");
-  await screen.shows(/m0 +leader +ok +etcd 3\./, "All is well.", "requests a second");
+  await screen.shows(/m0 +leader +ok +etcd 3\./, "All is well.", "requests per second");
   screen.press("3");
   await screen.shows("/life/: waiting for changes");
   await etcd.ctl("put", "/life/name", "third");
@@ -200,8 +200,8 @@ test("with etcd, the pages are the same, and one sentence says what its history 
   screen.press("4");
   await screen.shows("no leases");
   screen.press("5");
-  await screen.shows("authentication is off", "no users");
+  await screen.shows("authentication is disabled", "no users");
 });
 
-/** The key without the header, whose term and revision may differ. */
+/** Extracts the key-value pairs without the header, whose term and revision may differ. */
 const kvOf = (json: string): string => JSON.stringify((JSON.parse(json) as { kvs: unknown }).kvs);

@@ -2,11 +2,9 @@
 import type { Diagnosis } from "../diagnosis/run-checks.ts";
 import type { Host } from "../host/host.ts";
 import { requireTerminal } from "../host/require-terminal.ts";
-import { textLine } from "../ui/frame.ts";
-import type { Key } from "../ui/terminal/keyboard.ts";
-import { Painter } from "../ui/terminal/painter.ts";
-import { PlainPainter } from "../ui/terminal/plain-painter.ts";
-import { isPlainTerminal, Terminal } from "../ui/terminal/terminal.ts";
+import { displayWidth } from "../printers/display-width.ts";
+import { frameOf, textLine } from "../ui/frame.ts";
+import { isDumbTerminal, Terminal, terminalSize } from "../ui/terminal/terminal.ts";
 
 const PAUSE_MS = 2_000;
 const QUIT: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
@@ -40,28 +38,28 @@ export async function watchStatus(
 ): Promise<void> {
   requireTerminal(host, "status --watch", "without --watch the state is printed once");
   const { dim } = await host.styleOf("stdout");
-  const isPlain = isPlainTerminal(host.env);
-  const painter = new (isPlain ? PlainPainter : Painter)((lines) =>
-    lines.map(({ cells }) => cells[0]?.text ?? ""),
-  );
+  const isDumb = isDumbTerminal(host.env);
   let shown: readonly string[] = [];
   const draw = (): void => {
-    const { columns, rows } = terminal.size;
+    const { columns, rows } = terminalSize();
     const screen = [...shown.slice(0, rows - 1), dim("q quits")];
     const below = shown.length === 0 ? screen : ["", ...shown];
-    const lines = (isPlain ? below : screen).map((text) => textLine(text));
-    const pane = { row: 0, column: 0, width: columns, lines };
-    terminal.write(painter.paint([pane], isPlain ? lines.length : rows));
+    const lines = (isDumb ? below : screen).map((text) => textLine(text));
+    // A dumb terminal wraps long lines, so they are not truncated.
+    const width = isDumb ? Math.max(columns, ...below.map(displayWidth)) : columns;
+    terminal.draw(frameOf(lines, width));
   };
   const ended = new AbortController();
-  const events = {
-    onKey: (key: Key) => (key === "ctrl-z" ? terminal.suspend() : QUIT.has(key) && ended.abort()),
-    onBlank: () => {
-      painter.reset();
-      draw();
+  let failure: Error | undefined;
+  const terminal = await Terminal.create({
+    isDumb,
+    onKey: (key) => QUIT.has(key) && ended.abort(),
+    onInvalidate: draw,
+    onError: (error) => {
+      failure = error as Error;
+      ended.abort();
     },
-  };
-  const terminal = new Terminal(events, isPlain);
+  });
   terminal.open();
   try {
     const over = new Promise<void>((resolve) =>
@@ -77,6 +75,7 @@ export async function watchStatus(
   } finally {
     terminal.close();
   }
+  if (failure !== undefined) throw failure;
 }
 
 /** Ends early when the signal is aborted. */

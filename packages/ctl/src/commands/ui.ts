@@ -7,8 +7,8 @@ import { unstyled } from "../host/style.ts";
 import { tlsOptions } from "../session/client-options.ts";
 import { openSession, type Session } from "../session/session.ts";
 import type { EditKey } from "../ui/keys/key-writer.ts";
-import { Run } from "../ui/run.ts";
-import { isPlainTerminal } from "../ui/terminal/terminal.ts";
+import { runUi } from "../ui/run.ts";
+import { isDumbTerminal } from "../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "./arguments.ts";
 
 /** The command `edit`, for a key that is chosen on the screen. */
@@ -33,7 +33,6 @@ export const ui: Command = async (context) => {
   try {
     const collector = new Collector(session, await tlsOptions(session.flags));
     const collect = () => collector.collect();
-    const { drawLines } = await import("../ui/terminal/ink-renderer.tsx");
     // If the cluster does not answer, the guard decides at the first write.
     const isReadOnly =
       flags.bool("read-only") ||
@@ -42,9 +41,9 @@ export const ui: Command = async (context) => {
         (error: unknown) => error instanceof CtlError,
       ));
     const edit = isReadOnly ? undefined : editorFor(context, session);
-    const isPlain = isPlainTerminal(host.env);
+    const isDumb = isDumbTerminal(host.env);
     isOnScreen = true;
-    await new Run({ session, collect, prefix, separator, edit, isPlain }, drawLines).untilQuit();
+    await runUi({ session, collect, prefix, separator, edit, isDumb });
   } finally {
     session.close();
   }

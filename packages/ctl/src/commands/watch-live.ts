@@ -5,6 +5,7 @@ import { errorText } from "../error-text.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { withPrefix } from "../input/key-range.ts";
 import { LiveRows } from "../ui/live/live-rows.ts";
+import { showLiveTable } from "../ui/live/live-table.ts";
 import { badArguments } from "./arguments.ts";
 
 /** Maximum number of keys loaded at the start. Other keys appear when they change. */
@@ -30,7 +31,6 @@ export async function watchLive(context: CommandContext): Promise<undefined> {
   const rows = new LiveRows();
   rows.load(kvs, revision);
   const watcher = client.watch({ ...range, startRevision: revision + 1, hasLeader: true });
-  const { showLiveTable } = await import("../views/show-live-table.tsx");
   const title = prefix === "" ? "all keys" : prefix;
   try {
     const hasKeyboard = host.stdinIsTerminal;

@@ -2,8 +2,8 @@
 import { humanizeBytes } from "../go/humanize.ts";
 import type { Style } from "../host/style.ts";
 import { alignedCells, GAP, widthsOf } from "../printers/columns.ts";
-import { cut } from "../printers/display-width.ts";
-import { ageText } from "../ui/live/live-rows.ts";
+import { truncate } from "../printers/display-width.ts";
+import { ageText } from "../printers/age-text.ts";
 import { entriesBehind } from "./checks/behind.ts";
 import { type ClusterFacts, type MemberFacts, valueOf } from "./facts.ts";
 import { plain } from "./findings-text.ts";
@@ -86,7 +86,7 @@ export function memberLines(
   ];
   const [, ...others] = widthsOf(cells);
   const room = others.reduce((left, width) => left - width - GAP.length, COLUMNS);
-  const fitted = cells.map(([name = "", ...more]) => [cut(name, room), ...more]);
+  const fitted = cells.map(([name = "", ...more]) => [truncate(name, room), ...more]);
   const looks = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
   return alignedCells(fitted, (column) => FIGURES.has(HEADER[column] ?? "")).map((row, i) => {
     const look = (text: string, column: number): string =>

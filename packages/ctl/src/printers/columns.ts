@@ -1,6 +1,6 @@
 /** Tables without a frame: cells below one another, with two blanks between them. */
 import { escapeCell } from "../host/escape.ts";
-import { atLeft, atRight, displayWidth } from "./display-width.ts";
+import { alignLeft, alignRight, displayWidth } from "./display-width.ts";
 
 export const GAP = "  ";
 
@@ -27,8 +27,8 @@ export function alignedCells(
   const widths = widthsOf(escaped);
   return escaped.map((row) =>
     row.map((cell, i) => {
-      if (isFigure(i)) return atRight(cell, widths[i] ?? 0);
-      return i === row.length - 1 ? cell : atLeft(cell, widths[i] ?? 0);
+      if (isFigure(i)) return alignRight(cell, widths[i] ?? 0);
+      return i === row.length - 1 ? cell : alignLeft(cell, widths[i] ?? 0);
     }),
   );
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { coloured } from "../host/style.ts";
-import { cut, displayWidth, graphemesOf } from "./display-width.ts";
+import { codePointsWidth, displayWidth, graphemesOf, truncate } from "./display-width.ts";
 
 const FAMILY = "👨\u200d👩\u200d👧";
 
@@ -26,13 +26,18 @@ test("text is as wide as a terminal draws it", () => {
   for (const [text, width] of cases) assert.equal(displayWidth(text), width, text);
 });
 
-test("text is cut between graphemes", () => {
-  assert.equal(cut("abcdef", 4), "abc…");
-  assert.equal(cut("日本語", 6), "日本語");
-  assert.equal(cut("日本語", 4), "日…");
-  assert.equal(cut(FAMILY.repeat(3), 5), `${FAMILY}${FAMILY}…`);
-  assert.equal(cut("e\u0301".repeat(3), 2), "e\u0301…");
-  assert.equal(cut("🇩🇪🇫🇷", 3), "🇩🇪…");
+test("code points are as wide as in the tables of etcdctl 3.7", () => {
+  const texts = ["🇩🇪", "\u3164", "\u1160", "\u2028", "\u00ad", "日本"];
+  assert.deepEqual(texts.map(codePointsWidth), [4, 2, 1, 0, 0, 4]);
+});
+
+test("text is truncated between graphemes", () => {
+  assert.equal(truncate("abcdef", 4), "abc…");
+  assert.equal(truncate("日本語", 6), "日本語");
+  assert.equal(truncate("日本語", 4), "日…");
+  assert.equal(truncate(FAMILY.repeat(3), 5), `${FAMILY}${FAMILY}…`);
+  assert.equal(truncate("e\u0301".repeat(3), 2), "e\u0301…");
+  assert.equal(truncate("🇩🇪🇫🇷", 3), "🇩🇪…");
 });
 
 test("long text has the same graphemes as its parts", () => {

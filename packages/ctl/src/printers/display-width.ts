@@ -1,31 +1,40 @@
 /**
- * Measures and cuts text by the columns that it takes on a terminal. The widths of characters come from
- * get-east-asian-width, and grapheme clusters and emoji from Node's own Unicode data.
+ * Measures, truncates and pads text by terminal columns. Importing string-width builds a segmenter and large regular
+ * expressions, so `put` and `get` must not import this module statically.
  */
-import { eastAsianWidth } from "get-east-asian-width";
+import stringWidth from "string-width";
 import { withoutStyles } from "../host/escape.ts";
 
-/** Text in which each character takes one column. It never needs the segmenter, which is slow to create. */
+/** True for printable ASCII, in which every character takes one column. */
 export const isAscii = (text: string): boolean => /^[ -~]*$/.test(text);
 
-const ZERO_WIDTH = /[\p{Cc}\p{Cf}\p{Mn}\p{Me}\p{Zl}\p{Zp}]/u;
-const EMOJI = /\p{Emoji_Presentation}/u;
-/** A symbol that a variation selector, a keycap, a skin tone or a joiner turns into one picture. */
-const EMOJI_SEQUENCE =
-  /^\p{Emoji}(?:\ufe0f|\u20e3|\p{Emoji_Modifier}|\u200d\p{Extended_Pictographic})/u;
-/** Vowels and final consonants of Hangul, which are drawn within their syllable's two columns. */
-const JOINING_JAMO = /(?<!^)[\u1160-\u11ff\ud7b0-\ud7ff]/g;
+const CACHE_SIZE_MAX = 20_000;
+const clusterWidths = new Map<string, number>();
 
-function codePointWidth(character: string): number {
-  if (ZERO_WIDTH.test(character)) return 0;
-  return EMOJI.test(character) ? 2 : eastAsianWidth(character.codePointAt(0) ?? 0);
+/** Caches the widths, because each call of string-width starts a segmentation, which takes about 10 µs. */
+function clusterWidth(cluster: string): number {
+  let width = clusterWidths.get(cluster);
+  if (width === undefined) {
+    if (clusterWidths.size === CACHE_SIZE_MAX) clusterWidths.clear();
+    width = stringWidth(cluster);
+    clusterWidths.set(cluster, width);
+  }
+  return width;
 }
 
-/** The sum over all code points, which counts each part of an emoji sequence. etcdctl measures like this. */
+/** The only code points to which etcdctl gives no width. string-width also ignores fillers and lone surrogates. */
+const ETCDCTL_ZERO_WIDTH = /[\p{Cc}\p{Cf}\p{Mn}\p{Me}\p{Zl}\p{Zp}]/u;
+/** Wide for etcdctl, but not for string-width: the halves of a flag, and two Hangul fillers. */
+const ETCDCTL_WIDE = /[\p{Regional_Indicator}\u115f\u3164]/u;
+
+/** Sums the widths of all code points, as etcdctl does. Each part of an emoji sequence counts. */
 export function codePointsWidth(text: string): number {
   if (isAscii(text)) return text.length;
   let width = 0;
-  for (const character of text) width += codePointWidth(character);
+  for (const character of text) {
+    if (ETCDCTL_ZERO_WIDTH.test(character)) continue;
+    width += ETCDCTL_WIDE.test(character) ? 2 : Math.max(1, clusterWidth(character));
+  }
   return width;
 }
 
@@ -34,14 +43,13 @@ export interface Grapheme {
   readonly width: number;
 }
 
+/** Each step of Node's segmenter copies its whole input, so long text is segmented in windows of this length. */
 const WINDOW = 256;
-let segmenter: Intl.Segmenter | undefined;
+/** The locale is fixed because the default depends on LANG. */
+const segmenter = new Intl.Segmenter("en");
 
-/** The characters as a reader sees them. Text is cut and wrapped only between them. */
+/** Yields the grapheme clusters of a text. Text is truncated and wrapped only between them. */
 export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
-  // The locale is fixed, because the default one depends on LANG.
-  segmenter ??= new Intl.Segmenter("en");
-  // Each step of Node's segmenter copies its whole input, so long text is given to it in windows.
   for (let start = 0, size = WINDOW; start < text.length; ) {
     const isLast = start + size >= text.length;
     const found = Array.from(
@@ -58,22 +66,16 @@ export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
   }
 }
 
-function clusterWidth(cluster: string): number {
-  if (EMOJI_SEQUENCE.test(cluster) || EMOJI.test(cluster)) return 2;
-  return codePointsWidth(cluster.replace(JOINING_JAMO, ""));
-}
-
-/** Styles take no room. */
+/** Returns the number of columns that a text takes. Style markers take none. */
 export function displayWidth(styled: string): number {
   if (isAscii(styled)) return styled.length;
-  const text = withoutStyles(styled);
   let width = 0;
-  for (const grapheme of graphemesOf(text)) width += grapheme.width;
+  for (const grapheme of graphemesOf(withoutStyles(styled))) width += grapheme.width;
   return width;
 }
 
-/** Shortens text without styles to at most `width` columns. Ends with "…" if something is missing. */
-export function cut(text: string, width: number): string {
+/** Truncates unstyled text to at most `width` columns. Truncated text ends with "…". */
+export function truncate(text: string, width: number): string {
   if (isAscii(text)) {
     return text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`;
   }
@@ -89,7 +91,6 @@ export function cut(text: string, width: number): string {
 const padding = (text: string, width: number): string =>
   " ".repeat(Math.max(0, width - displayWidth(text)));
 
-/** The text at the right end of its column. */
-export const atRight = (text: string, width: number): string => padding(text, width) + text;
+export const alignRight = (text: string, width: number): string => padding(text, width) + text;
 
-export const atLeft = (text: string, width: number): string => text + padding(text, width);
+export const alignLeft = (text: string, width: number): string => text + padding(text, width);

@@ -2,7 +2,7 @@
  * Draws tables that fit the terminal. Pipes, files and programs always get the whole table, as etcdctl draws it.
  */
 import { escapeCell } from "../host/escape.ts";
-import { cut, displayWidth } from "./display-width.ts";
+import { displayWidth, truncate } from "./display-width.ts";
 import { etcdctlTable } from "./etcdctl-table.ts";
 import type { Output } from "./output.ts";
 import { columnWidths, type Grid, gridOf, renderGrid } from "./render-table.ts";
@@ -54,7 +54,7 @@ function withShortCells(grid: Grid, room: number): Grid | undefined {
     widths[widest] = (widths[widest] ?? 0) - 1;
     if ((widths[widest] ?? 0) < CUT_WIDTH_MIN) return undefined;
   }
-  const cells = grid.cells.map((row) => row.map((cell, i) => cut(cell, widths[i] ?? 0)));
+  const cells = grid.cells.map((row) => row.map((cell, i) => truncate(cell, widths[i] ?? 0)));
   return { ...grid, cells };
 }
 

@@ -3,7 +3,7 @@ import { plain } from "../diagnosis/findings-text.ts";
 import type { Style } from "../host/style.ts";
 import { alignedLines } from "../printers/columns.ts";
 import type { Listing } from "../report.ts";
-import { ageText } from "../ui/live/live-rows.ts";
+import { ageText } from "../printers/age-text.ts";
 
 /** A member that is left. What is not known is undefined. */
 export interface LeftMember {

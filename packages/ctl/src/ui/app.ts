@@ -1,48 +1,62 @@
-/**
- * The `ui` without its terminal: gives each key to the part that it is for, and composes the screen from the parts'
- * panes.
- */
+/** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
 import type { ClusterFacts } from "../diagnosis/facts.ts";
+import { isConnectionProblem, problemText } from "../session/problem-text.ts";
 import type { Session } from "../session/session.ts";
 import { ClusterPage } from "./cluster/cluster-page.ts";
-import type { Desk, Hint, Page } from "./context.ts";
-import { Dialog } from "./status-bar.ts";
-import { helpLines } from "./help-lines.ts";
+import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";
+import {
+  type Cell,
+  EMPTY_LINE,
+  type Frame,
+  frameOf,
+  type Line,
+  type Size,
+  textLine,
+} from "./frame.ts";
 import { type EditKey, KeyWriter } from "./keys/key-writer.ts";
 import { KeysPage } from "./keys/keys-page.ts";
 import { LeasesPage } from "./leases-page.ts";
 import { LivePage } from "./live/live-page.ts";
-import { type Cell, type Pane, type Size } from "./frame.ts";
-import { isConnectionProblem, problemText } from "../session/problem-text.ts";
-import type { Key } from "./terminal/keyboard.ts";
-import { tooSmall } from "./too-small.ts";
+import { StatusBar } from "./status-bar.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 import { UsersPage } from "./users-page.ts";
+import { wrapWords } from "./wrap.ts";
 
-export interface ProgramOptions {
+export interface AppOptions {
   readonly session: Session;
-  /** Asks all members for their state. */
+  /** Queries the state of all members. */
   readonly collect: () => Promise<ClusterFacts>;
   readonly prefix: string;
   readonly separator: string;
-  /** Lets the user edit a key, and says what has been done. Without it, nothing can be changed. */
+  /** Undefined in read-only mode. */
   readonly edit: EditKey | undefined;
-  /** Called when the screen is out of date. */
-  readonly onChange: () => void;
-  readonly onQuit: () => void;
-  readonly lend: Desk["lend"];
+  readonly redraw: () => void;
+  readonly quit: () => void;
+  readonly suspendFor: SuspendFor;
 }
 
-const HINTS: readonly Hint[] = [
+const STATUS_HINTS: readonly Hint[] = [
   ["?", "help"],
   ["/", "filter"],
   [":", "go to"],
 ];
-/** Rows for the title and the bottom line. */
-const ROWS_AROUND = 2;
+const GLOBAL_KEYS: readonly Hint[] = [
+  ["1 2 3 …, Tab", "switch page"],
+  ["/", "filter by substring; Esc clears the filter"],
+  [":", "go to a key, a prefix or a page"],
+  ["arrows, j k", "move; PgUp and PgDn scroll, g and G jump to the top and bottom"],
+  ["Enter, Esc", "open a directory, a value or a change; go back"],
+  ["q, Ctrl-C", "quit"],
+];
+const HELP_KEY_WIDTH = 14;
+const [COLUMNS_MIN, ROWS_MIN] = [60, 12];
+/** The title bar and the status bar. */
+const RESERVED_ROWS = 2;
 
-export class Program {
-  readonly #options: ProgramOptions;
-  readonly #dialog: Dialog;
+export class App {
+  readonly #options: AppOptions;
+  readonly #statusBar = new StatusBar();
+  readonly #context: UiContext;
   readonly #pages: readonly Page[];
   readonly #keys: KeysPage;
   readonly #cluster = new ClusterPage();
@@ -50,140 +64,156 @@ export class Program {
   #page: Page;
   #isHelpOpen = false;
 
-  constructor(options: ProgramOptions) {
+  constructor(options: AppOptions) {
     const { session, edit } = options;
     this.#options = options;
-    this.#dialog = new Dialog({
-      onFilter: (text) => void (this.#page.filter = text),
-      onGoTo: (text) => void this.#desk.attempt(() => this.#goTo(text)),
-    });
-    this.#keys = new KeysPage(this.#desk, edit && new KeyWriter(session, edit));
-    this.#live = new LivePage(this.#desk);
-    const others = [new LeasesPage(this.#desk), new UsersPage(this.#desk)];
+    this.#context = this.#createContext();
+    this.#keys = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
+    this.#live = new LivePage(this.#context);
+    const others = [new LeasesPage(this.#context), new UsersPage(this.#context)];
     this.#pages = [this.#keys, this.#cluster, this.#live, ...others];
     this.#page = this.#keys;
   }
 
-  get #desk(): Desk {
-    const { session, prefix, separator, edit, onChange, lend } = this.#options;
+  #createContext(): UiContext {
+    const { session, prefix, separator, edit, redraw, suspendFor } = this.#options;
     return {
       session,
       prefix,
       separator,
       isReadOnly: edit === undefined,
-      changed: onChange,
-      lend,
+      redraw,
+      suspendFor,
       watch: (text) => {
-        this.#live.show(text);
+        this.#live.setPrefix(text);
         this.#open(this.#live);
       },
-      say: (text) => {
-        this.#dialog.say(text);
-        onChange();
+      notify: (text) => {
+        this.#statusBar.notify(text);
+        redraw();
       },
-      ask: (question, work) => this.#dialog.ask(question, () => void this.#desk.attempt(work)),
-      prompt: (label, text, onAccept) => this.#dialog.prompt(label, text, onAccept),
-      attempt: async (work) => {
+      confirm: (question, task) =>
+        this.#statusBar.confirm(question, () => void this.#context.runTask(task)),
+      prompt: (label, text, onAccept) => this.#statusBar.prompt({ label, text, onAccept }),
+      runTask: async (task) => {
         try {
-          await work();
+          await task();
         } catch (error) {
-          this.#dialog.say(problemText(error));
+          this.#statusBar.notify(problemText(error));
         }
-        onChange();
+        redraw();
       },
     };
   }
 
-  /** Called again and again, also after failures. */
   async refreshCluster(): Promise<void> {
-    this.#cluster.show(await this.#options.collect());
-    this.#options.onChange();
+    this.#cluster.update(await this.#options.collect());
+    this.#options.redraw();
   }
 
-  /** Reads again what is on the screen. */
   async refreshPage(): Promise<void> {
     try {
       await this.#page.refresh();
     } catch (error) {
-      // The title tells about the connection.
-      if (!isConnectionProblem(error)) this.#dialog.say(problemText(error));
+      // The title bar already reports connection errors.
+      if (!isConnectionProblem(error)) this.#statusBar.notify(problemText(error));
     }
-    this.#options.onChange();
+    this.#options.redraw();
   }
 
   onKey(key: Key): void {
     if (this.#isHelpOpen) this.#isHelpOpen = false;
-    else if (!this.#dialog.onKey(key) && !this.#page.onKey(key)) this.#onCommonKey(key);
-    this.#options.onChange();
+    else if (!this.#statusBar.onKey(key) && !this.#page.onKey(key)) this.#onGlobalKey(key);
+    this.#options.redraw();
   }
 
-  panes(size: Size): readonly Pane[] {
-    const { columns, rows } = size;
-    const refusal = tooSmall(size);
-    if (refusal !== undefined) return [{ row: 0, column: 0, width: columns, lines: refusal }];
-    const inner = { columns, rows: rows - ROWS_AROUND };
-    const hints = [...HINTS, ...this.#page.hints];
-    const help = {
-      row: 0,
-      column: 0,
-      width: columns,
-      lines: helpLines(this.#page.name, this.#page.hints),
-    };
-    const middle = this.#isHelpOpen ? [help] : this.#page.panes(inner);
-    return [
-      this.#title(columns),
-      ...middle.map((pane) => ({
+  frame({ columns, rows }: Size): Frame {
+    if (columns < COLUMNS_MIN || rows < ROWS_MIN) {
+      const text = `The terminal is too small: ${columns}×${rows}, and ui needs ${COLUMNS_MIN}×${ROWS_MIN}.`;
+      const lines = wrapWords(text, columns).map((line) => textLine(line));
+      return frameOf(lines.slice(0, rows), columns);
+    }
+    const inner = { columns, rows: rows - RESERVED_ROWS };
+    const body = this.#isHelpOpen
+      ? frameOf(helpLines(this.#page), columns).panes
+      : this.#page.panes(inner);
+    const status = this.#statusBar.line([...STATUS_HINTS, ...this.#page.hints], columns);
+    const panes = [
+      { row: 0, column: 0, width: columns, lines: [this.#titleBar()] },
+      { row: rows - 1, column: 0, width: columns, lines: [status] },
+      ...body.map((pane) => ({
         ...pane,
         row: pane.row + 1,
         lines: pane.lines.slice(0, inner.rows),
       })),
-      { row: rows - 1, column: 0, width: columns, lines: [this.#dialog.line(hints, columns)] },
     ];
+    return { columns, rows, panes };
   }
 
-  #title(width: number): Pane {
+  #titleBar(): Line {
     const tabs = this.#pages.map(({ name }, i): Cell => {
       const text = `${i + 1} ${name}`;
       const isOpen = name === this.#page.name;
       return {
         text: isOpen ? `[${text}]` : ` ${text} `,
         width: text.length + 2,
-        look: isOpen ? "strong" : "dim",
+        style: isOpen ? "strong" : "dim",
       };
     });
-    return { row: 0, column: 0, width, lines: [{ cells: [...tabs, this.#state()] }] };
+    return { cells: [...tabs, this.#indicators()] };
   }
 
-  /** A broken connection, or what is on the page. */
-  #state(): Cell {
-    const { trouble } = this.#cluster;
-    if (trouble !== undefined) return { text: trouble, look: "bad" };
+  /** The cluster warning if there is one; otherwise the filter and the read-only mode. */
+  #indicators(): Cell {
+    const { warning } = this.#cluster;
+    if (warning !== undefined) return { text: warning, style: "bad" };
     const { filter } = this.#page;
-    const parts = [filter === "" ? "" : `/${filter}`, this.#desk.isReadOnly ? "read-only" : ""];
-    return { text: parts.filter(Boolean).join("   "), isRight: true, look: "dim" };
+    const parts = [filter === "" ? "" : `/${filter}`, this.#context.isReadOnly ? "read-only" : ""];
+    return { text: parts.filter(Boolean).join("   "), alignRight: true, style: "dim" };
   }
 
-  #onCommonKey(key: Key): void {
-    const place = this.#pages.indexOf(this.#page);
+  #onGlobalKey(key: Key): void {
+    const index = this.#pages.indexOf(this.#page);
     const numbered = this.#pages[Number(key) - 1];
     if (numbered !== undefined) this.#open(numbered);
-    else if (key === "tab") this.#open(this.#pages[(place + 1) % this.#pages.length] ?? this.#keys);
-    else if (key === "q" || key === "ctrl-c") this.#options.onQuit();
+    else if (key === "tab") this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keys);
+    else if (key === "q" || key === "ctrl-c") this.#options.quit();
     else if (key === "?") this.#isHelpOpen = true;
-    else if (key === "/") this.#dialog.type("/", this.#page.filter);
-    else if (key === ":") this.#dialog.type(":");
+    else if (key === "/") this.#promptForFilter();
+    else if (key === ":") this.#context.prompt(":", "", (text) => this.#goTo(text));
     else if (key === "escape") this.#page.filter = "";
+  }
+
+  #promptForFilter(): void {
+    const onChange = (text: string): void => void (this.#page.filter = text);
+    const onCancel = (): void => onChange("");
+    this.#statusBar.prompt({ label: "/", text: this.#page.filter, onChange, onCancel });
   }
 
   #open(page: Page): void {
     this.#page = page;
-    void this.#desk.attempt(() => page.refresh());
+    void this.#context.runTask(() => page.refresh());
   }
 
-  async #goTo(text: string): Promise<void> {
+  #goTo(text: string): void {
+    if (text === "") return;
     const page = this.#pages.find(({ name }) => name === text);
-    if (page !== undefined) return this.#open(page);
-    this.#open(this.#keys);
-    await this.#keys.goTo(text);
+    this.#open(page ?? this.#keys);
+    if (page === undefined) void this.#context.runTask(() => this.#keys.goTo(text));
   }
+}
+
+function helpLines({ name, hints }: Page): readonly Line[] {
+  const hintLine = ([key, action]: Hint): Line => ({
+    cells: [{ text: key, width: HELP_KEY_WIDTH, style: "strong" }, { text: action }],
+  });
+  const heading = hints.length === 0 ? [] : [EMPTY_LINE, textLine(`On the ${name} page`, "dim")];
+  return [
+    textLine("On all pages", "dim"),
+    ...GLOBAL_KEYS.map(hintLine),
+    ...heading,
+    ...hints.map(hintLine),
+    EMPTY_LINE,
+    textLine("Press any key to close this help.", "dim"),
+  ];
 }

@@ -1,45 +1,48 @@
-/** What the pages of the `ui` share: the cluster, and ways to reach the user. */
+/** The interfaces between the app and its pages. */
 import type { Session } from "../session/session.ts";
 import type { Pane, Size } from "./frame.ts";
-import type { Key } from "./terminal/keyboard.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 
-export type Lend = <T>(work: () => Promise<T>) => Promise<T>;
+/** Releases the terminal to another process while `task` runs. */
+export type SuspendFor = <T>(task: () => Promise<T>) => Promise<T>;
 
-export interface Desk {
+export interface UiContext {
   readonly session: Session;
-  /** Keys outside this prefix are never touched. */
+  /** Keys outside this prefix are never accessed. */
   readonly prefix: string;
   readonly separator: string;
   readonly isReadOnly: boolean;
-  /** Something on the screen is different. */
-  changed(): void;
-  /** Shows a line at the bottom until the next key. */
-  say(text: string): void;
-  /** Does `work` if the user answers with y. */
-  ask(question: string, work: () => Promise<void>): void;
-  /** Lets the user type a line after `label`, starting with `text`. Enter passes it on, Esc drops it. */
+  /** Schedules a new frame. */
+  redraw(): void;
+  /** Displays a message in the status bar until the next key press. */
+  notify(text: string): void;
+  /** Runs `task` if the user confirms with y. */
+  confirm(question: string, task: () => Promise<void>): void;
+  /** Prompts for a line of input, prefilled with `text`. Enter accepts it and Esc cancels. */
   prompt(label: string, text: string, onAccept: (text: string) => void): void;
-  /** Tells the user if `work` fails. */
-  attempt(work: () => Promise<void>): Promise<void>;
-  /** Gives the terminal to another program as long as `work` runs. */
-  readonly lend: Lend;
-  /** Opens the page with the changes below a prefix. */
+  /** Runs `task`, and displays its error in the status bar if it fails. */
+  runTask(task: () => Promise<void>): Promise<void>;
+  readonly suspendFor: SuspendFor;
+  /** Opens the live page for a prefix. */
   watch(prefix: string): void;
 }
 
-/** A key and what it does, for the bottom line and the help. */
-export type Hint = readonly [key: string, effect: string];
+/** The message for an attempt to write in read-only mode. */
+export const READ_ONLY = "cannot modify anything with --read-only";
+
+/** A key binding, as listed in the status bar and the help. */
+export type Hint = readonly [key: string, action: string];
 
 export interface Page {
-  /** What `:` calls it. */
+  /** The tab title, which `:` also accepts. */
   readonly name: string;
   readonly hints: readonly Hint[];
-  /** The text that rows must contain; empty for all. */
+  /** Only rows that contain this text are displayed. */
   filter: string;
-  /** Called when the page is opened, and every second as long as it is on the screen. */
+  /** Called when the page is opened, and about once a second while it is visible. */
   refresh(): Promise<void>;
-  /** Returns false if the key means nothing here. */
+  /** Returns true if the key was handled. */
   onKey(key: Key): boolean;
-  /** The panes for a part of the screen of this size, whose rows begin with 0. */
+  /** Lays out the page in an area of this size. Pane positions are relative to that area. */
   panes(size: Size): readonly Pane[];
 }

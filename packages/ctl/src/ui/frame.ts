@@ -1,27 +1,23 @@
-/**
- * The screen as data. The state modules make it, and the views turn it into text. Nothing in it has a class of its
- * own, because the views are loaded from another bundle.
- */
+/** The screen contents as plain data. Pages build it, and `terminal/ink-renderer.tsx` renders it. */
 import { escapeCell, render } from "../host/escape.ts";
 
-export type Look = "good" | "bad" | "strong" | "dim";
+export type CellStyle = "good" | "bad" | "strong" | "dim";
 
 export interface Cell {
-  /** One line; the painters escape its control characters. What does not fit is cut off. */
+  /** A single line. Control characters are escaped before rendering, and overflow is truncated. */
   readonly text: string;
-  /** In columns. A cell without a width takes what the others leave. */
+  /** In columns. A cell without a width fills the remaining space. */
   readonly width?: number;
-  readonly isRight?: boolean;
-  readonly look?: Look | undefined;
+  readonly alignRight?: boolean;
+  readonly style?: CellStyle | undefined;
 }
 
 export interface Line {
   readonly cells: readonly Cell[];
-  /** True for the line that keys act on. */
-  readonly isChosen?: boolean;
+  readonly isSelected?: boolean;
 }
 
-/** A rectangle of the screen. Rows and columns begin with 0. */
+/** A rectangle of the screen. Rows and columns are zero-based. */
 export interface Pane {
   readonly row: number;
   readonly column: number;
@@ -34,16 +30,35 @@ export interface Size {
   readonly rows: number;
 }
 
-export const textLine = (text: string, look?: Look): Line => ({ cells: [{ text, look }] });
-export const EMPTY_LINE: Line = textLine("");
-
-/** The line as it may reach a terminal. */
-export function escapedLine(line: Line): Line {
-  const cells = line.cells.map((cell) => ({ ...cell, text: render(escapeCell(cell.text)) }));
-  return { ...line, cells };
+export interface Frame extends Size {
+  readonly panes: readonly Pane[];
 }
 
-/** Names and values side by side, as in "revision 12   version 3". */
-export function facts(pairs: readonly (readonly [name: string, value: string | number])[]): string {
-  return pairs.map(([name, value]) => `${name} ${value}`).join("   ");
+/** The vertical line between two panes. */
+export const DIVIDER = "│";
+
+export const textLine = (text: string, style?: CellStyle): Line => ({ cells: [{ text, style }] });
+export const EMPTY_LINE: Line = textLine("");
+
+/** A row of a list, with a marker that shows the selection even without colors. */
+export function listLine(cells: readonly Cell[], isSelected: boolean): Line {
+  return { cells: [{ text: isSelected ? ">" : " ", width: 1 }, ...cells], isSelected };
+}
+
+/** A frame that consists of these lines only. */
+export function frameOf(lines: readonly Line[], columns: number): Frame {
+  return { columns, rows: lines.length, panes: [{ row: 0, column: 0, width: columns, lines }] };
+}
+
+/**
+ * Escapes control characters and resolves style markers. The renderer cannot do this: the package bundles it
+ * separately, and the markers differ between bundles.
+ */
+export function escapeFrame(frame: Frame): Frame {
+  const escapeLine = (line: Line): Line => ({
+    ...line,
+    cells: line.cells.map((cell) => ({ ...cell, text: render(escapeCell(cell.text)) })),
+  });
+  const panes = frame.panes.map((pane) => ({ ...pane, lines: pane.lines.map(escapeLine) }));
+  return { ...frame, panes };
 }

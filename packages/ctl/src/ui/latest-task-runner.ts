@@ -1,8 +1,8 @@
 /**
- * Does one piece of work at a time, and of those that wait only the newest: a user who moves on no longer wants what
- * was asked for before.
+ * Runs one task at a time and queues only the most recent one. A read for a row that the user has already left is
+ * skipped.
  */
-export class Latest {
+export class LatestTaskRunner {
   #isBusy = false;
   #next: (() => Promise<void>) | undefined;
 
@@ -10,9 +10,9 @@ export class Latest {
     return this.#isBusy;
   }
 
-  /** `work` handles its own errors. */
-  run(work: () => Promise<void>): void {
-    this.#next = work;
+  /** `task` must handle its own errors. */
+  run(task: () => Promise<void>): void {
+    this.#next = task;
     if (!this.#isBusy) void this.#drain();
   }
 
@@ -20,9 +20,9 @@ export class Latest {
     this.#isBusy = true;
     try {
       while (this.#next !== undefined) {
-        const work = this.#next;
+        const task = this.#next;
         this.#next = undefined;
-        await work();
+        await task();
       }
     } finally {
       this.#isBusy = false;

@@ -1,56 +1,56 @@
-/** The leases, the time that they have left, and the keys that end with them. */
+/** The leases page: leases with their remaining TTL and attached keys. */
 import { shown } from "../keyspace/key-text.ts";
 import { keyCount } from "../keyspace/key-count.ts";
 import { leaseId } from "../printers/rows.ts";
-import { Choice } from "./select-list.ts";
-import type { Desk, Hint, Page } from "./context.ts";
-import { Latest } from "./latest-task-runner.ts";
+import { SelectList } from "./select-list.ts";
+import { type Hint, type Page, READ_ONLY, type UiContext } from "./context.ts";
+import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
 import { problemText } from "../session/problem-text.ts";
-import { sideBySide } from "./split-view.ts";
-import type { Key } from "./terminal/keyboard.ts";
+import { splitView } from "./split-view.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 
 interface Lease {
   readonly id: bigint;
-  /** Seconds; undefined until the server has said them. */
-  left?: number;
-  granted?: number;
+  /** The remaining TTL in seconds; undefined until it has been read. */
+  ttl?: number;
+  grantedTtl?: number;
 }
 
 const SECONDS_WIDTH = 9;
 const idText = ({ id }: Lease): string => leaseId(id);
-const seconds = (figure: number | undefined): string => (figure === undefined ? "" : `${figure} s`);
-const right = { width: SECONDS_WIDTH, isRight: true };
-const HEAD: Line = {
+const seconds = (value: number | undefined): string => (value === undefined ? "" : `${value} s`);
+const right = { width: SECONDS_WIDTH, alignRight: true };
+const HEADER: Line = {
   cells: [
     { text: " ", width: 1 },
-    { text: "LEASE", look: "strong" },
-    { text: "LEFT", ...right, look: "strong" },
-    { text: "OF", ...right, look: "strong" },
+    { text: "LEASE", style: "strong" },
+    { text: "TTL", ...right, style: "strong" },
+    { text: "GRANTED", ...right, style: "strong" },
   ],
 };
 
 export class LeasesPage implements Page {
   readonly name = "leases";
   readonly hints: readonly Hint[];
-  readonly #desk: Desk;
-  readonly #reading = new Latest();
-  readonly #leases = new Choice<Lease>({
+  readonly #context: UiContext;
+  readonly #loader = new LatestTaskRunner();
+  readonly #leases = new SelectList<Lease>({
     nameOf: idText,
     cells: (lease) => [
       { text: idText(lease) },
-      { text: seconds(lease.left), ...right },
-      { text: seconds(lease.granted), ...right },
+      { text: seconds(lease.ttl), ...right },
+      { text: seconds(lease.grantedTtl), ...right },
     ],
   });
-  #seen: readonly Lease[] = [];
+  #visible: readonly Lease[] = [];
   #keys: { readonly id: bigint; readonly names: readonly Uint8Array[] } | undefined;
-  #problem = "";
+  #errorMessage = "";
   #isLoaded = false;
 
-  constructor(desk: Desk) {
-    this.#desk = desk;
-    this.hints = desk.isReadOnly ? [] : [["^D", "revoke"]];
+  constructor(context: UiContext) {
+    this.#context = context;
+    this.hints = context.isReadOnly ? [] : [["^D", "revoke"]];
   }
 
   get filter(): string {
@@ -62,80 +62,80 @@ export class LeasesPage implements Page {
   }
 
   async refresh(): Promise<void> {
-    const { client, call } = this.#desk.session;
+    const { client, call } = this.#context.session;
     try {
       const { leases } = await call((limits) => client.lease.leases(limits));
       const known = new Map(this.#leases.items.map((lease) => [lease.id, lease]));
       this.#leases.items = leases.map(({ ID }) => known.get(ID) ?? { id: ID });
       this.#isLoaded = true;
-      this.#problem = "";
-      await Promise.all(this.#seen.map((lease) => this.#readTime(lease)));
-      await this.#readKeys(this.#leases.chosen);
+      this.#errorMessage = "";
+      await Promise.all(this.#visible.map((lease) => this.#readTtl(lease)));
+      await this.#readKeys(this.#leases.selected);
     } catch (error) {
-      this.#problem = problemText(error);
+      this.#errorMessage = problemText(error);
     }
   }
 
   onKey(key: Key): boolean {
-    const { chosen } = this.#leases;
-    if (this.#leases.onKey(key)) this.#readSoon();
-    else if (key === "ctrl-d" && chosen !== undefined) this.#revoke(chosen);
+    const { selected } = this.#leases;
+    if (this.#leases.onKey(key)) this.#scheduleRead();
+    else if (key === "ctrl-d" && selected !== undefined) this.#revoke(selected);
     else return false;
     return true;
   }
 
   panes(size: Size): readonly Pane[] {
     const height = size.rows - 1;
-    const { chosen } = this.#leases;
-    this.#seen = this.#leases.seen(height);
-    if (this.#seen.some(({ left }) => left === undefined)) this.#readSoon();
-    const list = [HEAD, ...this.#leases.lines(height)];
+    const { selected } = this.#leases;
+    this.#visible = this.#leases.visible(height);
+    if (this.#visible.some(({ ttl }) => ttl === undefined)) this.#scheduleRead();
+    const list = [HEADER, ...this.#leases.lines(height)];
     const empty = this.#isLoaded ? "no leases" : "…";
-    if (this.#problem !== "") list.push(textLine(this.#problem, "bad"));
-    else if (this.#seen.length === 0) list.push(textLine(empty, "dim"));
-    return sideBySide(size, list, chosen === undefined ? [] : this.#keyLines(chosen));
+    if (this.#errorMessage !== "") list.push(textLine(this.#errorMessage, "bad"));
+    else if (this.#visible.length === 0) list.push(textLine(empty, "dim"));
+    return splitView(size, list, selected === undefined ? [] : this.#keyLines(selected));
   }
 
-  #keyLines(chosen: Lease): readonly Line[] {
-    const names = this.#keys?.id === chosen.id ? this.#keys.names : undefined;
-    const count = names === undefined ? "…" : `${keyCount(names.length)} will be deleted with it`;
+  #keyLines(selected: Lease): readonly Line[] {
+    const names = this.#keys?.id === selected.id ? this.#keys.names : undefined;
+    const count = names === undefined ? "…" : `${keyCount(names.length)} attached`;
     const keys = (names ?? []).map((name) => textLine(shown(name)));
-    return [textLine(idText(chosen), "strong"), textLine(count, "dim"), EMPTY_LINE, ...keys];
+    return [textLine(idText(selected), "strong"), textLine(count, "dim"), EMPTY_LINE, ...keys];
   }
 
-  #readSoon(): void {
-    this.#reading.run(async () => {
-      await this.#desk.attempt(async () => {
-        await Promise.all(this.#seen.map((lease) => this.#readTime(lease)));
-        await this.#readKeys(this.#leases.chosen);
+  #scheduleRead(): void {
+    this.#loader.run(async () => {
+      await this.#context.runTask(async () => {
+        await Promise.all(this.#visible.map((lease) => this.#readTtl(lease)));
+        await this.#readKeys(this.#leases.selected);
       });
     });
   }
 
-  async #readTime(lease: Lease): Promise<void> {
-    const { client, call } = this.#desk.session;
-    const answer = await call((limits) => client.lease.timeToLive({ ID: lease.id }, limits));
-    lease.left = Math.max(answer.TTL, 0);
-    lease.granted = answer.grantedTTL;
+  async #readTtl(lease: Lease): Promise<void> {
+    const { client, call } = this.#context.session;
+    const response = await call((limits) => client.lease.timeToLive({ ID: lease.id }, limits));
+    lease.ttl = Math.max(response.TTL, 0);
+    lease.grantedTtl = response.grantedTTL;
   }
 
   async #readKeys(lease: Lease | undefined): Promise<void> {
     if (lease === undefined) return;
-    const { client, call } = this.#desk.session;
+    const { client, call } = this.#context.session;
     const request = { ID: lease.id, keys: true };
     const { keys } = await call((limits) => client.lease.timeToLive(request, limits));
     this.#keys = { id: lease.id, names: keys };
   }
 
   #revoke(lease: Lease): void {
-    const { session, isReadOnly } = this.#desk;
-    if (isReadOnly) return this.#desk.say("nothing can be changed: --read-only");
-    void this.#desk.attempt(async () => {
+    const { session, isReadOnly } = this.#context;
+    if (isReadOnly) return this.#context.notify(READ_ONLY);
+    void this.#context.runTask(async () => {
       await this.#readKeys(lease);
       const count = keyCount(this.#keys?.names.length ?? 0);
-      this.#desk.ask(`revoke the lease ${idText(lease)} and delete ${count}?`, async () => {
+      this.#context.confirm(`revoke lease ${idText(lease)} and delete ${count}?`, async () => {
         await session.call((limits) => session.client.lease.revoke(lease.id, limits));
-        this.#desk.say(`${idText(lease)} revoked`);
+        this.#context.notify(`${idText(lease)} revoked`);
         await this.refresh();
       });
     });

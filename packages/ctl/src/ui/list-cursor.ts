@@ -1,22 +1,22 @@
-/** The chosen row of a list, and the part of the list that is on the screen. */
-import type { Key } from "./terminal/keyboard.ts";
+/** The selected row and the scroll position of a list. */
+import type { Key } from "./terminal/ink-renderer.tsx";
 
 export class ListCursor {
   index = 0;
-  /** The first row on the screen. */
+  /** The index of the first visible row. */
   top = 0;
   #height = 1;
 
-  /** Moves into a list of `count` rows, and scrolls so that the chosen row is on a screen of `height` rows. */
+  /** Clamps the selection to `count` rows, and scrolls it into a viewport of `height` rows. */
   fit(count: number, height: number = this.#height): void {
     this.#height = Math.max(height, 1);
     this.index = Math.max(0, Math.min(this.index, count - 1));
     const lastTop = Math.max(0, count - this.#height);
-    const shown = Math.max(this.top, this.index - this.#height + 1);
-    this.top = Math.min(shown, this.index, lastTop);
+    const minTop = Math.max(this.top, this.index - this.#height + 1);
+    this.top = Math.min(minTop, this.index, lastTop);
   }
 
-  /** True if the key moves in lists. */
+  /** Returns true if the key is a navigation key. */
   onKey(key: Key, count: number): boolean {
     const step = this.#step(key, count);
     if (step === undefined) return false;

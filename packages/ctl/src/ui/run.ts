@@ -1,97 +1,69 @@
-/** Runs the `ui` program on this process's terminal until the user quits. */
-import { type DrawLines, type Paint, Painter } from "./terminal/painter.ts";
-import { PlainPainter } from "./terminal/plain-painter.ts";
-import type { Key } from "./terminal/keyboard.ts";
-import { Terminal } from "./terminal/terminal.ts";
-import { Program, type ProgramOptions } from "./app.ts";
+/** The main loop of `kvorumctl ui`: connects the app to the terminal, and polls the cluster. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { App, type AppOptions } from "./app.ts";
+import { Terminal, terminalSize } from "./terminal/terminal.ts";
 
-const REFRESH_MS = 1000;
-/** Reading keys must not slow down a busy cluster: it takes a sixth of the time. */
-const REST = 5;
-const PAUSE_MAX_MS = 5000;
-/** Changes within this time are drawn together. */
-const FRAME_MS = 20;
+const [POLL_INTERVAL_MS, POLL_INTERVAL_MAX_MS] = [1000, 5000];
+/** Page refreshes sleep five times as long as they ran, so that they do not slow down a busy cluster. */
+const PAGE_SLEEP_FACTOR = 5;
+/** Changes within this interval are drawn as one frame. */
+const FRAME_INTERVAL_MS = 20;
 
-export interface RunOptions extends Omit<ProgramOptions, "onChange" | "onQuit" | "lend"> {
+export interface UiOptions extends Omit<AppOptions, "redraw" | "quit" | "suspendFor"> {
   /** True if the terminal cannot move its cursor. */
-  readonly isPlain: boolean;
+  readonly isDumb: boolean;
 }
 
-export class Run {
-  readonly #painter: Paint;
-  readonly #terminal: Terminal;
-  readonly #program: Program;
-  readonly #over: Promise<void>;
-  #end: (error?: unknown) => void = () => undefined;
-  #isOver = false;
-  #frame: NodeJS.Timeout | undefined;
-  readonly #timers = new Set<NodeJS.Timeout>();
-
-  constructor(options: RunOptions, draw: DrawLines) {
-    this.#over = new Promise((resolve, reject) => {
-      this.#end = (error) => (error === undefined ? resolve() : reject(error as Error));
-    });
-    const { isPlain } = options;
-    this.#painter = isPlain ? new PlainPainter(draw) : new Painter(draw);
-    const events = {
-      onKey: (key: Key) => (key === "ctrl-z" ? this.#terminal.suspend() : this.#program.onKey(key)),
-      onBlank: () => {
-        this.#painter.reset();
-        this.#drawSoon();
-      },
-    };
-    this.#terminal = new Terminal(events, isPlain);
-    this.#program = new Program({
-      ...options,
-      onChange: () => this.#drawSoon(),
-      onQuit: () => this.#end(),
-      lend: (work) => this.#terminal.lend(work),
-    });
-  }
-
-  /** Resolves when the user quits. The terminal is as it was then, also after an error. */
-  async untilQuit(): Promise<void> {
-    this.#terminal.open();
-    void this.#repeat(() => this.#program.refreshCluster(), 0);
-    void this.#repeat(() => this.#program.refreshPage(), REST);
-    try {
-      await this.#over;
-    } finally {
-      this.#isOver = true;
-      clearTimeout(this.#frame);
-      for (const timer of this.#timers) clearTimeout(timer);
-      this.#terminal.close();
-    }
-  }
-
-  #drawSoon(): void {
-    this.#frame ??= setTimeout(() => {
-      this.#frame = undefined;
-      if (!this.#terminal.isOpen) return;
+/** Resolves when the user quits. Restores the terminal before it resolves or rejects. */
+export async function runUi(options: UiOptions): Promise<void> {
+  let [quit, fail] = [(): void => undefined, (_error: unknown): void => undefined];
+  const finished = new Promise<void>((resolve, reject) => void ([quit, fail] = [resolve, reject]));
+  let frameTimer: NodeJS.Timeout | undefined;
+  const redraw = (): void => {
+    frameTimer ??= setTimeout(() => {
+      frameTimer = undefined;
       try {
-        const { size } = this.#terminal;
-        this.#terminal.write(this.#painter.paint(this.#program.panes(size), size.rows));
+        if (terminal.isOpen) terminal.draw(app.frame(terminalSize()));
       } catch (error) {
-        this.#end(error);
+        fail(error);
       }
-    }, FRAME_MS);
+    }, FRAME_INTERVAL_MS);
+  };
+  const terminal = await Terminal.create({
+    isDumb: options.isDumb,
+    onKey: (key) => app.onKey(key),
+    onInvalidate: redraw,
+    onError: fail,
+  });
+  const app = new App({
+    ...options,
+    redraw,
+    quit,
+    suspendFor: (task) => terminal.suspendFor(task),
+  });
+  const polling = new AbortController();
+  terminal.open();
+  poll(() => app.refreshCluster(), 0, polling.signal).catch(fail);
+  poll(() => app.refreshPage(), PAGE_SLEEP_FACTOR, polling.signal).catch(fail);
+  try {
+    await finished;
+  } finally {
+    polling.abort();
+    clearTimeout(frameTimer);
+    terminal.close();
   }
+}
 
-  /** Does `work` every second, but rests for `rest` times as long as it took. */
-  async #repeat(work: () => Promise<void>, rest: number): Promise<void> {
+/** Repeats `task` until it fails or `signal` aborts. After each run it sleeps `sleepFactor` times the run's duration. */
+async function poll(
+  task: () => Promise<void>,
+  sleepFactor: number,
+  signal: AbortSignal,
+): Promise<never> {
+  for (;;) {
     const start = performance.now();
-    try {
-      await work();
-    } catch (error) {
-      this.#end(error);
-    }
-    if (this.#isOver) return;
-    const wanted = rest * (performance.now() - start);
-    const pause = Math.max(REFRESH_MS, Math.min(wanted, PAUSE_MAX_MS));
-    const timer = setTimeout(() => {
-      this.#timers.delete(timer);
-      void this.#repeat(work, rest);
-    }, pause);
-    this.#timers.add(timer);
+    await task();
+    const delay = Math.min(sleepFactor * (performance.now() - start), POLL_INTERVAL_MAX_MS);
+    await sleep(Math.max(POLL_INTERVAL_MS, delay), undefined, { signal });
   }
 }

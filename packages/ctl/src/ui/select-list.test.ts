@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Choice } from "./select-list.ts";
+import { SelectList } from "./select-list.ts";
 
-function choiceOf(staysFirst: boolean): Choice<string> {
-  const choice = new Choice<string>({ nameOf: String, cells: (text) => [{ text }], staysFirst });
-  choice.items = ["b", "c"];
-  return choice;
+function listOf(pinFirst: boolean): SelectList<string> {
+  const list = new SelectList<string>({ nameOf: String, cells: (text) => [{ text }], pinFirst });
+  list.items = ["b", "c"];
+  return list;
 }
 
-test("the chosen row is followed when others come before it", () => {
-  const choice = choiceOf(false);
-  choice.items = ["a", "b", "c"];
-  assert.equal(choice.chosen, "b");
+test("the selection follows its item when rows are inserted above it", () => {
+  const list = listOf(false);
+  list.items = ["a", "b", "c"];
+  assert.equal(list.selected, "b");
 });
 
-test("where the newest comes first, the first row stays chosen until somebody moves", () => {
-  const choice = choiceOf(true);
-  choice.items = ["a", "b", "c"];
-  assert.equal(choice.chosen, "a");
-  choice.onKey("down");
-  choice.items = ["0", "a", "b", "c"];
-  assert.equal(choice.chosen, "b");
+test("with pinFirst, the first row stays selected until the cursor moves", () => {
+  const list = listOf(true);
+  list.items = ["a", "b", "c"];
+  assert.equal(list.selected, "a");
+  list.onKey("down");
+  list.items = ["0", "a", "b", "c"];
+  assert.equal(list.selected, "b");
 });

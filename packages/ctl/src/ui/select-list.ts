@@ -1,23 +1,23 @@
-/** A list of things, all in memory, from which the user chooses one. */
+/** An in-memory list with a filter and one selected item. */
 import { ListCursor } from "./list-cursor.ts";
-import type { Cell, Line } from "./frame.ts";
-import type { Key } from "./terminal/keyboard.ts";
+import { type Cell, type Line, listLine } from "./frame.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 
-export interface ChoiceOptions<T> {
+export interface SelectListOptions<T> {
   readonly cells: (item: T) => readonly Cell[];
-  /** What is the same after a refresh, and what the filter looks at. */
+  /** Identifies an item across refreshes. The filter matches against it. */
   readonly nameOf: (item: T) => string;
-  /** True if the first row stays chosen, whatever comes before it. Others are followed. */
-  readonly staysFirst?: boolean;
+  /** If true, a selection on the first row stays there instead of following its item. */
+  readonly pinFirst?: boolean;
 }
 
-export class Choice<T> {
-  readonly #options: ChoiceOptions<T>;
+export class SelectList<T> {
+  readonly #options: SelectListOptions<T>;
   readonly #cursor = new ListCursor();
   #all: readonly T[] = [];
   #filter = "";
 
-  constructor(options: ChoiceOptions<T>) {
+  constructor(options: SelectListOptions<T>) {
     this.#options = options;
   }
 
@@ -26,7 +26,7 @@ export class Choice<T> {
   }
 
   set filter(text: string) {
-    this.#keepChosen(() => void (this.#filter = text));
+    this.#preserveSelection(() => void (this.#filter = text));
   }
 
   get items(): readonly T[] {
@@ -34,10 +34,10 @@ export class Choice<T> {
   }
 
   set items(items: readonly T[]) {
-    this.#keepChosen(() => void (this.#all = items));
+    this.#preserveSelection(() => void (this.#all = items));
   }
 
-  get chosen(): T | undefined {
+  get selected(): T | undefined {
     return this.items[this.#cursor.index];
   }
 
@@ -45,30 +45,26 @@ export class Choice<T> {
     return this.#cursor.onKey(key, this.items.length);
   }
 
-  /** The rows on the screen. */
-  seen(height: number): readonly T[] {
+  /** Returns the items that are visible in `height` rows. */
+  visible(height: number): readonly T[] {
     const { items } = this;
     this.#cursor.fit(items.length, height);
     return items.slice(this.#cursor.top, this.#cursor.top + height);
   }
 
   lines(height: number): readonly Line[] {
-    const seen = this.seen(height);
+    const visible = this.visible(height);
     const { top, index } = this.#cursor;
-    return seen.map((item, i) => {
-      const isChosen = top + i === index;
-      const mark = { text: isChosen ? ">" : " ", width: 1 };
-      return { cells: [mark, ...this.#options.cells(item)], isChosen };
-    });
+    return visible.map((item, i) => listLine(this.#options.cells(item), top + i === index));
   }
 
-  #keepChosen(change: () => void): void {
-    const { chosen } = this;
+  #preserveSelection(change: () => void): void {
+    const { selected } = this;
     const isFirst = this.#cursor.index === 0;
     change();
-    if (chosen === undefined || (isFirst && this.#options.staysFirst === true)) return;
-    const name = this.#options.nameOf(chosen);
-    const place = this.items.findIndex((item) => this.#options.nameOf(item) === name);
-    if (place >= 0) this.#cursor.index = place;
+    if (selected === undefined || (isFirst && this.#options.pinFirst === true)) return;
+    const name = this.#options.nameOf(selected);
+    const index = this.items.findIndex((item) => this.#options.nameOf(item) === name);
+    if (index >= 0) this.#cursor.index = index;
   }
 }

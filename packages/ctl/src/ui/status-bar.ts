@@ -1,26 +1,22 @@
-/** The bottom line: hints, a message, a question, or text that the user types. */
-import { cut, displayWidth, graphemesOf } from "../printers/display-width.ts";
+/** The bottom line, which displays key hints, a message, a confirmation or a text prompt. */
+import { displayWidth, graphemesOf, truncate } from "../printers/display-width.ts";
 import type { Hint } from "./context.ts";
 import { type Line, textLine } from "./frame.ts";
-import { Prompt } from "./prompt.ts";
-import type { Key } from "./terminal/keyboard.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 
-interface Question {
+export interface Prompt {
+  readonly label: string;
+  /** The initial text. */
   readonly text: string;
-  readonly work: () => void;
+  readonly onAccept?: (text: string) => void;
+  readonly onChange?: (text: string) => void;
+  readonly onCancel?: () => void;
 }
 
-export interface DialogEvents {
-  /** The text behind `/` is different. */
-  readonly onFilter: (text: string) => void;
-  /** The user wants to be somewhere else. */
-  readonly onGoTo: (text: string) => void;
-}
+const YES_NO = " y/n";
 
-const CHOICES = " y/n";
-
-/** The end of a line that is too long, because that is where the user types. */
-function endOf(line: string, columns: number): string {
+/** Truncates the start of a line, because the user types at its end. */
+function truncateStart(line: string, columns: number): string {
   let excess = displayWidth(line) - columns;
   if (excess <= 0) return line;
   let start = 0;
@@ -31,67 +27,70 @@ function endOf(line: string, columns: number): string {
   return `…${line.slice(start)}`;
 }
 
-export class Dialog {
-  readonly #events: DialogEvents;
+/** Applies an editing key or a typed character to a line of input. */
+function applyKey(text: string, key: Key): string {
+  if (key === "backspace") return text.replace(/.$/su, "");
+  if (key === "ctrl-u") return "";
+  if (key === "ctrl-w") return text.replace(/[^/ ]*[/ ]*$/, "");
+  return /^.$/su.test(key) ? text + key : text;
+}
+
+export class StatusBar {
   #prompt: Prompt | undefined;
-  #onAccept: ((text: string) => void) | undefined;
-  #question: Question | undefined;
+  #confirmation: { readonly question: string; readonly onConfirm: () => void } | undefined;
   #message = "";
 
-  constructor(events: DialogEvents) {
-    this.#events = events;
-  }
-
-  say(text: string): void {
+  notify(text: string): void {
     this.#message = text;
   }
 
-  /** Calls `work` if the next key is y. */
-  ask(text: string, work: () => void): void {
-    this.#question = { text, work };
+  /** Calls `onConfirm` if the next key is y. */
+  confirm(question: string, onConfirm: () => void): void {
+    this.#confirmation = { question, onConfirm };
   }
 
-  /** Opens the line for a text. */
-  type(sign: "/" | ":", text = ""): void {
-    this.prompt(sign, text, (typed) => {
-      if (sign === ":" && typed !== "") this.#events.onGoTo(typed);
-    });
+  prompt(prompt: Prompt): void {
+    this.#prompt = prompt;
   }
 
-  /** Opens the line for a text, which `onAccept` gets after Enter. */
-  prompt(label: string, text: string, onAccept: (text: string) => void): void {
-    this.#prompt = new Prompt(label, text);
-    this.#onAccept = onAccept;
-  }
-
-  /** Returns false if the key is for the page above. */
+  /** Returns true if a confirmation or a prompt consumed the key. */
   onKey(key: Key): boolean {
     this.#message = "";
-    const question = this.#question;
-    if (question !== undefined) {
-      this.#question = undefined;
-      if (key === "y" || key === "Y") question.work();
+    const confirmation = this.#confirmation;
+    if (confirmation !== undefined) {
+      this.#confirmation = undefined;
+      if (key === "y" || key === "Y") confirmation.onConfirm();
       return true;
     }
     const prompt = this.#prompt;
     if (prompt === undefined) return false;
-    const event = prompt.onKey(key);
-    const isFilter = prompt.sign === "/";
-    if (event === "accepted" || event === "left") this.#prompt = undefined;
-    if (isFilter && event === "changed") this.#events.onFilter(prompt.text);
-    if (isFilter && event === "left") this.#events.onFilter("");
-    if (event === "accepted") this.#onAccept?.(prompt.text);
+    if (key === "return") {
+      this.#prompt = undefined;
+      prompt.onAccept?.(prompt.text);
+    } else if (
+      key === "escape" ||
+      key === "ctrl-c" ||
+      (key === "backspace" && prompt.text === "")
+    ) {
+      this.#prompt = undefined;
+      prompt.onCancel?.();
+    } else {
+      const text = applyKey(prompt.text, key);
+      this.#prompt = { ...prompt, text };
+      if (text !== prompt.text) prompt.onChange?.(text);
+    }
     return true;
   }
 
   line(hints: readonly Hint[], columns: number): Line {
-    if (this.#question !== undefined) {
-      return textLine(cut(this.#question.text, columns - CHOICES.length) + CHOICES, "strong");
+    if (this.#confirmation !== undefined) {
+      const question = truncate(this.#confirmation.question, columns - YES_NO.length);
+      return textLine(question + YES_NO, "strong");
     }
     if (this.#prompt !== undefined) {
-      return textLine(endOf(`${this.#prompt.sign}${this.#prompt.text}_`, columns));
+      return textLine(truncateStart(`${this.#prompt.label}${this.#prompt.text}_`, columns));
     }
     if (this.#message !== "") return textLine(this.#message, "strong");
-    return textLine(hints.map(([key, effect]) => `${key} ${effect}`).join("  "), "dim");
+    return textLine(hints.map(([key, action]) => `${key} ${action}`).join("  "), "dim");
   }
 }

@@ -1,17 +1,18 @@
-/** The users, their roles, and what these allow. */
-import { Auth, EtcdError, GrpcCode } from "@kvorum/proto";
-import { evenText } from "./keys/value-lines.ts";
-import { Choice } from "./select-list.ts";
-import type { Desk, Hint, Page } from "./context.ts";
-import { Latest } from "./latest-task-runner.ts";
+/** The users page: users with their roles and permissions. */
+import { Auth, EtcdError, GrpcCode, type Permission, Permission_Type } from "@kvorum/proto";
+import { prefixEnd } from "../input/key-range.ts";
+import { shown } from "../keyspace/key-text.ts";
+import { normalizeWidth } from "./keys/value-lines.ts";
+import { SelectList } from "./select-list.ts";
+import type { UiContext, Hint, Page } from "./context.ts";
+import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
 import { problemText } from "../session/problem-text.ts";
-import { sideBySide } from "./split-view.ts";
-import type { Key } from "./terminal/keyboard.ts";
-import { permissionText } from "./users/permission-text.ts";
+import { splitView } from "./split-view.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
 
-/** The role that may do everything, without any permission of its own. */
-const ROOT = "root";
+/** The root role has all permissions implicitly. */
+const ROOT_ROLE = "root";
 
 interface UserDetails {
   readonly name: string;
@@ -21,19 +22,19 @@ interface UserDetails {
 export class UsersPage implements Page {
   readonly name = "users";
   readonly hints: readonly Hint[] = [];
-  readonly #desk: Desk;
-  readonly #reading = new Latest();
-  readonly #users = new Choice<string>({
+  readonly #context: UiContext;
+  readonly #loader = new LatestTaskRunner();
+  readonly #users = new SelectList<string>({
     nameOf: (name) => name,
-    cells: (name) => [{ text: evenText(name) }],
+    cells: (name) => [{ text: normalizeWidth(name) }],
   });
   #details: UserDetails | undefined;
-  /** Whether users matter at all; empty if it is not known. */
-  #state = "";
-  #problem = "";
+  /** Says whether authentication is enabled; empty if unknown. */
+  #authStatus = "";
+  #errorMessage = "";
 
-  constructor(desk: Desk) {
-    this.#desk = desk;
+  constructor(context: UiContext) {
+    this.#context = context;
   }
 
   get filter(): string {
@@ -45,61 +46,80 @@ export class UsersPage implements Page {
   }
 
   async refresh(): Promise<void> {
-    const { client, call } = this.#desk.session;
+    const { client, call } = this.#context.session;
     try {
-      this.#state = await this.#readState();
+      this.#authStatus = await this.#readAuthStatus();
       this.#users.items = (await call((limits) => client.call(Auth.userList, {}, limits))).users;
-      this.#problem = "";
+      this.#errorMessage = "";
       await this.#readDetails();
     } catch (error) {
-      this.#problem = problemText(error);
+      this.#errorMessage = problemText(error);
     }
   }
 
   onKey(key: Key): boolean {
     if (!this.#users.onKey(key)) return false;
-    this.#reading.run(() => this.#desk.attempt(() => this.#readDetails()));
+    this.#loader.run(() => this.#context.runTask(() => this.#readDetails()));
     return true;
   }
 
   panes(size: Size): readonly Pane[] {
-    const { chosen } = this.#users;
+    const { selected } = this.#users;
     const list = [...this.#users.lines(size.rows - 3)];
-    if (this.#problem !== "") list.push(textLine(this.#problem, "bad"));
+    if (this.#errorMessage !== "") list.push(textLine(this.#errorMessage, "bad"));
     else if (list.length === 0) list.push(textLine("no users", "dim"));
-    const isKnown = this.#details?.name === chosen;
+    const isKnown = this.#details?.name === selected;
     const details = isKnown ? this.#details?.lines : undefined;
-    return sideBySide(size, [textLine(this.#state, "dim"), EMPTY_LINE, ...list], details ?? []);
+    return splitView(size, [textLine(this.#authStatus, "dim"), EMPTY_LINE, ...list], details ?? []);
   }
 
-  async #readState(): Promise<string> {
-    const { client, call } = this.#desk.session;
+  async #readAuthStatus(): Promise<string> {
+    const { client, call } = this.#context.session;
     try {
       const { enabled } = await call((limits) => client.call(Auth.authStatus, {}, limits));
-      return enabled ? "authentication is on" : "authentication is off";
+      return enabled ? "authentication is enabled" : "authentication is disabled";
     } catch (error) {
-      // etcd 3.4 has no such call.
+      // etcd 3.4 has no AuthStatus RPC.
       if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return "";
       throw error;
     }
   }
 
   async #readDetails(): Promise<void> {
-    const { client, call } = this.#desk.session;
-    const { chosen: name } = this.#users;
+    const { client, call } = this.#context.session;
+    const { selected: name } = this.#users;
     if (name === undefined) return;
     const { roles } = await call((limits) => client.call(Auth.userGet, { name }, limits));
-    const lines: Line[] = [textLine(evenText(name), "strong"), EMPTY_LINE];
+    const lines: Line[] = [textLine(normalizeWidth(name), "strong"), EMPTY_LINE];
     if (roles.length === 0) lines.push(textLine("no roles", "dim"));
     for (const role of roles) {
       const { perm } = await call((limits) => client.call(Auth.roleGet, { role }, limits));
-      const allowed = perm.map(permissionText);
-      if (role === ROOT) allowed.push("everything");
+      const permissions = perm.map(permissionText);
+      if (role === ROOT_ROLE) permissions.push("all permissions");
       lines.push(
-        textLine(`role ${evenText(role)}`, "strong"),
-        ...allowed.map((one) => textLine(`  ${one}`)),
+        textLine(`role ${normalizeWidth(role)}`, "strong"),
+        ...permissions.map((text) => textLine(`  ${text}`)),
       );
     }
     this.#details = { name, lines };
   }
+}
+
+const PERMISSION_TYPES: Readonly<Record<number, string>> = {
+  [Permission_Type.READ]: "read",
+  [Permission_Type.WRITE]: "write",
+  [Permission_Type.READWRITE]: "read and write",
+};
+
+function rangeText({ key, rangeEnd }: Permission): string {
+  if (rangeEnd.length === 0) return shown(key);
+  const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const isFirst = key.length === 0 || (key.length === 1 && key[0] === 0);
+  if (isOpen) return isFirst ? "all keys" : `${shown(key)} and all later keys`;
+  const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
+  return isPrefix ? `${shown(key)}*` : `${shown(key)} up to ${shown(rangeEnd)}`;
+}
+
+function permissionText(permission: Permission): string {
+  return `${PERMISSION_TYPES[permission.permType] ?? "?"} ${rangeText(permission)}`;
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { byWords, wrapped } from "./wrap.ts";
+import { wrapWords, wrapLine } from "./wrap.ts";
 
-test("a line is broken by the columns that its characters take", () => {
+test("a line wraps by display width", () => {
   const cases: readonly (readonly [string, readonly string[]])[] = [
     ["", [""]],
     ["abcd", ["abcd"]],
@@ -11,9 +11,9 @@ test("a line is broken by the columns that its characters take", () => {
     ["a日本語", ["a日", "本語"]],
     ["éééé", ["éééé"]],
   ];
-  for (const [line, rows] of cases) assert.deepEqual(wrapped(line, 4), rows, line);
+  for (const [line, rows] of cases) assert.deepEqual(wrapLine(line, 4), rows, line);
 });
 
-test("a sentence is broken between its words", () => {
-  assert.deepEqual(byWords("  one two three", 9), ["  one two", "three"]);
+test("a sentence wraps at word boundaries", () => {
+  assert.deepEqual(wrapWords("  one two three", 9), ["  one two", "three"]);
 });

@@ -1,7 +1,7 @@
-/** Long lines in as many rows as they need. */
+/** Line wrapping. */
 import { graphemesOf, isAscii } from "../printers/display-width.ts";
 
-function breakUneven(line: string, width: number): readonly string[] {
+function wrapGraphemes(line: string, width: number): readonly string[] {
   const rows: string[] = [];
   let [row, taken] = ["", 0];
   for (const { text, width: more } of graphemesOf(line)) {
@@ -15,15 +15,15 @@ function breakUneven(line: string, width: number): readonly string[] {
   return [...rows, row];
 }
 
-/** Breaks a line into rows of at most `width` columns. */
-export function wrapped(line: string, width: number): readonly string[] {
-  if (!isAscii(line)) return breakUneven(line, width);
+/** Wraps a line at any character into rows of at most `width` columns. */
+export function wrapLine(line: string, width: number): readonly string[] {
+  if (!isAscii(line)) return wrapGraphemes(line, width);
   const count = Math.max(1, Math.ceil(line.length / width));
   return Array.from({ length: count }, (_, i) => line.slice(i * width, (i + 1) * width));
 }
 
-/** Breaks a sentence between its words. */
-export function byWords(text: string, width: number): readonly string[] {
+/** Wraps a sentence at word boundaries. */
+export function wrapWords(text: string, width: number): readonly string[] {
   const rows = text.match(new RegExp(`.{1,${width}}(?: |$)`, "g")) ?? [text];
   return rows.map((row) => row.trimEnd());
 }

@@ -1,7 +1,7 @@
 /** `--output=table`: one table for all that a command finds, also where `--write-out` has none. */
 import { shown } from "../../keyspace/key-text.ts";
 import type { Report } from "../../report.ts";
-import { cut } from "../display-width.ts";
+import { truncate } from "../display-width.ts";
 import type { Output } from "../output.ts";
 import { drawTable } from "../draw-table.ts";
 import { reportRows, type Rows } from "../rows.ts";
@@ -21,7 +21,7 @@ function valueCell({ bytes, text }: StoredValue): string {
     return `${kind} ${path} (${apiVersion}, ${bytes.length} bytes)`;
   }
   if (text === undefined) return `${bytes.length} bytes`;
-  return cut(shown(bytes), VALUE_MAX);
+  return truncate(shown(bytes), VALUE_MAX);
 }
 
 function cell(value: unknown): string {

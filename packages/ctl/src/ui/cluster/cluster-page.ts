@@ -1,4 +1,4 @@
-/** The members, what needs attention, and the load of the cluster. */
+/** The cluster page: members, health findings and the request rate. */
 import { type ClusterFacts, valueOf } from "../../diagnosis/facts.ts";
 import { diagnosisLines, plain } from "../../diagnosis/findings-text.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
@@ -10,65 +10,64 @@ import {
   type Cell,
   EMPTY_LINE,
   type Line,
-  type Look,
+  type CellStyle,
   type Pane,
   type Size,
   textLine,
 } from "../frame.ts";
-import { byWords } from "../wrap.ts";
-import { curve } from "./curve.ts";
+import { wrapWords } from "../wrap.ts";
 import { RequestRate } from "./request-rate.ts";
 
-const QUICK = CHECKS.filter(({ isQuick }) => isQuick === true);
-const CURVE_HEIGHT_MAX = 8;
-const [SIZE, FIGURE] = [8, 7];
-const whole = (figure: number): string => Math.round(figure).toLocaleString("en");
+const QUICK_CHECKS = CHECKS.filter(({ isQuick }) => isQuick === true);
+const CHART_HEIGHT_MAX = 8;
+const [SIZE_WIDTH, NUMBER_WIDTH] = [8, 7];
+const formatInteger = (value: number): string => Math.round(value).toLocaleString("en");
 const sizeText = (bytes: number | undefined): string =>
   bytes === undefined ? "" : humanizeBytes(bytes);
 
 interface Column extends Omit<Cell, "text"> {
   readonly title: string;
   readonly textOf: (row: MemberRow, rate: RequestRate) => string | undefined;
-  /** Left out where there is little room. */
-  readonly isExtra?: true;
+  /** Omitted on narrow terminals. */
+  readonly isOptional?: true;
 }
 
 const COLUMNS: readonly Column[] = [
   { title: "MEMBER", textOf: ({ member }) => plain(member.name) },
   { title: "ROLE", width: 8, textOf: ({ role }) => role },
   { title: "HEALTH", width: 9, textOf: ({ health }) => health },
-  { title: "VERSION", width: 12, isExtra: true, textOf: ({ release }) => release },
+  { title: "VERSION", width: 12, isOptional: true, textOf: ({ release }) => release },
   {
     title: "SIZE",
-    width: SIZE,
-    isRight: true,
+    width: SIZE_WIDTH,
+    alignRight: true,
     textOf: ({ member }) => sizeText(valueOf(member.status)?.dbSize),
   },
   {
     title: "IN USE",
-    width: SIZE,
-    isRight: true,
-    isExtra: true,
+    width: SIZE_WIDTH,
+    alignRight: true,
+    isOptional: true,
     textOf: ({ member }) => sizeText(valueOf(member.status)?.dbSizeInUse),
   },
   {
     title: "BEHIND",
-    width: FIGURE,
-    isRight: true,
+    width: NUMBER_WIDTH,
+    alignRight: true,
     textOf: ({ behind }) => behind?.toLocaleString("en"),
   },
   {
     title: "REQ/S",
-    width: FIGURE,
-    isRight: true,
+    width: NUMBER_WIDTH,
+    alignRight: true,
     textOf: ({ member }, rate) => {
       const requests = rate.of(member);
-      return requests === undefined ? undefined : whole(requests);
+      return requests === undefined ? undefined : formatInteger(requests);
     },
   },
 ];
-/** All columns fit into a terminal of this width. */
-const ROOMY = 76;
+/** The terminal width from which all columns are displayed. */
+const WIDE_COLUMNS = 76;
 
 export class ClusterPage implements Page {
   readonly name = "cluster";
@@ -77,22 +76,24 @@ export class ClusterPage implements Page {
   #facts: ClusterFacts | undefined;
   filter = "";
 
-  /** Takes in new facts, which come by themselves, whatever is on the screen. */
-  show(facts: ClusterFacts): void {
+  /** Called with each poll result, even while another page is visible. */
+  update(facts: ClusterFacts): void {
     this.#facts = facts;
     this.#rate.add(facts);
   }
 
-  /** Why the keys on the screen may be old; undefined if they are not. */
-  get trouble(): string | undefined {
+  /** A warning that the displayed keys may be stale; undefined if the cluster is reachable and has a leader. */
+  get warning(): string | undefined {
     if (this.#facts === undefined) return undefined;
     const statuses = this.#facts.members.map(({ status }) => status);
-    const answers = statuses.flatMap((status) => ("value" in status ? [status.value] : []));
+    const responses = statuses.flatMap((status) => ("value" in status ? [status.value] : []));
     const [first] = statuses;
-    if (answers.length === 0 && first !== undefined && "missing" in first) {
+    if (responses.length === 0 && first !== undefined && "missing" in first) {
       return `no connection: ${first.missing}`;
     }
-    return answers.every(({ leader }) => leader === 0n) ? "no leader: keys may be old" : undefined;
+    return responses.every(({ leader }) => leader === 0n)
+      ? "no leader: keys may be stale"
+      : undefined;
   }
 
   refresh(): Promise<void> {
@@ -107,55 +108,76 @@ export class ClusterPage implements Page {
     const pane = { row: 0, column: 0, width: columns };
     const facts = this.#facts;
     if (facts === undefined) return [{ ...pane, lines: [textLine("…", "dim")] }];
-    const diagnosis = diagnose(facts, QUICK);
+    const diagnosis = diagnose(facts, QUICK_CHECKS);
     const members = memberRows(facts, diagnosis).filter(({ member }) =>
       member.name.includes(this.filter),
     );
-    const shown = COLUMNS.filter(({ isExtra }) => columns >= ROOMY || isExtra !== true);
+    const visible = COLUMNS.filter(
+      ({ isOptional }) => columns >= WIDE_COLUMNS || isOptional !== true,
+    );
     const top = [
       {
-        cells: shown.map((column) => ({ ...column, text: column.title, look: "strong" as const })),
+        cells: visible.map((column) => ({
+          ...column,
+          text: column.title,
+          style: "strong" as const,
+        })),
       },
-      ...members.map((row) => this.#memberLine(row, shown)),
+      ...members.map((row) => this.#memberLine(row, visible)),
       EMPTY_LINE,
-      ...attentionLines(diagnosis, columns),
+      ...findingLines(diagnosis, columns),
       EMPTY_LINE,
     ];
-    const height = Math.min(CURVE_HEIGHT_MAX, rows - top.length - 1);
-    return [{ ...pane, lines: [...top, ...this.#load(columns, height)] }];
+    const height = Math.min(CHART_HEIGHT_MAX, rows - top.length - 1);
+    return [{ ...pane, lines: [...top, ...this.#rateChart(columns, height)] }];
   }
 
   #memberLine(row: MemberRow, columns: readonly Column[]): Line {
-    const health: Look = row.health === "ok" ? "good" : "bad";
+    const health: CellStyle = row.health === "ok" ? "good" : "bad";
     const cells = columns.map((column) => ({
       ...column,
       text: column.textOf(row, this.#rate) ?? "",
-      look: column.title === "HEALTH" ? health : undefined,
+      style: column.title === "HEALTH" ? health : undefined,
     }));
     return { cells };
   }
 
-  #load(columns: number, height: number): readonly Line[] {
+  #rateChart(columns: number, height: number): readonly Line[] {
     const { kind, history } = this.#rate;
     if (height < 1 || history.length === 0) return [];
-    const shown = history.slice(-columns);
-    const [now = 0, most] = [shown.at(-1), Math.max(...shown)];
-    const why = kind === "writes" ? " (no member shows its metrics)" : "";
-    const title = `${kind} a second: ${whole(now)}, at most ${whole(most)}${why}`;
+    const visible = history.slice(-columns);
+    const [now = 0, peak] = [visible.at(-1), Math.max(...visible)];
+    const note = kind === "writes" ? " (no member exposes metrics)" : "";
+    const title = `${kind} per second: ${formatInteger(now)}, peak ${formatInteger(peak)}${note}`;
     return [
       textLine(title, "strong"),
-      ...curve(shown, columns, height).map((row) => textLine(row)),
+      ...barChart(visible, columns, height).map((row) => textLine(row)),
     ];
   }
 }
 
-/** A finding begins with its subject, and the lines with its remedy are indented. */
-function attentionLines(diagnosis: Diagnosis, columns: number): readonly Line[] {
-  const lookOf = (text: string): Look | undefined => {
+/** Highlights the first line of each finding. Its remedy follows on indented lines. */
+function findingLines(diagnosis: Diagnosis, columns: number): readonly Line[] {
+  const styleOf = (text: string): CellStyle | undefined => {
     if (diagnosis.findings.length === 0) return "dim";
     return text.startsWith(" ") ? undefined : "bad";
   };
   return diagnosisLines(diagnosis, unstyled).flatMap((text) =>
-    byWords(text, columns).map((row) => textLine(row, lookOf(text))),
+    wrapWords(text, columns).map((row) => textLine(row, styleOf(text))),
   );
+}
+
+const BLOCKS = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
+const STEPS = BLOCKS.length - 1;
+
+/** Draws a bar chart as bar string per row. The newest value is on the right, and the largest fills the height. */
+function barChart(values: readonly number[], width: number, height: number): string[] {
+  const visible = values.slice(-width);
+  const peak = Math.max(...visible, Number.MIN_VALUE);
+  const heights = visible.map((value) => Math.ceil((value / peak) * height * STEPS));
+  return Array.from({ length: height }, (_, row) => {
+    const below = (height - 1 - row) * STEPS;
+    const blocks = heights.map((bar) => BLOCKS[Math.max(0, Math.min(bar - below, STEPS))]);
+    return blocks.join("").padStart(width);
+  });
 }

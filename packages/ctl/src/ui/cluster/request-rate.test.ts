@@ -7,8 +7,8 @@ import { RequestRate } from "./request-rate.ts";
 
 const SECOND = 1000;
 
-/** A member that has answered so many requests, beside those of this program. */
-function answered(id: number, requests: number): MemberFacts {
+/** A member that has handled this many requests, not counting the UI's own polling. */
+function handled(id: number, requests: number): MemberFacts {
   const text = [
     `grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Range"} ${requests - 1}`,
     `grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put"} 1`,
@@ -17,16 +17,16 @@ function answered(id: number, requests: number): MemberFacts {
   return member(id, { metrics: { value: new Metrics(text.join("\n")) } });
 }
 
-test("the rate is the sum over all members, without those that began anew", () => {
+test("the rate is the sum over all members, except those that restarted", () => {
   const rate = new RequestRate();
-  rate.add(cluster([answered(1, 100), answered(2, 10)]));
-  rate.add(cluster([answered(1, 300), answered(2, 50)], { now: NOW + 2 * SECOND }));
-  rate.add(cluster([answered(1, 400), answered(2, 3)], { now: NOW + 3 * SECOND }));
+  rate.add(cluster([handled(1, 100), handled(2, 10)]));
+  rate.add(cluster([handled(1, 300), handled(2, 50)], { now: NOW + 2 * SECOND }));
+  rate.add(cluster([handled(1, 400), handled(2, 3)], { now: NOW + 3 * SECOND }));
   assert.deepEqual([rate.kind, rate.history], ["requests", [120, 100]]);
   assert.equal(rate.of(member(2)), undefined);
 });
 
-test("without metrics, the log tells how much is written", () => {
+test("without metrics, the write rate comes from the applied index", () => {
   const rate = new RequestRate();
   const at = (raftAppliedIndex: number): MemberFacts =>
     member(1, { status: { value: statusOf(1, { raftAppliedIndex }) } });

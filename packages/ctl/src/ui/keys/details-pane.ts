@@ -1,40 +1,44 @@
 /**
- * The right half of the keys page: the value of the chosen key, its changes, or what one of them did. The arrows move
- * here after Enter, and in the list again after Escape.
+ * The right pane of the keys page: the selected key's value, its history, or the diff of one change. Enter moves the
+ * focus here, and Escape returns it to the list.
  */
 import { shown } from "../../keyspace/key-text.ts";
-import type { Desk } from "../context.ts";
-import { Latest } from "../latest-task-runner.ts";
+import { authorOf, kindOf } from "../../past/change-text.ts";
+import { timestampText } from "../../past/wall-time.ts";
+import { leaseId } from "../../printers/rows.ts";
+import type { UiContext } from "../context.ts";
+import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
-import { EMPTY_LINE, type Line, type Size, textLine } from "../frame.ts";
-import type { Key } from "../terminal/keyboard.ts";
-import { aboutKey, diffLines, historyLines, scrolled } from "./details-lines.ts";
-import { KeyDetails } from "./key-details.ts";
+import { EMPTY_LINE, type Line, listLine, type CellStyle, type Size, textLine } from "../frame.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
+import { wrapLine } from "../wrap.ts";
+import { KeyDetails, type HistoryEntry } from "./key-details.ts";
 
-const FORGETFUL = "this server has no history before its last compaction; Kvorum keeps a day";
-const LEAVING: ReadonlySet<Key> = new Set(["escape", "left", "backspace"]);
+const NO_RETAINED_HISTORY =
+  "this server has no history before its last compaction; Kvorum retains a day";
+const BACK_KEYS: ReadonlySet<Key> = new Set(["escape", "left", "backspace"]);
 
 export class DetailsPane {
-  readonly #desk: Desk;
-  readonly #reading = new Latest();
+  readonly #context: UiContext;
+  readonly #loader = new LatestTaskRunner();
   #details: KeyDetails | undefined;
   #view: "value" | "history" | "change" = "value";
-  /** True while the arrows move here. */
-  isActive = false;
-  /** The first line of the text on the screen. */
-  #text = new ListCursor();
-  /** The chosen change. */
-  #change = new ListCursor();
+  /** True while this pane receives the navigation keys. */
+  isFocused = false;
+  /** The scroll position of the value or diff. */
+  #scroll = new ListCursor();
+  /** The selected history entry. */
+  #historyCursor = new ListCursor();
 
-  constructor(desk: Desk) {
-    this.#desk = desk;
+  constructor(context: UiContext) {
+    this.#context = context;
   }
 
-  /** Follows the list. Reads when another key is chosen. */
+  /** Loads the key if it differs from the one displayed. */
   show(name: Uint8Array | undefined): void {
     const known = this.#details?.name;
     if (name !== undefined && known !== undefined && Buffer.compare(known, name) === 0) return;
-    this.#details = name && new KeyDetails(this.#desk.session, name);
+    this.#details = name && new KeyDetails(this.#context.session, name);
     this.leave();
     if (this.#details !== undefined) this.#read((details) => details.refresh());
   }
@@ -45,32 +49,32 @@ export class DetailsPane {
 
   showHistory(): void {
     if (this.#details === undefined) return;
-    this.isActive = true;
+    this.isFocused = true;
     this.#view = "history";
-    this.#change = new ListCursor();
+    this.#historyCursor = new ListCursor();
     this.#read(async (details) => {
       await details.readHistory();
-      if (details.isForgetful) this.#desk.say(FORGETFUL);
+      if (details.discardsHistory) this.#context.notify(NO_RETAINED_HISTORY);
     });
   }
 
-  /** Shows the value, and lets the arrows move in the list. */
+  /** Switches back to the value and returns the focus to the list. */
   leave(): void {
-    this.isActive = false;
+    this.isFocused = false;
     this.#view = "value";
-    this.#text = new ListCursor();
-    // Changes that nobody sees need not be read again.
+    this.#scroll = new ListCursor();
+    // Refreshes reload the history only while it is displayed.
     if (this.#details !== undefined) this.#details.history = undefined;
   }
 
-  /** Returns false if the key means nothing here. */
+  /** Returns true if the key press was handled. */
   onKey(key: Key): boolean {
     const isHistory = this.#view === "history";
-    if ((isHistory ? this.#change : this.#text).onKey(key, Infinity)) return true;
+    if ((isHistory ? this.#historyCursor : this.#scroll).onKey(key, Infinity)) return true;
     const isEnter = key === "return" || key === "right";
-    if (isHistory && isEnter) this.#openText("change");
-    else if (!isEnter && !LEAVING.has(key)) return false;
-    else if (this.#view === "change") this.#openText("history");
+    if (isHistory && isEnter) this.#switchView("change");
+    else if (!isEnter && !BACK_KEYS.has(key)) return false;
+    else if (this.#view === "change") this.#switchView("history");
     else if (key !== "right") this.leave();
     return true;
   }
@@ -78,36 +82,111 @@ export class DetailsPane {
   lines({ columns, rows }: Size): readonly Line[] {
     const details = this.#details;
     if (details === undefined) return [];
-    const head = [textLine(shown(details.name), "strong"), ...aboutKey(details), EMPTY_LINE];
-    return [...head, ...this.#body(details, { columns, rows: rows - head.length })];
+    const header = [textLine(shown(details.name), "strong"), ...metadataLines(details), EMPTY_LINE];
+    return [...header, ...this.#body(details, { columns, rows: rows - header.length })];
   }
 
   #body(details: KeyDetails, size: Size): readonly Line[] {
     const { columns, rows } = size;
     if (this.#view === "value") {
       const value = details.lines(columns).map((line) => textLine(line));
-      return scrolled(value, this.#text, rows, this.isActive ? "" : "; Enter scrolls");
+      return scrolled(value, this.#scroll, rows, this.isFocused ? "" : "; Enter scrolls");
     }
     const { history } = details;
     if (history === undefined) return [textLine("…", "dim")];
-    const chosen = history[this.#change.index];
-    if (this.#view === "history" || chosen === undefined) {
-      return historyLines(history, this.#change, size);
+    const selected = history[this.#historyCursor.index];
+    if (this.#view === "history" || selected === undefined) {
+      return historyLines(history, this.#historyCursor, size);
     }
-    return scrolled(diffLines(chosen, columns), this.#text, rows, "");
+    return scrolled(diffLines(selected, columns), this.#scroll, rows, "");
   }
 
-  #openText(view: "history" | "change"): void {
+  #switchView(view: "history" | "change"): void {
     this.#view = view;
-    this.#text = new ListCursor();
+    this.#scroll = new ListCursor();
   }
 
-  #read(work: (details: KeyDetails) => Promise<void>): void {
+  #read(task: (details: KeyDetails) => Promise<void>): void {
     const details = this.#details;
     if (details === undefined) return;
-    this.#reading.run(async () => {
-      await work(details);
-      this.#desk.changed();
+    this.#loader.run(async () => {
+      await task(details);
+      this.#context.redraw();
     });
   }
+}
+
+/** The fraction of rows for the history list. The selected change's diff gets the rest. */
+const HISTORY_FRACTION = 0.4;
+
+function metadataLines({ kv, isLoaded, errorMessage }: KeyDetails): readonly Line[] {
+  if (errorMessage !== undefined) return [textLine(errorMessage, "bad")];
+  if (!isLoaded) return [textLine("…", "dim")];
+  if (kv === undefined) return [textLine("key not found", "dim")];
+  const versions = `revision ${kv.modRevision}   version ${kv.version}`;
+  const size = kv.value.length;
+  const first = textLine(`${versions}   ${size} ${size === 1 ? "byte" : "bytes"}`, "dim");
+  return kv.lease === 0n ? [first] : [first, textLine(`lease ${leaseId(kv.lease)}`, "dim")];
+}
+
+/** Returns the visible part of a long text. `hint` tells the user how to see the rest. */
+function scrolled(
+  lines: readonly Line[],
+  cursor: ListCursor,
+  rows: number,
+  hint: string,
+): readonly Line[] {
+  // Text has no selected line, so the cursor marks the first visible line.
+  cursor.fit(Math.max(1, lines.length - rows + 1), 1);
+  const visible = lines.slice(cursor.index, cursor.index + rows);
+  const below = lines.length - cursor.index - rows;
+  if (below <= 0) return visible;
+  return [...visible.slice(0, -1), textLine(`… ${below + 1} more lines${hint}`, "dim")];
+}
+
+function changeLine({ change }: HistoryEntry, isSelected: boolean): Line {
+  const { revision, origin } = change;
+  const time = origin?.time ?? 0;
+  const cells = [
+    { text: time === 0 ? `revision ${revision}` : timestampText(time), width: 23 },
+    { text: [kindOf(change), authorOf(change)].filter(Boolean).join(" ") },
+  ];
+  return listLine(cells, isSelected);
+}
+
+function styleOf(line: string): CellStyle | undefined {
+  if (line.startsWith("+")) return "good";
+  if (line.startsWith("-")) return "bad";
+  return line.startsWith("@@") ? "dim" : undefined;
+}
+
+/** Formats a change's diff. Wrapped rows repeat the sign of their line. */
+function diffLines({ diff }: HistoryEntry, columns: number): readonly Line[] {
+  return diff.flatMap((line) => {
+    const [sign, text] = [line.slice(0, 1), line.slice(1)];
+    return wrapLine(text, columns - 1).map((row) => textLine(sign + row, styleOf(line)));
+  });
+}
+
+/** Formats the history list, followed by the diff of the selected change. */
+function historyLines(
+  history: readonly HistoryEntry[],
+  cursor: ListCursor,
+  { columns, rows }: Size,
+): readonly Line[] {
+  const listed = Math.min(history.length, Math.max(2, Math.floor(rows * HISTORY_FRACTION)));
+  cursor.fit(history.length, listed);
+  const { top, index } = cursor;
+  const selected = history[index];
+  if (selected === undefined) return [textLine("no recorded changes", "dim")];
+  const changes = history
+    .slice(top, top + listed)
+    .map((entry, i) => changeLine(entry, top + i === index));
+  const diff = diffLines(selected, columns);
+  const start = new ListCursor();
+  return [
+    ...changes,
+    EMPTY_LINE,
+    ...scrolled(diff, start, rows - listed - 1, "; Enter shows them"),
+  ];
 }

@@ -1,48 +1,48 @@
 /**
- * An open folder: as much of its keys and folders as somebody has looked at. It reads no values, and of the folders in
- * it only the first keys, so a million keys below one of them cost nothing.
+ * An expanded directory whose entries are loaded on demand. It reads no values, and only the first keys of each
+ * subdirectory, so a subdirectory with a million keys adds no cost.
  */
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
 import { prefixEnd, withPrefix } from "../../input/key-range.ts";
 import { FolderNames } from "../../keyspace/folders.ts";
 import { after, type Store } from "../../keyspace/pages.ts";
-import { nearEnd } from "./seek-near-end.ts";
+import { seekNearEnd } from "./seek-near-end.ts";
 import { problemText } from "../../session/problem-text.ts";
 
 export interface Item {
-  /** The whole key. A folder's name ends with the separator. */
+  /** The full key. A directory's name ends with the separator. */
   readonly name: Uint8Array;
-  readonly isFolder: boolean;
-  /** The number of keys in a folder, once the server has counted them. */
+  readonly isDirectory: boolean;
+  /** The number of keys in a directory; undefined until it has been counted. */
   keys?: number | undefined;
-  /** Set while the folder is open. */
-  open?: Folder | undefined;
+  /** Set while the directory is expanded. */
+  open?: Directory | undefined;
 }
 
-interface Part {
+interface Batch {
   readonly items: readonly Item[];
-  /** The first key that has not been read; undefined at the end of the folder. */
+  /** The first unread key; undefined at the end of the directory. */
   readonly next: Uint8Array | undefined;
 }
 
-const FIRST_KEYS = 200;
-const KEYS_MAX = 10_000;
+const PAGE_SIZE_MIN = 200;
+const PAGE_SIZE_MAX = 10_000;
 
-export class Folder {
+export class Directory {
   readonly prefix: Uint8Array;
-  /** In order of their names. */
+  /** Sorted by name. */
   items: readonly Item[] = [];
-  /** Why the rest could not be read. */
-  problem: string | undefined;
+  /** The error message of the last failed read. */
+  errorMessage: string | undefined;
   readonly #store: Store;
   readonly #separator: string;
   readonly #names: FolderNames;
   readonly #end: Uint8Array;
   #start: Uint8Array;
   #next: Uint8Array | undefined;
-  #limit = FIRST_KEYS;
-  /** Open folders in it, in order of their names. */
+  #limit = PAGE_SIZE_MIN;
+  /** The expanded subdirectories, sorted by name. */
   #opened: Item[] = [];
 
   constructor(store: Store, prefix: Uint8Array, separator: string) {
@@ -61,37 +61,37 @@ export class Folder {
     return this.#next === undefined;
   }
 
-  /** True if the items begin in the middle of the folder, where somebody wanted to be. */
-  get isCut(): boolean {
+  /** True if loading started in the middle of the directory, after a jump. */
+  get startsMidway(): boolean {
     return Buffer.compare(this.#start, withPrefix(fromBytes(this.prefix)).key) !== 0;
   }
 
   get canReadMore(): boolean {
-    return !this.isComplete && this.problem === undefined;
+    return !this.isComplete && this.errorMessage === undefined;
   }
 
   get opened(): readonly Item[] {
     return this.#opened;
   }
 
-  /** Reads some more of the folder. */
+  /** Loads the next page of entries. */
   async readMore(): Promise<void> {
     const from = this.#next;
     if (from === undefined) return;
     try {
       const { items, next } = await this.#read(from, this.#limit);
-      // Another call was quicker, or the folder begins elsewhere now.
+      // A concurrent call loaded this page first, or `startAt` moved the start.
       if (this.#next !== from) return;
       this.items = [...this.items, ...items];
       this.#next = next;
-      this.#limit = Math.min(this.#limit * 2, KEYS_MAX);
-      this.problem = undefined;
+      this.#limit = Math.min(this.#limit * 2, PAGE_SIZE_MAX);
+      this.errorMessage = undefined;
     } catch (error) {
-      this.problem = problemText(error);
+      this.errorMessage = problemText(error);
     }
   }
 
-  /** Begins again at `name`, or at the folder's own beginning. */
+  /** Discards the loaded entries and restarts at `name`, by default at the first key. */
   startAt(name: Uint8Array = withPrefix(fromBytes(this.prefix)).key): void {
     this.#start = name;
     this.#next = name;
@@ -99,7 +99,7 @@ export class Folder {
     this.items = [];
   }
 
-  /** Makes sure that the place of `name` has been read, without reading everything before it. */
+  /** Loads the entries around `name`, without loading all entries before it. */
   async readUpTo(name: Uint8Array): Promise<void> {
     const isAhead = (): boolean =>
       this.#next !== undefined && Buffer.compare(name, this.#next) >= 0;
@@ -111,39 +111,39 @@ export class Folder {
     }
   }
 
-  /** Reads the last items, without those between them and the ones that are known. */
+  /** Loads the last entries, skipping the middle of the directory. */
   async readEnd(): Promise<void> {
     if (this.isComplete) return;
-    const place = await nearEnd(this.prefix, {
+    const position = await seekNearEnd(this.prefix, {
       count: (from) => this.#countFrom(from, this.#end),
       next: async (name) => (await this.#readKeys(after(name), 1, this.#end)).kvs[0]?.key,
     });
-    const [end] = this.#names.ends(place, 1);
-    this.startAt(place.subarray(0, end));
+    const [end] = this.#names.ends(position, 1);
+    this.startAt(position.subarray(0, end));
     while (this.canReadMore) await this.readMore();
   }
 
   /**
-   * Reads a part of the items again, with what has been added among them. Resolves to a function that puts them in
-   * place, so that the caller can keep its own place. Open folders stay open.
+   * Reloads the visible entries, including keys created between them. Resolves to a function that applies the result,
+   * so that the caller can preserve its selection. Expanded directories stay expanded.
    */
-  async readAgain(seen: readonly Item[]): Promise<() => void> {
-    this.problem = undefined;
-    const [first, last] = [seen[0], seen.at(-1)];
+  async reload(visible: readonly Item[]): Promise<() => void> {
+    this.errorMessage = undefined;
+    const [first, last] = [visible[0], visible.at(-1)];
     if (first === undefined || last === undefined) {
       if (this.items.length === 0) this.#next = this.#start;
       await this.readMore();
       return () => undefined;
     }
     const from = first === this.items[0] ? this.#start : first.name;
-    const until = this.items[this.placeOf(last.name) + 1]?.name ?? this.#next;
+    const until = this.items[this.indexOf(last.name) + 1]?.name ?? this.#next;
     const fresh = await this.#readBetween(from, until);
     return () => this.#replace(first.name, until, fresh);
   }
 
   #replace(from: Uint8Array, until: Uint8Array | undefined, fresh: readonly Item[]): void {
-    const start = this.placeOf(from);
-    const end = until === undefined ? this.items.length : this.placeOf(until);
+    const start = this.indexOf(from);
+    const end = until === undefined ? this.items.length : this.indexOf(until);
     const old = new Map(this.items.slice(start, end).map((item) => [idOf(item), item]));
     for (const item of fresh) {
       const { open, keys } = old.get(idOf(item)) ?? {};
@@ -151,12 +151,12 @@ export class Folder {
     }
     this.items = [...this.items.slice(0, start), ...fresh, ...this.items.slice(end)];
     const others = this.#opened.filter((item) => !old.has(idOf(item)));
-    this.#opened = inOrder([...others, ...fresh.filter(({ open }) => open !== undefined)]);
+    this.#opened = sortByName([...others, ...fresh.filter(({ open }) => open !== undefined)]);
   }
 
-  open(item: Item): Folder {
-    item.open = new Folder(this.#store, item.name, this.#separator);
-    this.#opened = inOrder([...this.#opened, item]);
+  open(item: Item): Directory {
+    item.open = new Directory(this.#store, item.name, this.#separator);
+    this.#opened = sortByName([...this.#opened, item]);
     return item.open;
   }
 
@@ -165,17 +165,17 @@ export class Folder {
     this.#opened = this.#opened.filter((other) => other !== item);
   }
 
-  /** The folder in this one that holds the key, or has its name; undefined if there is none. */
-  folderOf(name: Uint8Array): Item | undefined {
-    const place = this.placeOf(name);
-    const near = [this.items[place], this.items[place - 1]];
-    return near.find(
-      (item) => item?.isFolder === true && isSame(item.name, name, item.name.length),
+  /** Returns the subdirectory that contains `name` or is named `name`, if any. */
+  subdirectoryOf(name: Uint8Array): Item | undefined {
+    const index = this.indexOf(name);
+    const candidates = [this.items[index], this.items[index - 1]];
+    return candidates.find(
+      (item) => item?.isDirectory === true && equalsPrefix(item.name, name, item.name.length),
     );
   }
 
-  /** Where an item with this name is, or would be. */
-  placeOf(name: Uint8Array): number {
+  /** Returns the index of the entry with this name, or its insertion point. */
+  indexOf(name: Uint8Array): number {
     let [low, high] = [0, this.items.length];
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -186,7 +186,7 @@ export class Folder {
     return low;
   }
 
-  /** The number of keys in a folder of this one. */
+  /** Counts the keys in a subdirectory, and stores the result in `item.keys`. */
   async count(item: Item): Promise<void> {
     item.keys = await this.#countFrom(item.name, prefixEnd(item.name));
   }
@@ -197,27 +197,27 @@ export class Folder {
     return (await call((limits) => client.kv.range(range, limits))).count;
   }
 
-  /** All items from `from` on, up to `until` or the end of the folder. */
+  /** Reads all entries from `from` up to `until`, or to the end of the directory. */
   async #readBetween(from: Uint8Array, until: Uint8Array | undefined): Promise<readonly Item[]> {
     const isBefore = (name: Uint8Array): boolean =>
       until === undefined || Buffer.compare(name, until) < 0;
     const found: Item[] = [];
     for (let next: Uint8Array | undefined = from; next !== undefined && isBefore(next); ) {
-      const part = await this.#read(next, FIRST_KEYS, until);
-      found.push(...part.items.filter(({ name }) => isBefore(name)));
-      next = part.next;
+      const batch = await this.#read(next, PAGE_SIZE_MIN, until);
+      found.push(...batch.items.filter(({ name }) => isBefore(name)));
+      next = batch.next;
     }
     return found;
   }
 
-  /** Servers count all keys up to `end`, so the nearest end is the best. */
-  async #read(from: Uint8Array, limit: number, end: Uint8Array = this.#end): Promise<Part> {
+  /** The server counts all keys up to `end`, so pass the nearest possible end. */
+  async #read(from: Uint8Array, limit: number, end: Uint8Array = this.#end): Promise<Batch> {
     const { kvs, more } = await this.#readKeys(from, limit, end);
     const items: Item[] = [];
     for (const kv of kvs) this.#add(items, kv);
     const [last, lastKey] = [items.at(-1), kvs.at(-1)?.key];
     if (!more || last === undefined || lastKey === undefined) return { items, next: undefined };
-    const next = last.isFolder ? prefixEnd(last.name) : after(lastKey);
+    const next = last.isDirectory ? prefixEnd(last.name) : after(lastKey);
     const isEnd = Buffer.compare(next, end) === 0;
     return { items, next: isEnd ? undefined : next };
   }
@@ -231,16 +231,18 @@ export class Folder {
   #add(items: Item[], { key }: KeyValue): void {
     const [end] = this.#names.ends(key, 1);
     const last = items.at(-1);
-    const isKnown = end !== undefined && last?.isFolder === true && isSame(last.name, key, end);
-    if (isKnown) return;
-    items.push({ name: Buffer.from(key.subarray(0, end)), isFolder: end !== undefined });
+    const isListed =
+      end !== undefined && last?.isDirectory === true && equalsPrefix(last.name, key, end);
+    if (isListed) return;
+    items.push({ name: Buffer.from(key.subarray(0, end)), isDirectory: end !== undefined });
   }
 }
 
-const inOrder = (items: readonly Item[]): Item[] =>
+const sortByName = (items: readonly Item[]): Item[] =>
   items.toSorted((a, b) => Buffer.compare(a.name, b.name));
 
-const idOf = ({ name, isFolder }: Item): string => `${isFolder ? "d" : "k"}${fromBytes(name)}`;
+const idOf = ({ name, isDirectory }: Item): string =>
+  `${isDirectory ? "d" : "k"}${fromBytes(name)}`;
 
-const isSame = (name: Uint8Array, key: Uint8Array, end: number): boolean =>
+const equalsPrefix = (name: Uint8Array, key: Uint8Array, end: number): boolean =>
   Buffer.compare(name, key.subarray(0, end)) === 0;

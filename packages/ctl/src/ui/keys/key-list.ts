@@ -1,19 +1,19 @@
-/** A list of keys from which the user chooses one: the tree, or what a search has found. */
+/** The interface that the key tree and the search results share. */
 import type { Line, Size } from "../frame.ts";
-import type { Key } from "../terminal/keyboard.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
 
-export interface ChosenKey {
-  /** The whole key, or the name of a folder. */
+export interface SelectedKey {
+  /** The full key, or the prefix of a directory. */
   readonly name: Uint8Array;
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
 }
 
 export interface KeyList {
-  readonly chosen: ChosenKey | undefined;
-  /** Returns false if the key means nothing here. */
+  readonly selected: SelectedKey | undefined;
+  /** Returns true if the key press was handled. */
   onKey(key: Key): boolean;
-  /** The part of the list that is on the screen. */
+  /** Returns the visible rows. */
   lines(size: Size): readonly Line[];
-  /** Reads again what is on the screen. */
+  /** Reloads the visible rows. */
   refresh(): Promise<void>;
 }

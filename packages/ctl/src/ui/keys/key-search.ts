@@ -1,21 +1,26 @@
-/** Looks for keys whose names contain a text, page by page, and shows what it has found so far. */
-import type { Store } from "../../keyspace/pages.ts";
-import { despiteCompactions, pagesOf } from "../../keyspace/pages.ts";
+/** Scans key names for a substring, page by page, and lists the matches found so far. */
+import { shown } from "../../keyspace/key-text.ts";
+import { despiteCompactions, pagesOf, type Store } from "../../keyspace/pages.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { problemText } from "../../session/problem-text.ts";
+import { type Line, listLine, type Size, textLine } from "../frame.ts";
+import { ListCursor } from "../list-cursor.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
+import type { SelectedKey, KeyList } from "./key-list.ts";
+import { normalizeWidth } from "./value-lines.ts";
 
-/** More matches than this help nobody. */
+/** The scan stops after this many matches. */
 const MATCHES_MAX = 1000;
 
-export class KeySearch {
+export class KeySearch implements KeyList {
   readonly text: string;
+  readonly #cursor = new ListCursor();
   readonly #store: Store;
   readonly #prefix: string;
-  matches: readonly Uint8Array[] = [];
-  /** Keys that have been compared. */
-  seen = 0;
-  isDone = false;
-  problem: string | undefined;
+  #matches: readonly Uint8Array[] = [];
+  #scanned = 0;
+  #isDone = false;
+  #errorMessage: string | undefined;
   #isStopped = false;
 
   constructor(store: Store, prefix: string, text: string) {
@@ -24,9 +29,33 @@ export class KeySearch {
     this.text = text;
   }
 
-  /** True if there are more matches than these. */
-  get isFull(): boolean {
-    return this.matches.length === MATCHES_MAX;
+  get selected(): SelectedKey | undefined {
+    const name = this.#matches[this.#cursor.index];
+    return name && { name, isDirectory: false };
+  }
+
+  onKey(key: Key): boolean {
+    return this.#cursor.onKey(key, this.#matches.length);
+  }
+
+  lines({ rows }: Size): readonly Line[] {
+    this.#cursor.fit(this.#matches.length, rows - 1);
+    const { top, index } = this.#cursor;
+    const matches = this.#matches
+      .slice(top, top + rows - 1)
+      .map((name, i) => listLine([{ text: normalizeWidth(shown(name)) }], top + i === index));
+    return [textLine(this.#errorMessage ?? this.#progressText(), "dim"), ...matches];
+  }
+
+  /** Search results are not refreshed. */
+  refresh(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  #progressText(): string {
+    const { length } = this.#matches;
+    const count = `${length === MATCHES_MAX ? "the first " : ""}${length.toLocaleString("en")}`;
+    return `${count} of ${this.#scanned.toLocaleString("en")} keys${this.#isDone ? "" : " so far"}`;
   }
 
   stop(): void {
@@ -37,27 +66,28 @@ export class KeySearch {
     try {
       await despiteCompactions(() => this.#read(onProgress));
     } catch (error) {
-      this.problem = problemText(error);
+      this.#errorMessage = problemText(error);
     }
-    this.isDone = true;
+    this.#isDone = true;
     onProgress();
   }
 
   async #read(onProgress: () => void): Promise<void> {
     const found: Uint8Array[] = [];
-    // Capital letters in the text mean that case matters.
-    const anyCase = this.text === this.text.toLowerCase();
-    this.seen = 0;
+    // Smart case: the search is case-sensitive only if the text contains an uppercase letter.
+    const ignoreCase = this.text === this.text.toLowerCase();
+    this.#scanned = 0;
     for await (const { kvs } of pagesOf(this.#store, withPrefix(this.#prefix), {
       keysOnly: true,
     })) {
       if (this.#isStopped) return;
       for (const { key } of kvs) {
         const name = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("utf8");
-        if ((anyCase ? name.toLowerCase() : name).includes(this.text)) found.push(Buffer.from(key));
+        if ((ignoreCase ? name.toLowerCase() : name).includes(this.text))
+          found.push(Buffer.from(key));
       }
-      this.seen += kvs.length;
-      this.matches = found.slice(0, MATCHES_MAX);
+      this.#scanned += kvs.length;
+      this.#matches = found.slice(0, MATCHES_MAX);
       onProgress();
       if (found.length >= MATCHES_MAX) return;
     }

@@ -7,11 +7,11 @@ import { KeyTree } from "./key-tree.ts";
 const KEYS = ["/a/b/1", "/a/b/2", "/a/c", "/a//d", "/ab/x", "z"];
 const SIZE = { columns: 40, rows: 10 };
 
-/** A tree, and a function that lets it read what is on the screen, and returns the rows. */
+/** Returns a tree, and a function that waits for the visible rows to load and returns them. */
 function treeOf(keys: Iterable<string>, prefix = "") {
   const store = new MemoryStore(keys);
   const session = store.session as Session;
-  const tree = new KeyTree({ session, prefix, separator: "/", changed: () => undefined });
+  const tree = new KeyTree({ session, prefix, separator: "/", redraw: () => undefined });
   const rows = async (): Promise<readonly string[]> => {
     for (let before = -1; before !== store.requests.length; ) {
       before = store.requests.length;
@@ -28,7 +28,7 @@ function treeOf(keys: Iterable<string>, prefix = "") {
   return { store, tree, rows };
 }
 
-test("folders open and close, and the chosen row stays chosen", async () => {
+test("directories expand and collapse, and the selection is preserved", async () => {
   const { tree, rows } = treeOf(KEYS);
   assert.deepEqual(await rows(), ["> ▸ /a/ 4", "  ▸ /ab/ 1", "    z"]);
   tree.onKey("return");
@@ -44,15 +44,15 @@ test("folders open and close, and the chosen row stays chosen", async () => {
     tree.onKey(key);
     await rows();
   }
-  assert.equal(tree.chosen?.name.toString(), "/a/b/1");
+  assert.equal(tree.selected?.name.toString(), "/a/b/1");
   tree.onKey("left");
-  assert.equal(tree.chosen?.name.toString(), "/a/b/");
+  assert.equal(tree.selected?.name.toString(), "/a/b/");
   tree.onKey("end");
   await rows();
-  assert.equal(tree.chosen?.name.toString(), "z");
+  assert.equal(tree.selected?.name.toString(), "z");
 });
 
-test("keys that come and go appear without moving the chosen one", async () => {
+test("created and deleted keys do not move the selection", async () => {
   const { store, tree, rows } = treeOf(["b", "d"]);
   await rows();
   tree.onKey("down");
@@ -66,7 +66,7 @@ test("keys that come and go appear without moving the chosen one", async () => {
   assert.deepEqual(await rows(), [">   a"]);
 });
 
-test("an empty place says so, and shows the first key when it comes", async () => {
+test("an empty prefix displays a placeholder until its first key is created", async () => {
   const { store, tree, rows } = treeOf([], "/none/");
   assert.deepEqual(await rows(), [">   no keys"]);
   store.keys = ["/none/x"];
@@ -75,14 +75,14 @@ test("an empty place says so, and shows the first key when it comes", async () =
   assert.deepEqual(await rows(), [">   x"]);
 });
 
-test("of a million keys, only those on the screen are read", async () => {
+test("only the visible keys of a large directory are read", async () => {
   const many = Array.from({ length: 30_000 }, (_, i) => `/big/${String(i).padStart(6, "0")}`);
   const { store, tree, rows } = treeOf([...many, "/small/1"]);
   assert.deepEqual(await rows(), ["> ▸ /big/ 30,000", "  ▸ /small/ 1"]);
   tree.onKey("return");
   await rows();
   const read = store.requests.reduce((sum, { limit = 0 }) => sum + limit, 0);
-  assert.ok(read < 1000, `${read} keys were asked for`);
+  assert.ok(read < 1000, `${read} keys were requested`);
   await tree.reveal(Buffer.from("/big/015000"));
   const [, before, first] = await rows();
   assert.deepEqual([before, first], ["      … earlier keys: Enter", ">     015000"]);

@@ -1,37 +1,36 @@
-/** The keys as a tree whose folders can be opened. It reads what is on the screen, and nothing else. */
+/** The keys as a tree of expandable directories. Only visible rows are loaded. */
 import { toBytes } from "../../go/byte-string.ts";
-import { withPrefix } from "../../input/key-range.ts";
+import { startsWith, withPrefix } from "../../input/key-range.ts";
 import { shown } from "../../keyspace/key-text.ts";
-import type { Desk } from "../context.ts";
-import { Latest } from "../latest-task-runner.ts";
+import type { UiContext } from "../context.ts";
+import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
-import type { Line, Size } from "../frame.ts";
-import type { Key } from "../terminal/keyboard.ts";
-import { Folder, type Item } from "./directory.ts";
-import type { ChosenKey, KeyList } from "./key-list.ts";
-import { indexOf, type Row, rowAt, rowCount } from "./tree-rows.ts";
-import { evenText } from "./value-lines.ts";
+import { type Line, listLine, type Size } from "../frame.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
+import { Directory, type Item } from "./directory.ts";
+import type { SelectedKey, KeyList } from "./key-list.ts";
+import { normalizeWidth } from "./value-lines.ts";
 
 const COUNT_WIDTH = 10;
-const NAMELESS = "(the key with the folder's name)";
+const NAMELESS = "(key with the directory's name)";
 
-type TreeDesk = Pick<Desk, "session" | "prefix" | "separator" | "changed">;
+type TreeContext = Pick<UiContext, "session" | "prefix" | "separator" | "redraw">;
 
 export class KeyTree implements KeyList {
-  readonly #desk: TreeDesk;
-  readonly #root: Folder;
+  readonly #context: TreeContext;
+  readonly #root: Directory;
   readonly #cursor = new ListCursor();
-  readonly #reading = new Latest();
-  #seen: readonly Row[] = [];
+  readonly #loader = new LatestTaskRunner();
+  #visible: readonly Row[] = [];
   /** The cluster's revision at the last refresh. */
   #revision = 0;
 
-  constructor(desk: TreeDesk) {
-    this.#desk = desk;
-    this.#root = new Folder(desk.session, toBytes(desk.prefix), desk.separator);
+  constructor(context: TreeContext) {
+    this.#context = context;
+    this.#root = new Directory(context.session, toBytes(context.prefix), context.separator);
   }
 
-  get chosen(): ChosenKey | undefined {
+  get selected(): SelectedKey | undefined {
     return this.#row?.item;
   }
 
@@ -41,10 +40,10 @@ export class KeyTree implements KeyList {
 
   onKey(key: Key): boolean {
     const before = this.#cursor.index;
-    if (!this.#cursor.onKey(key, rowCount(this.#root))) return this.#openOrClose(key);
+    if (!this.#cursor.onKey(key, rowCount(this.#root))) return this.#expandOrCollapse(key);
     const row = this.#row;
     const isFromBelow = this.#cursor.index < before || key === "end" || key === "G";
-    if (row?.kind === "after" && isFromBelow) this.#showEnd(row.folder);
+    if (row?.kind === "after" && isFromBelow) this.#showEnd(row.directory);
     return true;
   }
 
@@ -52,136 +51,188 @@ export class KeyTree implements KeyList {
     const count = rowCount(this.#root);
     this.#cursor.fit(count, height);
     const { top, index } = this.#cursor;
-    const numbers = Array.from({ length: Math.min(height, count - top) }, (_, i) => top + i);
-    this.#seen = numbers.flatMap((number) => rowAt(this.#root, number) ?? []);
-    this.#readSeen(this.#seen.slice(index - top));
-    return this.#seen.map((row, i) => lineOf(row, top + i === index, columns));
+    const indexes = Array.from({ length: Math.min(height, count - top) }, (_, i) => top + i);
+    this.#visible = indexes.flatMap((i) => rowAt(this.#root, i) ?? []);
+    this.#loadVisible(this.#visible.slice(index - top));
+    return this.#visible.map((row, i) => lineOf(row, top + i === index, columns));
   }
 
   async refresh(): Promise<void> {
-    const revision = await this.#newestRevision();
-    const hasProblem = this.#seen.some(({ folder }) => folder.problem !== undefined);
-    if (revision === this.#revision && !hasProblem) return;
+    const revision = await this.#currentRevision();
+    const hasError = this.#visible.some(({ directory }) => directory.errorMessage !== undefined);
+    if (revision === this.#revision && !hasError) return;
     this.#revision = revision;
-    for (const folder of new Set(this.#seen.map((row) => row.folder))) {
-      const rows = this.#seen.filter((row) => row.folder === folder);
-      const replace = await folder.readAgain(rows.flatMap(({ item }) => item ?? []));
-      const chosen = this.chosen?.name;
+    for (const directory of new Set(this.#visible.map((row) => row.directory))) {
+      const rows = this.#visible.filter((row) => row.directory === directory);
+      const replace = await directory.reload(rows.flatMap(({ item }) => item ?? []));
+      const selected = this.selected?.name;
       replace();
-      if (chosen !== undefined) this.#cursor.index = indexOf(this.#root, chosen);
+      if (selected !== undefined) this.#cursor.index = indexOf(this.#root, selected);
     }
-    await countFolders(this.#seen);
+    await countKeys(this.#visible);
   }
 
-  /** Opens the folders around a key and chooses it, or the place where it would be. */
+  /** Expands the parent directories of a key and selects it, or the position where it would be. */
   async reveal(name: Uint8Array): Promise<void> {
-    let folder: Folder | undefined = this.#root;
-    while (folder !== undefined) {
-      await folder.readUpTo(name);
-      // The key may be newer than what has been read, and a refresh covers only the rows on the screen.
-      const place = folder.placeOf(name);
-      (await folder.readAgain(folder.items.slice(Math.max(0, place - 1), place + 1)))();
-      const around: Item | undefined = folder.folderOf(name);
-      folder = around && (around.open ?? folder.open(around));
-      if (around?.name.length === name.length) break;
+    let directory: Directory | undefined = this.#root;
+    while (directory !== undefined) {
+      await directory.readUpTo(name);
+      // The key may be newer than the loaded entries, and a refresh covers only the visible rows.
+      const position = directory.indexOf(name);
+      (await directory.reload(directory.items.slice(Math.max(0, position - 1), position + 1)))();
+      const parent: Item | undefined = directory.subdirectoryOf(name);
+      directory = parent && (parent.open ?? directory.open(parent));
+      if (parent?.name.length === name.length) break;
     }
     this.#cursor.index = indexOf(this.#root, name);
   }
 
-  /** 0 if it cannot be read. */
-  async #newestRevision(): Promise<number> {
-    const { client, call } = this.#desk.session;
-    const { key } = withPrefix(this.#desk.prefix);
+  /** Returns 0 if the request fails. */
+  async #currentRevision(): Promise<number> {
+    const { client, call } = this.#context.session;
+    const { key } = withPrefix(this.#context.prefix);
     try {
       const { header } = await call((limits) => client.kv.range({ key, keysOnly: true }, limits));
       return header?.revision ?? 0;
     } catch {
-      return 0; // The rows say why nothing can be read.
+      return 0; // The rows display the error.
     }
   }
 
-  #openOrClose(key: Key): boolean {
+  #expandOrCollapse(key: Key): boolean {
     const row = this.#row;
     if (row === undefined) return false;
-    const { item, folder, kind } = row;
+    const { item, directory, kind } = row;
     const isOpen = item?.open !== undefined;
     switch (key) {
       case "return":
       case "right":
       case "l":
-        if (kind === "before") folder.startAt();
-        else if (item?.isFolder !== true) return false;
-        else if (!isOpen) folder.open(item);
-        else if (key === "return") folder.close(item);
+        if (kind === "before") directory.startAt();
+        else if (item?.isDirectory !== true) return false;
+        else if (!isOpen) directory.open(item);
+        else if (key === "return") directory.close(item);
         return true;
       case "left":
       case "backspace":
-        if (isOpen) folder.close(item);
-        else if (folder !== this.#root) this.#cursor.index = indexOf(this.#root, folder.prefix);
+        if (isOpen) directory.close(item);
+        else if (directory !== this.#root)
+          this.#cursor.index = indexOf(this.#root, directory.prefix);
         return true;
       default:
         return false;
     }
   }
 
-  /** Goes to the last item of a folder of which only the beginning has been read. */
-  #showEnd(folder: Folder): void {
-    this.#reading.run(async () => {
-      await folder.readEnd();
-      const last = folder.items.at(-1);
-      const isStillThere = this.#row?.folder === folder;
-      if (last !== undefined && isStillThere) this.#cursor.index = indexOf(this.#root, last.name);
-      this.#desk.changed();
+  /** Selects the last entry of a partially loaded directory. */
+  #showEnd(directory: Directory): void {
+    this.#loader.run(async () => {
+      await directory.readEnd();
+      const last = directory.items.at(-1);
+      const isStillSelected = this.#row?.directory === directory;
+      if (last !== undefined && isStillSelected)
+        this.#cursor.index = indexOf(this.#root, last.name);
+      this.#context.redraw();
     });
   }
 
   /**
-   * Counts the keys in closed folders on the screen. Below the chosen row, it also reads on where a folder has been
-   * read in part.
+   * Counts the keys of visible directories, and loads the next page of partially loaded directories that end at or
+   * below the selected row.
    */
-  #readSeen(below: readonly Row[]): void {
-    const unread = below.filter(({ kind, folder }) => kind === "after" && folder.canReadMore);
-    const uncounted = this.#seen.filter(
-      ({ item }) => item?.isFolder === true && item.keys === undefined,
+  #loadVisible(below: readonly Row[]): void {
+    const unread = below.filter(({ kind, directory }) => kind === "after" && directory.canReadMore);
+    const uncounted = this.#visible.filter(
+      ({ item }) => item?.isDirectory === true && item.keys === undefined,
     );
-    if (unread.length + uncounted.length === 0 || this.#reading.isBusy) return;
-    this.#reading.run(async () => {
-      await Promise.all(unread.map(({ folder }) => folder.readMore()));
-      this.#desk.changed();
-      await countFolders(uncounted);
-      this.#desk.changed();
+    if (unread.length + uncounted.length === 0 || this.#loader.isBusy) return;
+    this.#loader.run(async () => {
+      await Promise.all(unread.map(({ directory }) => directory.readMore()));
+      this.#context.redraw();
+      await countKeys(uncounted);
+      this.#context.redraw();
     });
   }
 }
 
-async function countFolders(rows: readonly Row[]): Promise<void> {
-  const counts = rows.flatMap(({ folder, item }) =>
-    item?.isFolder === true ? [folder.count(item)] : [],
+async function countKeys(rows: readonly Row[]): Promise<void> {
+  const counts = rows.flatMap(({ directory, item }) =>
+    item?.isDirectory === true ? [directory.count(item)] : [],
   );
   await Promise.all(counts);
 }
 
-function lineOf({ kind, folder, item, depth }: Row, isChosen: boolean, columns: number): Line {
-  const mark = { text: isChosen ? ">" : " ", width: 1 };
+function lineOf({ kind, directory, item, depth }: Row, isSelected: boolean, columns: number): Line {
   const indent = "  ".repeat(Math.min(depth, Math.floor(columns / 6)));
   if (item === undefined) {
-    const text = kind === "before" ? "… earlier keys: Enter" : restText(folder);
-    return { cells: [mark, { text: `${indent}  ${text}`, look: "dim" }], isChosen };
+    const text = kind === "before" ? "… earlier keys: Enter" : placeholderText(directory);
+    return listLine([{ text: `${indent}  ${text}`, style: "dim" }], isSelected);
   }
-  const own = item.name.subarray(folder.prefix.length);
-  const name = own.length === 0 ? NAMELESS : evenText(shown(own));
-  const sign = item.isFolder ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
-  const cells = [mark, { text: `${indent}${sign}${name}` }];
-  if (!item.isFolder) return { cells, isChosen };
+  const own = item.name.subarray(directory.prefix.length);
+  const name = own.length === 0 ? NAMELESS : normalizeWidth(shown(own));
+  const sign = item.isDirectory ? (item.open === undefined ? "▸ " : "▾ ") : "  ";
+  const cells = [{ text: `${indent}${sign}${name}` }];
+  if (!item.isDirectory) return listLine(cells, isSelected);
   const count = item.keys?.toLocaleString("en") ?? "";
-  return {
-    cells: [...cells, { text: count, width: COUNT_WIDTH, isRight: true, look: "dim" }],
-    isChosen,
-  };
+  return listLine(
+    [...cells, { text: count, width: COUNT_WIDTH, alignRight: true, style: "dim" }],
+    isSelected,
+  );
 }
 
-function restText({ problem, isComplete, items }: Folder): string {
-  if (problem !== undefined) return problem;
+function placeholderText({ errorMessage, isComplete, items }: Directory): string {
+  if (errorMessage !== undefined) return errorMessage;
   if (isComplete) return "no keys";
   return items.length === 0 ? "…" : "… more keys";
+}
+
+// Rows are addressed by index, without building a list of all rows.
+
+interface Row {
+  readonly kind: "item" | "before" | "after";
+  /** The directory that contains the row. */
+  readonly directory: Directory;
+  /** Undefined in the "before" and "after" rows, which are placeholders for unloaded keys. */
+  readonly item?: Item | undefined;
+  readonly depth: number;
+}
+
+const leadingRows = ({ startsMidway }: Directory): number => (startsMidway ? 1 : 0);
+/** An empty directory also gets a placeholder row. */
+const trailingRows = ({ isComplete, items }: Directory): number =>
+  !isComplete || items.length === 0 ? 1 : 0;
+
+function rowCount(directory: Directory): number {
+  const inside = directory.opened.map(({ open }) => (open === undefined ? 0 : rowCount(open)));
+  const own = leadingRows(directory) + directory.items.length + trailingRows(directory);
+  return inside.reduce((sum, count) => sum + count, own);
+}
+
+/** Returns the row at a zero-based index. */
+function rowAt(directory: Directory, index: number, depth = 0): Row | undefined {
+  if (index < leadingRows(directory)) return { kind: "before", directory, depth };
+  let skipped = leadingRows(directory);
+  for (const { name, open } of directory.opened) {
+    const position = directory.indexOf(name) + skipped;
+    if (index <= position || open === undefined) break;
+    const inside = rowCount(open);
+    if (index <= position + inside) return rowAt(open, index - position - 1, depth + 1);
+    skipped += inside;
+  }
+  const item = directory.items[index - skipped];
+  if (item !== undefined) return { kind: "item", directory, item, depth };
+  const isTail = index - skipped === directory.items.length && trailingRows(directory) === 1;
+  return isTail ? { kind: "after", directory, depth } : undefined;
+}
+
+/** Returns the index of the row with this name, or its insertion point. */
+function indexOf(directory: Directory, name: Uint8Array): number {
+  let skipped = leadingRows(directory);
+  for (const { name: other, open } of directory.opened) {
+    if (open === undefined || Buffer.compare(other, name) >= 0) break;
+    const position = directory.indexOf(other) + skipped;
+    if (startsWith(name, other)) return position + 1 + indexOf(open, name);
+    skipped += rowCount(open);
+  }
+  return directory.indexOf(name) + skipped;
 }

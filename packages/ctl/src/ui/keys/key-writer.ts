@@ -1,4 +1,4 @@
-/** Everything by which the `ui` changes keys. With `--read-only` there is none. */
+/** All key writes of the UI. It is not instantiated with `--read-only`. */
 import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
 import { fromBytes } from "../../go/byte-string.ts";
@@ -18,30 +18,30 @@ import type { Store } from "../../keyspace/pages.ts";
 import { beforeLastChange } from "../../past/last-change.ts";
 import { openPast } from "../../past/past.ts";
 import { summary } from "../../past/value-text.ts";
-import type { Lend } from "../context.ts";
-import type { ChosenKey } from "./key-list.ts";
+import type { SuspendFor } from "../context.ts";
+import type { SelectedKey } from "./key-list.ts";
 
-/** A change that waits for the user's consent. */
-export interface Proposal<Result = string> {
+/** A write that awaits the user's confirmation. */
+export interface PendingWrite<Result = string> {
   readonly question: string;
-  /** Makes the change, and says what has been done. */
+  /** Performs the write. By default, resolves to a status message. */
   readonly run: () => Promise<Result>;
 }
 
-/** A deletion that has been made, of a key or of all keys in a folder. */
+/** A completed deletion of a key or a directory. */
 export interface Deletion {
-  readonly target: ChosenKey;
+  readonly target: SelectedKey;
   readonly revision: number;
   readonly count: number;
 }
 
-/** Opens the user's editor with the value of a key. Says what has been done. */
+/** Opens a key's value in the user's editor. Resolves to a status message. */
 export type EditKey = (key: string) => Promise<string>;
 
 export class KeyWriter {
   readonly #store: Store;
   readonly #editKey: EditKey;
-  /** The plan of the last question, which the user may never answer. */
+  /** The plan behind the last confirmation. It stays open if the user declines, until the next plan replaces it. */
   #plan: Plan | undefined;
 
   constructor(store: Store, editKey: EditKey) {
@@ -49,70 +49,74 @@ export class KeyWriter {
     this.#editKey = editKey;
   }
 
-  edit({ name, isFolder }: ChosenKey, lend: Lend): Promise<string> {
-    if (isFolder) return Promise.resolve("a folder has no value: choose a key");
-    return lend(() => this.#editKey(fromBytes(name)));
+  edit({ name, isDirectory }: SelectedKey, suspendFor: SuspendFor): Promise<string> {
+    if (isDirectory) return Promise.resolve("a directory has no value; select a key");
+    return suspendFor(() => this.#editKey(fromBytes(name)));
   }
 
-  /** Makes a key what it was before its last change. */
-  async undoing({ name, isFolder }: ChosenKey): Promise<Proposal> {
-    if (isFolder) throw new Error("choose a key; for a folder there is kvorumctl undo --prefix");
+  /** Prepares to revert the last change of a key. */
+  async prepareUndo({ name, isDirectory }: SelectedKey): Promise<PendingWrite> {
+    if (isDirectory) throw new Error("select a key; for a directory, use kvorumctl undo --prefix");
     const range = oneKey(fromBytes(name));
     const past = await openPast(this.#store, range);
     const target = await beforeLastChange(this.#store, past, range);
     const { plan, skipped } = await this.#planUndo({ past, range, ...target });
     const [edit] = plan.largest?.change ?? [];
-    if (skipped.leaseEnded.count > 0) throw new Error("the lease of the version before has ended");
+    if (skipped.leaseEnded.count > 0)
+      throw new Error("the previous version's lease no longer exists");
     if (edit === undefined) {
       const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
-      throw new Error(`the version before ${isUnknown ? "is not known any more" : "was the same"}`);
+      throw new Error(
+        `the previous version ${isUnknown ? "is no longer available" : "is identical"}`,
+      );
     }
     const value = edit.action === "delete" ? undefined : edit.value;
     const effect =
       value === undefined
-        ? `delete ${shown(name)} again`
-        : `make ${shown(name)} ${summary(value)} again`;
+        ? `undo the creation: delete ${shown(name)}`
+        : `revert ${shown(name)} to ${summary(value)}`;
     return {
       question: `${effect}?`,
       run: async () => {
         await this.#write(plan);
-        return `${shown(name)} is what it was`;
+        return `${shown(name)} reverted`;
       },
     };
   }
 
   /**
-   * Brings back the keys that one deletion removed. Keys that somebody has written since, and all other keys of the
-   * folder, stay as they are.
+   * Prepares to restore the keys that one deletion removed. Keys that have been written since, and all other keys in
+   * the directory, are left unchanged.
    */
-  async undoingDeletion({ target, revision, count }: Deletion): Promise<Proposal> {
-    const { name, isFolder } = target;
-    const range = (isFolder ? withPrefix : oneKey)(fromBytes(name));
+  async prepareRestore({ target, revision, count }: Deletion): Promise<PendingWrite> {
+    const { name, isDirectory } = target;
+    const range = (isDirectory ? withPrefix : oneKey)(fromBytes(name));
     const past = await openPast(this.#store, range);
     const order = { past, range, revision: revision - 1, onlyDeleted: true };
     const { plan, skipped } = await this.#planUndo(order);
     const { length } = plan;
-    const why = skipped.leaseEnded.count > 0 ? "lease ended or written since" : "written since";
-    if (length === 0) throw new Error(`nothing to bring back (${why}): ${shown(name)}`);
-    const what = isFolder ? `${keyCount(length)} in ${shown(name)}` : shown(name);
-    const others = length < count ? `, but not ${count - length} (${why})` : "";
+    const reason =
+      skipped.leaseEnded.count > 0 ? "lease expired or key rewritten" : "rewritten since";
+    if (length === 0) throw new Error(`nothing to restore (${reason}): ${shown(name)}`);
+    const what = isDirectory ? `${keyCount(length)} in ${shown(name)}` : shown(name);
+    const skippedNote = length < count ? `, skipping ${count - length} (${reason})` : "";
     return {
-      question: `undo the deletion: bring back ${what}${others}?`,
+      question: `undo the deletion: restore ${what}${skippedNote}?`,
       run: async () => {
         try {
           await this.#write(plan);
         } catch (error) {
           if (!(error instanceof ChangedMeanwhileError)) throw error;
-          throw new Error("somebody wrote there meanwhile; u offers what is still missing", {
+          throw new Error("a concurrent write interfered; press u to restore the remaining keys", {
             cause: error,
           });
         }
-        return `brought back ${what}`;
+        return `restored ${what}`;
       },
     };
   }
 
-  /** Writes a key that does not exist. Resolves to false, and changes nothing, if it does. */
+  /** Creates a key. Resolves to false, without writing, if the key exists. */
   async create(name: Uint8Array, value: Uint8Array): Promise<boolean> {
     try {
       await this.#writeIfUnchanged({ key: name, modRevision: 0 }, putOp(name, value));
@@ -123,11 +127,13 @@ export class KeyWriter {
     }
   }
 
-  /** Deletes a key if it is still as it was when the user was asked, or all keys of a folder. */
-  async deletion(target: ChosenKey): Promise<Proposal<Deletion>> {
+  /**
+   * Prepares to delete all keys in a directory, or one key provided that it does not change before the confirmation.
+   */
+  async prepareDelete(target: SelectedKey): Promise<PendingWrite<Deletion>> {
     const { client, call } = this.#store;
-    const { name, isFolder } = target;
-    if (isFolder) {
+    const { name, isDirectory } = target;
+    if (isDirectory) {
       const range = withPrefix(fromBytes(name));
       const { count } = await call((limits) =>
         client.kv.range({ ...range, countOnly: true }, limits),
@@ -136,15 +142,15 @@ export class KeyWriter {
         question: `delete the ${keyCount(count)} in ${shown(name)}?`,
         run: async () => {
           const { deleted, header } = await call((limits) => client.kv.deleteRange(range, limits));
-          // Without a deletion, the revision in the header is that of somebody else's change.
-          if (deleted === 0) throw new Error(`${shown(name)} is gone already`);
+          // If nothing was deleted, the header's revision belongs to another client's write.
+          if (deleted === 0) throw new Error(`${shown(name)} is already deleted`);
           return { target, revision: header?.revision ?? 0, count: deleted };
         },
       };
     }
     const [kv] = (await call((limits) => client.kv.range({ key: name, keysOnly: true }, limits)))
       .kvs;
-    if (kv === undefined) throw new Error(`${shown(name)} is gone already`);
+    if (kv === undefined) throw new Error(`${shown(name)} is already deleted`);
     return {
       question: `delete ${shown(name)}?`,
       run: async () => {

@@ -1,81 +1,79 @@
-/** The keys as a tree, with the chosen key's value or history beside it. */
+/** The keys page: a tree of keys, next to the selected key's value or history. */
 import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { keyCount } from "../../keyspace/key-count.ts";
 import { shown } from "../../keyspace/key-text.ts";
-import type { Desk, Hint, Page } from "../context.ts";
-import { Latest } from "../latest-task-runner.ts";
+import { type Hint, type Page, READ_ONLY, type UiContext } from "../context.ts";
+import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
-import { detailsWidth, listWidth, sideBySide } from "../split-view.ts";
-import type { Key } from "../terminal/keyboard.ts";
+import { detailsWidth, listWidth, splitView } from "../split-view.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
 import { DetailsPane } from "./details-pane.ts";
-import { FoundKeys } from "./found-keys.ts";
-import type { ChosenKey, KeyList } from "./key-list.ts";
+import type { SelectedKey, KeyList } from "./key-list.ts";
 import { KeySearch } from "./key-search.ts";
 import { KeyTree } from "./key-tree.ts";
 import type { Deletion, KeyWriter } from "./key-writer.ts";
 
-const READING: readonly Hint[] = [
+const READ_HINTS: readonly Hint[] = [
   ["h", "history"],
   ["w", "watch"],
 ];
-const WRITING: readonly Hint[] = [
+const WRITE_HINTS: readonly Hint[] = [
   ["n", "new"],
   ["e", "edit"],
   ["u", "undo"],
   ["^D", "delete"],
 ];
 
-const READ_ONLY = "nothing can be changed: --read-only";
-const FOLDER_HISTORY = "choose a key; for a folder there is kvorumctl history --prefix";
+const NO_DIRECTORY_HISTORY = "select a key; for a directory, use kvorumctl history --prefix";
 
 export class KeysPage implements Page {
   readonly name = "keys";
   readonly hints: readonly Hint[];
-  readonly #desk: Desk;
+  readonly #context: UiContext;
   readonly #writer: KeyWriter | undefined;
   readonly #tree: KeyTree;
   readonly #details: DetailsPane;
-  readonly #searching = new Latest();
-  #found: FoundKeys | undefined;
+  readonly #searchRunner = new LatestTaskRunner();
+  #search: KeySearch | undefined;
   /**
-   * The deletions that `u` takes back, the last one first. The cursor lands on a neighbour that the user never chose, so
-   * they are kept until the user moves it or writes a key.
+   * The stack of deletions that `u` undoes. After a deletion the cursor lands on a neighbor that the user did not
+   * select, so the stack is retained until the user moves the cursor or writes a key.
    */
   #deletions: Deletion[] = [];
-  /** Settles when the last deletion is in that list, or has failed. */
+  /** Settles when the last deletion has been pushed onto the stack or has failed. */
   #deleting: Promise<unknown> | undefined;
 
-  /** Without a writer, nothing can be changed. */
-  constructor(desk: Desk, writer: KeyWriter | undefined) {
-    this.#desk = desk;
+  /** `writer` is undefined in read-only mode. */
+  constructor(context: UiContext, writer: KeyWriter | undefined) {
+    this.#context = context;
     this.#writer = writer;
-    this.#tree = new KeyTree(desk);
-    this.#details = new DetailsPane(desk);
-    this.hints = writer === undefined ? READING : [...READING, ...WRITING];
+    this.#tree = new KeyTree(context);
+    this.#details = new DetailsPane(context);
+    this.hints = writer === undefined ? READ_HINTS : [...READ_HINTS, ...WRITE_HINTS];
   }
 
   get #list(): KeyList {
-    return this.#found ?? this.#tree;
+    return this.#search ?? this.#tree;
   }
 
   get filter(): string {
-    return this.#found?.search.text ?? "";
+    return this.#search?.text ?? "";
   }
 
   set filter(text: string) {
     if (text !== this.filter) this.#deletions = [];
-    this.#search(text);
+    this.#setSearch(text);
   }
 
-  #search(text: string): void {
-    this.#found?.search.stop();
+  #setSearch(text: string): void {
+    this.#search?.stop();
     this.#details.leave();
-    this.#found = undefined;
+    this.#search = undefined;
     if (text === "") return;
-    const search = new KeySearch(this.#desk.session, this.#desk.prefix, text);
-    this.#found = new FoundKeys(search);
-    this.#searching.run(() => search.run(() => this.#desk.changed()));
+    const search = new KeySearch(this.#context.session, this.#context.prefix, text);
+    this.#search = search;
+    this.#searchRunner.run(() => search.run(() => this.#context.redraw()));
   }
 
   async refresh(): Promise<void> {
@@ -83,59 +81,59 @@ export class KeysPage implements Page {
     await this.#details.refresh();
   }
 
-  /** Chooses a key, or the place where it would be. */
+  /** Selects a key, or the position where it would be. */
   async goTo(name: string): Promise<void> {
-    const { prefix } = this.#desk;
+    const { prefix } = this.#context;
     if (!name.startsWith(prefix)) {
-      return this.#desk.say(`only keys below ${shown(toBytes(prefix))} are here`);
+      return this.#context.notify(`this view is limited to keys under ${shown(toBytes(prefix))}`);
     }
     this.#deletions = [];
-    this.#search("");
+    this.#setSearch("");
     await this.#tree.reveal(toBytes(name));
-    const { chosen } = this.#tree;
-    const isThere = chosen !== undefined && startsWith(chosen.name, toBytes(name));
-    if (!isThere) this.#desk.say(`there is no ${shown(toBytes(name))}`);
+    const { selected } = this.#tree;
+    const exists = selected !== undefined && startsWith(selected.name, toBytes(name));
+    if (!exists) this.#context.notify(`${shown(toBytes(name))} not found`);
   }
 
   onKey(key: Key): boolean {
     if (this.#onAction(key)) return true;
-    if (this.#details.isActive) return this.#details.onKey(key);
-    const before = this.#list.chosen?.name;
+    if (this.#details.isFocused) return this.#details.onKey(key);
+    const before = this.#list.selected?.name;
     if (this.#list.onKey(key)) {
-      if (this.#list.chosen?.name !== before) this.#deletions = [];
+      if (this.#list.selected?.name !== before) this.#deletions = [];
       return true;
     }
     if (key !== "return" && key !== "right") return false;
-    this.#details.isActive = this.#list.chosen !== undefined;
+    this.#details.isFocused = this.#list.selected !== undefined;
     return true;
   }
 
-  /** True if the key did something with the chosen row. */
+  /** Handles the action keys. Returns true if the key press was one of them. */
   #onAction(key: Key): boolean {
-    const { chosen } = this.#list;
+    const { selected } = this.#list;
     if (key === "n") {
-      if (this.#writer === undefined) this.#desk.say(READ_ONLY);
-      else this.#askForNewKey();
+      if (this.#writer === undefined) this.#context.notify(READ_ONLY);
+      else this.#promptForNewKey();
       return true;
     }
     if (key === "u") {
-      this.#write((writer) => this.#undo(writer, chosen));
+      this.#write((writer) => this.#undo(writer, selected));
       return true;
     }
-    if (chosen === undefined) return false;
+    if (selected === undefined) return false;
     switch (key) {
       case "h":
-        if (chosen.isFolder) this.#desk.say(FOLDER_HISTORY);
+        if (selected.isDirectory) this.#context.notify(NO_DIRECTORY_HISTORY);
         else this.#details.showHistory();
         return true;
       case "w":
-        this.#desk.watch(fromBytes(chosen.name));
+        this.#context.watch(fromBytes(selected.name));
         return true;
       case "e":
-        this.#write((writer) => this.#edit(writer, chosen));
+        this.#write((writer) => this.#edit(writer, selected));
         return true;
       case "ctrl-d":
-        this.#write((writer) => this.#delete(writer, chosen));
+        this.#write((writer) => this.#delete(writer, selected));
         return true;
       default:
         return false;
@@ -144,22 +142,22 @@ export class KeysPage implements Page {
 
   panes(size: Size): readonly Pane[] {
     const list = this.#list.lines({ columns: listWidth(size.columns), rows: size.rows });
-    const { chosen } = this.#list;
-    this.#details.show(chosen?.isFolder === true ? undefined : chosen?.name);
-    if (chosen?.isFolder === true) return sideBySide(size, list, aboutFolder(chosen));
+    const { selected } = this.#list;
+    this.#details.show(selected?.isDirectory === true ? undefined : selected?.name);
+    if (selected?.isDirectory === true) return splitView(size, list, directoryLines(selected));
     const details = { columns: detailsWidth(size.columns), rows: size.rows };
-    return sideBySide(size, list, this.#details.lines(details));
+    return splitView(size, list, this.#details.lines(details));
   }
 
-  #write(work: (writer: KeyWriter) => Promise<void>): void {
+  #write(task: (writer: KeyWriter) => Promise<void>): void {
     const writer = this.#writer;
-    if (writer === undefined) this.#desk.say(READ_ONLY);
-    else void this.#desk.attempt(() => work(writer));
+    if (writer === undefined) this.#context.notify(READ_ONLY);
+    else void this.#context.runTask(() => task(writer));
   }
 
-  async #delete(writer: KeyWriter, chosen: ChosenKey): Promise<void> {
-    const { question, run } = await writer.deletion(chosen);
-    this.#desk.ask(question, async () => {
+  async #delete(writer: KeyWriter, selected: SelectedKey): Promise<void> {
+    const { question, run } = await writer.prepareDelete(selected);
+    this.#context.confirm(question, async () => {
       const deletions = this.#deletions;
       const deleting = run();
       this.#deleting = deleting.then(
@@ -167,81 +165,85 @@ export class KeysPage implements Page {
         () => undefined,
       );
       const { count } = await deleting;
-      const what = chosen.isFolder ? keyCount(count) : shown(chosen.name);
-      this.#desk.say(`${what} deleted; u brings ${count === 1 ? "it" : "them"} back`);
+      const what = selected.isDirectory ? keyCount(count) : shown(selected.name);
+      this.#context.notify(`${what} deleted; u restores ${count === 1 ? "it" : "them"}`);
       await this.refresh();
     });
   }
 
-  /** Takes back the last deletion if there is one, and otherwise the last change of the chosen key. */
-  async #undo(writer: KeyWriter, chosen: ChosenKey | undefined): Promise<void> {
+  /** Undoes the last deletion if there is one, and otherwise the last change of the selected key. */
+  async #undo(writer: KeyWriter, selected: SelectedKey | undefined): Promise<void> {
     await this.#deleting;
     const deletion = this.#deletions.at(-1);
-    const proposal =
-      deletion === undefined ? chosen && writer.undoing(chosen) : writer.undoingDeletion(deletion);
-    if (proposal === undefined) return;
-    const { question, run } = await proposal;
-    this.#desk.ask(question, async () => {
+    const pending =
+      deletion === undefined
+        ? selected && writer.prepareUndo(selected)
+        : writer.prepareRestore(deletion);
+    if (pending === undefined) return;
+    const { question, run } = await pending;
+    this.#context.confirm(question, async () => {
       const done = await run();
       this.#deletions = this.#deletions.filter((other) => other !== deletion);
       await (deletion === undefined ? this.refresh() : this.#reveal(deletion.target.name));
-      this.#desk.say(done);
+      this.#context.notify(done);
     });
   }
 
   /**
-   * Asks for a name, and then for a value. The second prompt opens without waiting for the cluster, so that text which
-   * is typed ahead is never taken for commands.
+   * Prompts for a key and then for its value. The second prompt opens without waiting for the cluster, so that typed-
+   * ahead text is never interpreted as commands.
    */
-  #askForNewKey(): void {
-    const desk = this.#desk;
-    desk.prompt("new key: ", this.#currentFolder(), (text) => {
+  #promptForNewKey(): void {
+    const context = this.#context;
+    context.prompt("new key: ", this.#currentDirectory(), (text) => {
       if (text === "") return;
       const name = toBytes(text);
-      desk.prompt(`value of ${shown(name)}: `, "", (value) =>
+      context.prompt(`value of ${shown(name)}: `, "", (value) =>
         this.#write((writer) => this.#create(writer, name, toBytes(value))),
       );
     });
   }
 
-  /** The chosen folder, or the one that holds the chosen key. */
-  #currentFolder(): string {
-    const { prefix, separator } = this.#desk;
-    const name = fromBytes(this.#list.chosen?.name ?? toBytes(prefix));
+  /** Returns the selected directory, or the directory of the selected key. */
+  #currentDirectory(): string {
+    const { prefix, separator } = this.#context;
+    const name = fromBytes(this.#list.selected?.name ?? toBytes(prefix));
     const last = name.lastIndexOf(separator);
     return last < prefix.length ? prefix : name.slice(0, last + separator.length);
   }
 
   async #create(writer: KeyWriter, name: Uint8Array, value: Uint8Array): Promise<void> {
-    const prefix = toBytes(this.#desk.prefix);
+    const prefix = toBytes(this.#context.prefix);
     if (!startsWith(name, prefix)) {
-      return this.#desk.say(`nothing was written: only keys below ${shown(prefix)} are here`);
+      return this.#context.notify(
+        `not created: this view is limited to keys under ${shown(prefix)}`,
+      );
     }
     const isCreated = await writer.create(name, value);
     this.#deletions = [];
     await this.#reveal(name);
-    this.#desk.say(
+    this.#context.notify(
       isCreated
         ? `${shown(name)} created`
-        : `nothing was written: ${shown(name)} exists; e edits it`,
+        : `not created: ${shown(name)} already exists; e edits it`,
     );
   }
 
   /** Moves the cursor to a key that has just been written. */
   async #reveal(name: Uint8Array): Promise<void> {
-    this.#search("");
+    this.#setSearch("");
     await this.#tree.reveal(name);
     await this.refresh();
   }
 
-  async #edit(writer: KeyWriter, chosen: ChosenKey): Promise<void> {
-    if (!chosen.isFolder) this.#deletions = [];
-    this.#desk.say(await writer.edit(chosen, this.#desk.lend));
+  async #edit(writer: KeyWriter, selected: SelectedKey): Promise<void> {
+    if (!selected.isDirectory) this.#deletions = [];
+    this.#context.notify(await writer.edit(selected, this.#context.suspendFor));
     await this.refresh();
   }
 }
 
-const aboutFolder = ({ name }: ChosenKey): readonly Line[] => [
+const directoryLines = ({ name }: SelectedKey): readonly Line[] => [
   textLine(shown(name), "strong"),
-  textLine("a folder: Enter opens it", "dim"),
+  textLine("directory; Enter opens it", "dim"),
 ];

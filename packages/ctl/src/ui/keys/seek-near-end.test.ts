@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nearEnd } from "./seek-near-end.ts";
+import { seekNearEnd } from "./seek-near-end.ts";
 
 async function search(names: readonly string[]): Promise<{ following: number; requests: number }> {
   const keys = names.map((name) => Buffer.from(name));
   let requests = 0;
   const countFrom = (from: Uint8Array): number =>
     keys.filter((key) => Buffer.compare(key, from) >= 0).length;
-  const ask = <T>(answer: T): Promise<T> => {
+  const respond = <T>(response: T): Promise<T> => {
     requests++;
-    return Promise.resolve(answer);
+    return Promise.resolve(response);
   };
-  const place = await nearEnd(Buffer.from("/"), {
-    count: (from) => ask(countFrom(from)),
-    next: (name) => ask(keys.find((key) => Buffer.compare(key, name) > 0)),
+  const position = await seekNearEnd(Buffer.from("/"), {
+    count: (from) => respond(countFrom(from)),
+    next: (name) => respond(keys.find((key) => Buffer.compare(key, name) > 0)),
   });
-  return { following: countFrom(place), requests };
+  return { following: countFrom(position), requests };
 }
 
-test("some keys follow the place, however the names are made, and few questions find it", async () => {
+test("finds a position near the end with few requests, for any naming scheme", async () => {
   const numbers = Array.from({ length: 5000 }, (_, i) => String(i).padStart(7, "0"));
   const names = [
     numbers.map((text) => `/registry/pods/${text}`),

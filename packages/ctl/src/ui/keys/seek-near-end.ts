@@ -1,42 +1,41 @@
 /**
- * Finds a place near the end of a range without reading what is before it. Servers read only forwards, but they can
- * count, so the place is found byte by byte, by counting what follows.
+ * Finds a position near the end of a range without reading the keys before it. The server scans only forward but can
+ * count keys, so the position is found by a binary search on each byte, using count requests.
  */
 import { startsWith } from "../../input/key-range.ts";
 
-/** The number of keys that should follow the place. */
-const [FEWEST, MOST] = [100, 2000];
+/** The target range for the number of keys after the position. */
+const [FOLLOWING_MIN, FOLLOWING_MAX] = [100, 2000];
 
-/** Answers about the range. */
-export interface RangeQuestions {
-  /** Counts the keys that are not before `from`. */
+export interface RangeQueries {
+  /** Counts the keys greater than or equal to `from`. */
   readonly count: (from: Uint8Array) => Promise<number>;
-  /** The first key after `name`. */
+  /** Returns the first key after `name`. */
   readonly next: (name: Uint8Array) => Promise<Uint8Array | undefined>;
 }
 
-/** All keys of the range begin with `prefix`, and there are many. */
-export async function nearEnd(
+/** Expects a large range in which all keys start with `prefix`. */
+export async function seekNearEnd(
   prefix: Uint8Array,
-  { count, next }: RangeQuestions,
+  { count, next }: RangeQueries,
 ): Promise<Uint8Array> {
-  let place = Buffer.from(prefix);
-  let known = await next(place);
-  while (known !== undefined && startsWith(known, place)) {
-    const own: number = known[place.length] ?? 0;
-    let [low, high, following] = [own, 256, Infinity];
-    // Most keys have many bytes in common, so this is usually the only question about a byte.
-    let tried = own + 1;
+  let position = Buffer.from(prefix);
+  let sample = await next(position);
+  while (sample !== undefined && startsWith(sample, position)) {
+    const sampleByte: number = sample[position.length] ?? 0;
+    let [low, high, following] = [sampleByte, 256, Infinity];
+    // Keys usually share long prefixes, so one request per byte is usually enough.
+    let probe = sampleByte + 1;
     while (high - low > 1) {
-      const found = await count(Buffer.concat([place, Buffer.of(tried)]));
-      if (found < FEWEST) high = tried;
-      else [low, following] = [tried, found];
-      tried = (low + high) >> 1;
+      const found = await count(Buffer.concat([position, Buffer.of(probe)]));
+      if (found < FOLLOWING_MIN) high = probe;
+      else [low, following] = [probe, found];
+      probe = (low + high) >> 1;
     }
-    place = Buffer.concat([place, Buffer.of(low)]);
-    if (following <= MOST) break;
-    // A name may also be the beginning of all that follow.
-    if (low !== own || known.length === place.length) known = await next(place);
+    position = Buffer.concat([position, Buffer.of(low)]);
+    if (following <= FOLLOWING_MAX) break;
+    // A key can also be a prefix of all keys after it.
+    if (low !== sampleByte || sample.length === position.length) sample = await next(position);
   }
-  return place;
+  return position;
 }

@@ -1,37 +1,76 @@
-/** The changes below a prefix, as they happen. */
+/** The live page: a feed of the changes under a prefix. */
 import type { Watcher } from "@kvorum/client";
-import { toBytes } from "../../go/byte-string.ts";
+import type { Event } from "@kvorum/proto";
+import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { withPrefix } from "../../input/key-range.ts";
 import { shown } from "../../keyspace/key-text.ts";
-import { ageText } from "./live-rows.ts";
-import { Choice } from "../select-list.ts";
-import type { Desk, Hint, Page } from "../context.ts";
-import { evenText } from "../keys/value-lines.ts";
+import { ageText } from "../../printers/age-text.ts";
+import { SelectList } from "../select-list.ts";
+import type { UiContext, Hint, Page } from "../context.ts";
+import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { problemText } from "../../session/problem-text.ts";
-import type { Key } from "../terminal/keyboard.ts";
-import { type RecentChange, RecentChanges } from "./recent-changes.ts";
+import type { Key } from "../terminal/ink-renderer.tsx";
 
-const [AGE_WIDTH, REVISION_WIDTH, KEY_SHARE] = [6, 9, 0.45];
+const [AGE_WIDTH, REVISION_WIDTH, KEY_FRACTION] = [6, 9, 0.45];
+const KEYS_MAX = 500;
+/** Values are truncated to this many bytes, which is more than a row can display. */
+const VALUE_MAX = 500;
+
+interface RecentChange {
+  readonly key: Uint8Array;
+  /** The start of the new value; undefined for a deletion. */
+  readonly value: Uint8Array | undefined;
+  readonly revision: number;
+  /** From `performance.now()`. */
+  readonly time: number;
+}
+
+/** The latest change of each of the most recently changed keys. Older keys are evicted. */
+class RecentChanges {
+  readonly #byKey = new Map<string, RecentChange>();
+  /** The total number of changes received. */
+  count = 0;
+
+  get newestFirst(): readonly RecentChange[] {
+    return [...this.#byKey.values()].reverse();
+  }
+
+  add(events: readonly Event[], time: number): void {
+    for (const { type, kv } of events) {
+      if (kv === undefined) continue;
+      const id = fromBytes(kv.key);
+      const value = type === 0 ? Buffer.from(kv.value.subarray(0, VALUE_MAX)) : undefined;
+      // Reinserting moves the key to the end of the map's iteration order.
+      this.#byKey.delete(id);
+      this.#byKey.set(id, { key: Buffer.from(kv.key), value, revision: kv.modRevision, time });
+      this.count++;
+    }
+    for (const id of this.#byKey.keys()) {
+      if (this.#byKey.size <= KEYS_MAX) return;
+      this.#byKey.delete(id);
+    }
+  }
+}
 
 export class LivePage implements Page {
   readonly name = "live";
   readonly hints: readonly Hint[] = [];
-  readonly #desk: Desk;
+  readonly #context: UiContext;
   #prefix: string;
   #changes = new RecentChanges();
   #watcher: Watcher | undefined;
-  #problem = "";
+  #errorMessage = "";
   #keyWidth = 0;
-  readonly #rows = new Choice<RecentChange>({
+  readonly #rows = new SelectList<RecentChange>({
     nameOf: ({ key }) => shown(key),
-    staysFirst: true,
+    pinFirst: true,
     cells: (change) => this.#cells(change),
   });
 
-  constructor(desk: Desk) {
-    this.#desk = desk;
-    this.#prefix = desk.prefix;
+  constructor(context: UiContext) {
+    this.#context = context;
+    this.#prefix = context.prefix;
   }
 
   get filter(): string {
@@ -42,14 +81,14 @@ export class LivePage implements Page {
     this.#rows.filter = text;
   }
 
-  /** Begins to watch when the page is opened for the first time, and again after a problem. */
+  /** Starts the watch when the page is first opened, and restarts it after an error. */
   refresh(): Promise<void> {
     if (this.#watcher === undefined) void this.#watch();
     return Promise.resolve();
   }
 
-  /** Watches another prefix. */
-  show(prefix: string): void {
+  /** Switches to another prefix. The next refresh starts its watch. */
+  setPrefix(prefix: string): void {
     if (prefix === this.#prefix) return;
     this.#prefix = prefix;
     this.#changes = new RecentChanges();
@@ -62,15 +101,15 @@ export class LivePage implements Page {
   }
 
   panes({ columns, rows }: Size): readonly Pane[] {
-    this.#keyWidth = Math.floor(columns * KEY_SHARE);
+    this.#keyWidth = Math.floor(columns * KEY_FRACTION);
     this.#rows.items = this.#changes.newestFirst;
     return [
-      { row: 0, column: 0, width: columns, lines: [this.#head(), ...this.#rows.lines(rows - 1)] },
+      { row: 0, column: 0, width: columns, lines: [this.#header(), ...this.#rows.lines(rows - 1)] },
     ];
   }
 
-  #head(): Line {
-    if (this.#problem !== "") return textLine(this.#problem, "bad");
+  #header(): Line {
+    if (this.#errorMessage !== "") return textLine(this.#errorMessage, "bad");
     const where = this.#prefix === "" ? "all keys" : shown(toBytes(this.#prefix));
     const { count } = this.#changes;
     const state =
@@ -81,28 +120,28 @@ export class LivePage implements Page {
   }
 
   #cells({ key, value, revision, time }: RecentChange): Line["cells"] {
-    const text = value === undefined ? "deleted" : evenText(shown(value));
+    const text = value === undefined ? "deleted" : normalizeWidth(shown(value));
     return [
-      { text: evenText(shown(key)), width: this.#keyWidth },
-      { text, ...(value === undefined && { look: "bad" as const }) },
-      { text: String(revision), width: REVISION_WIDTH, isRight: true },
-      { text: ageText(time, performance.now()), width: AGE_WIDTH, isRight: true },
+      { text: normalizeWidth(shown(key)), width: this.#keyWidth },
+      { text, ...(value === undefined && { style: "bad" as const }) },
+      { text: String(revision), width: REVISION_WIDTH, alignRight: true },
+      { text: ageText(time, performance.now()), width: AGE_WIDTH, alignRight: true },
     ];
   }
 
   async #watch(): Promise<void> {
     const changes = this.#changes;
-    const watcher = this.#desk.session.client.watch(withPrefix(this.#prefix));
+    const watcher = this.#context.session.client.watch(withPrefix(this.#prefix));
     this.#watcher = watcher;
     try {
       for await (const { events } of watcher) {
-        this.#problem = "";
+        this.#errorMessage = "";
         changes.add(events, performance.now());
-        this.#desk.changed();
+        this.#context.redraw();
       }
     } catch (error) {
       if (this.#watcher !== watcher) return;
-      this.#problem = problemText(error);
+      this.#errorMessage = problemText(error);
       this.#watcher = undefined;
     }
   }

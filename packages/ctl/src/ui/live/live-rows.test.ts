@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, KeyValue } from "@kvorum/proto";
-import { ageText, DELETED_SHOWN_MS, displayText, LiveRows } from "./live-rows.ts";
+import { DELETED_VISIBLE_MS, displayText, LiveRows } from "./live-rows.ts";
 
 const pair = (key: string, value: string, modRevision: number): KeyValue =>
   KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision, version: 1 });
@@ -11,7 +11,7 @@ const del = (key: string, revision: number): Event =>
   Event.create({ type: 1, kv: pair(key, "", revision) });
 const keys = (rows: LiveRows, now: number): string[] => rows.visible(now).map(({ key }) => key);
 
-test("the last change is on top", () => {
+test("the most recent change comes first", () => {
   const rows = new LiveRows();
   rows.load([pair("a", "1", 2), pair("b", "1", 3)], 7);
   assert.deepEqual(keys(rows, 0), ["b", "a"]);
@@ -22,37 +22,25 @@ test("the last change is on top", () => {
   assert.equal(rows.visible(1_000)[0]?.value, "2");
 });
 
-test("a deleted key is shown for a moment with its last value, and is not counted", () => {
+test("a deleted key stays visible briefly with its last value, and is not counted", () => {
   const rows = new LiveRows();
   rows.load([pair("a", "1", 2)], 2);
   rows.apply([del("a", 3)], 1_000);
-  const [row] = rows.visible(1_000 + DELETED_SHOWN_MS - 1);
+  const [row] = rows.visible(1_000 + DELETED_VISIBLE_MS - 1);
   assert.deepEqual([row?.isDeleted, row?.value], [true, "1"]);
   assert.equal(rows.keyCount, 0);
-  assert.deepEqual(keys(rows, 1_000 + DELETED_SHOWN_MS), []);
+  assert.deepEqual(keys(rows, 1_000 + DELETED_VISIBLE_MS), []);
 });
 
-test("a key that is written again counts as existing", () => {
+test("a key that is recreated counts as existing", () => {
   const rows = new LiveRows();
   rows.apply([put("a", "1", 2), del("a", 3), put("a", "2", 4)], 0);
   assert.equal(rows.keyCount, 1);
-  assert.deepEqual(keys(rows, DELETED_SHOWN_MS * 2), ["a"]);
+  assert.deepEqual(keys(rows, DELETED_VISIBLE_MS * 2), ["a"]);
 });
 
-test("text that is not plain is quoted", () => {
+test("unprintable text is quoted", () => {
   assert.equal(displayText(Buffer.from("plain text ключ")), "plain text ключ");
   assert.equal(displayText(Buffer.from("two\nlines")), String.raw`"two\nlines"`);
   assert.equal(displayText(Uint8Array.of(0xff)), String.raw`"\xff"`);
-});
-
-test("ages", () => {
-  const cases: readonly (readonly [number | undefined, string])[] = [
-    [undefined, "before"],
-    [999_500, "now"],
-    [940_000, "1m"],
-    [988_000, "12s"],
-    [-9_000_000, "2h"],
-    [-200_000_000, "2d"],
-  ];
-  for (const [at, text] of cases) assert.equal(ageText(at, 1_000_000), text);
 });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isPlainTerminal } from "./terminal.ts";
+import { isDumbTerminal } from "./terminal.ts";
 
-test("a terminal that is dumb or unknown only prints lines", {
+test("a terminal is dumb if TERM says so or is unset", {
   skip: process.platform === "win32",
 }, () => {
-  assert.deepEqual([{ TERM: "dumb" }, {}, { TERM: "xterm" }].map(isPlainTerminal), [
+  assert.deepEqual([{ TERM: "dumb" }, {}, { TERM: "xterm" }].map(isDumbTerminal), [
     true,
     true,
     false,

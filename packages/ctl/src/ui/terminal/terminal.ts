@@ -1,107 +1,136 @@
-/**
- * The terminal while a program fills its screen. However the program ends, the terminal gets back its lines, its
- * cursor and its usual input.
- */
-import type { Size } from "../frame.ts";
-import { type Key, readKeys } from "./keyboard.ts";
+/** A full-screen terminal session. However the process exits, the screen, the cursor and the input mode are restored. */
+import { isDeepStrictEqual } from "node:util";
+import { escapeFrame, type Frame, type Size } from "../frame.ts";
+import { FrameWriter } from "./frame-writer.ts";
+import type { Key, mount, View } from "./ink-renderer.tsx";
+import { KeyStream } from "./key-stream.ts";
 
-const ESCAPE = "\u001b[";
-/** Another screen, no cursor, and no new line when a row is full. */
-const ENTER = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
-const LEAVE = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
-/** The shell's prompt gets a line of its own. */
-const LEAVE_PLAIN = "\r\n";
-/** For pseudo-terminals without a size. */
-const [COLUMNS_DEFAULT, ROWS_DEFAULT] = [80, 24];
-/** A process that still runs so long after SIGTSTP has not been stopped. */
-const STOP_MS = 100;
-const SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
+const CSI = "\u001b[";
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
+const ENTER = `${CSI}?1049h${CSI}?25l${CSI}?7l`;
+const LEAVE = `${CSI}?7h${CSI}?25h${CSI}?1049l`;
+/** Puts the shell prompt on a new line. */
+const LEAVE_DUMB = "\r\n";
+/** A process that is still running this long after SIGTSTP has not been stopped. */
+const STOP_TIMEOUT_MS = 100;
 
-/** True for a terminal that prints lines and may know no escape sequences: it says so, or does not say what it is. */
-export function isPlainTerminal({ TERM = "" }: NodeJS.ProcessEnv): boolean {
-  // Windows' own terminals know them, and set no TERM.
+/** True if the terminal may not support escape sequences: TERM is "dumb" or unset. */
+export function isDumbTerminal({ TERM = "" }: NodeJS.ProcessEnv): boolean {
+  // Windows terminals support them but do not set TERM.
   return TERM === "dumb" || (TERM === "" && process.platform !== "win32");
 }
 
-export interface TerminalEvents {
+/** Falls back to 80×24 for pseudo-terminals that report no size. */
+export function terminalSize(): Size {
+  return { columns: process.stdout.columns || 80, rows: process.stdout.rows || 24 };
+}
+
+export interface TerminalOptions {
+  readonly isDumb: boolean;
+  /** Receives every key except Ctrl-Z, which suspends the process. */
   readonly onKey: (key: Key) => void;
-  /** The screen is empty: it has another size, or was used by another program. */
-  readonly onBlank: () => void;
+  /** Called when the screen must be redrawn: after opening, resuming or resizing. */
+  readonly onInvalidate: () => void;
+  readonly onError: (error: unknown) => void;
 }
 
 export class Terminal {
-  readonly #events: TerminalEvents;
-  readonly #isPlain: boolean;
-  #stopReading: (() => void) | undefined;
+  readonly #options: TerminalOptions;
+  readonly #mount: typeof mount;
+  /** Set while the terminal is open. */
+  #active: { keys: KeyStream; writer: FrameWriter; view: View } | undefined;
+  #lastFrame: Frame | undefined;
 
-  /** A plain terminal prints lines, and knows no escape sequences. */
-  constructor(events: TerminalEvents, isPlain = false) {
-    this.#events = events;
-    this.#isPlain = isPlain;
+  private constructor(options: TerminalOptions, mountView: typeof mount) {
+    this.#options = options;
+    this.#mount = mountView;
   }
 
-  get size(): Size {
-    const { columns, rows } = process.stdout;
-    return { columns: columns || COLUMNS_DEFAULT, rows: rows || ROWS_DEFAULT };
+  /** Loads ink. The terminal is not touched before `open`. */
+  static async create(options: TerminalOptions): Promise<Terminal> {
+    return new Terminal(options, (await import("./ink-renderer.tsx")).mount);
   }
 
   get isOpen(): boolean {
-    return this.#stopReading !== undefined;
+    return this.#active !== undefined;
   }
 
   open(): void {
     if (this.isOpen) return;
-    this.#stopReading = readKeys(process.stdin, this.#events.onKey);
-    if (!this.#isPlain) process.stdout.write(ENTER);
-    process.stdout.on("resize", this.#events.onBlank);
-    for (const signal of SIGNALS) process.once(signal, this.#onSignal);
-    // The monitor comes before Node prints the error, which would be lost with the other screen.
-    process.once("uncaughtExceptionMonitor", this.close);
-    process.once("exit", this.close);
-    this.#events.onBlank();
+    const { isDumb, onError } = this.#options;
+    const keys = new KeyStream();
+    const writer = new FrameWriter(terminalSize().columns, isDumb);
+    const view = this.#mount(
+      { onKey: this.#onKey, onUnmount: () => this.#restore() },
+      {
+        // ink's types demand TTY streams, but it uses only the members that these two have.
+        stdin: keys as unknown as NodeJS.ReadStream,
+        stdout: writer as unknown as NodeJS.WriteStream,
+        // In this mode, ink writes each frame whole and without cursor movements, even if CI is set.
+        debug: true,
+        exitOnCtrlC: false,
+        isScreenReaderEnabled: false,
+      },
+    );
+    view.exited.catch(onError);
+    this.#active = { keys, writer, view };
+    process.stdin.setRawMode(true).setEncoding("utf8").on("data", keys.feed).resume();
+    if (!isDumb) process.stdout.write(ENTER);
+    process.stdout.on("resize", this.#invalidate);
+    this.#invalidate();
   }
 
-  readonly close = (): void => {
-    if (this.#stopReading === undefined) return;
-    this.#stopReading();
-    this.#stopReading = undefined;
-    process.stdout.write(this.#isPlain ? LEAVE_PLAIN : LEAVE);
-    process.stdout.off("resize", this.#events.onBlank);
-    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
-    process.off("uncaughtExceptionMonitor", this.close);
-    process.off("exit", this.close);
-  };
-
-  write(text: string): void {
-    if (this.isOpen) process.stdout.write(text);
+  close(): void {
+    this.#active?.view.unmount();
   }
 
-  /** Gives the terminal to another program as long as `work` runs. */
-  async lend<T>(work: () => Promise<T>): Promise<T> {
+  /** Does nothing while the terminal is closed. */
+  draw(frame: Frame): void {
+    if (this.#active === undefined || isDeepStrictEqual(frame, this.#lastFrame)) return;
+    this.#lastFrame = frame;
+    this.#active.writer.columns = frame.columns;
+    this.#active.view.update(escapeFrame(frame));
+  }
+
+  /** Releases the terminal to another process, such as an editor, while `task` runs. */
+  async suspendFor<T>(task: () => Promise<T>): Promise<T> {
     this.close();
     try {
-      return await work();
+      return await task();
     } finally {
       this.open();
     }
   }
 
-  /** Stops like other programs at Ctrl-Z. The shell's `fg` goes on. Without such a shell, nothing stops. */
-  suspend(): void {
+  #restore(): void {
+    if (this.#active === undefined) return;
+    process.stdin.off("data", this.#active.keys.feed).setRawMode(false).pause();
+    this.#active = undefined;
+    process.stdout.off("resize", this.#invalidate);
+    process.stdout.write(this.#options.isDumb ? LEAVE_DUMB : LEAVE);
+  }
+
+  readonly #invalidate = (): void => {
+    this.#lastFrame = undefined;
+    this.#active?.writer.invalidate();
+    this.#options.onInvalidate();
+  };
+
+  readonly #onKey = (key: Key): void => {
+    if (key === "ctrl-z") this.#stop();
+    else this.#options.onKey(key);
+  };
+
+  /** Stops the process until the shell's `fg`. Without job control, the terminal reopens immediately. */
+  #stop(): void {
     this.close();
     const resume = (): void => {
       clearTimeout(timer);
       process.off("SIGCONT", resume);
       this.open();
     };
-    const timer = setTimeout(resume, STOP_MS);
+    const timer = setTimeout(resume, STOP_TIMEOUT_MS);
     process.once("SIGCONT", resume);
     process.kill(process.pid, "SIGTSTP");
   }
-
-  /** Ends with the signal, so that the parent sees the usual status. */
-  readonly #onSignal = (signal: NodeJS.Signals): void => {
-    this.close();
-    process.kill(process.pid, signal);
-  };
 }
