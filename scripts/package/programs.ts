@@ -58,7 +58,7 @@ export async function buildCommandLine(root: string, target: string): Promise<st
     entryPoints: { kvorumctl: "packages/ctl/src/main.ts" },
     outdir: target,
     write: false,
-    plugins: [elsewhere, quickNet],
+    plugins: [elsewhere, quickNet, lazyStringWidth],
   });
   // Cached code cannot import, not even Node's own modules.
   const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
@@ -129,6 +129,22 @@ const QUICK_NET = `
     isIPv6: { value: (text) => String(text).includes(":") && net.isIPv6(text), enumerable: true },
   });
 `;
+
+/** Initializes string-width on first use. It creates an `Intl.Segmenter` at import, which ASCII tables do not need. */
+const lazyStringWidth: Plugin = {
+  name: "lazy-string-width",
+  setup(build) {
+    build.onResolve({ filter: /^string-width$/ }, ({ path, importer, resolveDir }) =>
+      basename(importer) === "display-width.ts"
+        ? { path, namespace: "lazy-string-width", pluginData: resolveDir }
+        : undefined,
+    );
+    build.onLoad({ filter: /^/, namespace: "lazy-string-width" }, ({ pluginData }) => ({
+      contents: 'export default (text) => require("string-width").default(text);',
+      resolveDir: pluginData as string,
+    }));
+  },
+};
 
 function external(path: string): { path: string; external: true } {
   return { path, external: true };

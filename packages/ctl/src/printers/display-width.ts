@@ -5,7 +5,7 @@
 import stringWidth from "string-width";
 import { withoutStyles } from "../host/escape.ts";
 
-/** True for printable ASCII, in which every character takes one column. */
+/** True for printable ASCII, in which every character takes one column. It needs no segmenter. */
 export const isAscii = (text: string): boolean => /^[ -~]*$/.test(text);
 
 const CACHE_SIZE_MAX = 20_000;
@@ -45,11 +45,12 @@ export interface Grapheme {
 
 /** Each step of Node's segmenter copies its whole input, so long text is segmented in windows of this length. */
 const WINDOW = 256;
-/** The locale is fixed because the default depends on LANG. */
-const segmenter = new Intl.Segmenter("en");
+let segmenter: Intl.Segmenter | undefined;
 
 /** Yields the grapheme clusters of a text. Text is truncated and wrapped only between them. */
 export function* graphemesOf(text: string): Generator<Grapheme, void, void> {
+  // The locale is fixed because the default depends on LANG.
+  segmenter ??= new Intl.Segmenter("en");
   for (let start = 0, size = WINDOW; start < text.length; ) {
     const isLast = start + size >= text.length;
     const found = Array.from(

@@ -4,7 +4,7 @@ import { prefixEnd } from "../input/key-range.ts";
 import { shown } from "../keyspace/key-text.ts";
 import { normalizeWidth } from "./keys/value-lines.ts";
 import { SelectList } from "./select-list.ts";
-import type { UiContext, Hint, Page } from "./context.ts";
+import type { Hint, Page, UiContext } from "./context.ts";
 import { LatestTaskRunner } from "./latest-task-runner.ts";
 import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
 import { problemText } from "../session/problem-text.ts";

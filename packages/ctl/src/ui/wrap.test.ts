@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wrapWords, wrapLine } from "./wrap.ts";
+import { wrapLine, wrapWords } from "./wrap.ts";
 
 test("a line wraps by display width", () => {
   const cases: readonly (readonly [string, readonly string[]])[] = [

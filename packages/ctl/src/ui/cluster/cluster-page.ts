@@ -8,9 +8,9 @@ import { unstyled } from "../../host/style.ts";
 import type { Hint, Page } from "../context.ts";
 import {
   type Cell,
+  type CellStyle,
   EMPTY_LINE,
   type Line,
-  type CellStyle,
   type Pane,
   type Size,
   textLine,
@@ -170,7 +170,7 @@ function findingLines(diagnosis: Diagnosis, columns: number): readonly Line[] {
 const BLOCKS = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 const STEPS = BLOCKS.length - 1;
 
-/** Draws a bar chart as bar string per row. The newest value is on the right, and the largest fills the height. */
+/** Draws a bar chart as one string per row. The newest value is on the right, and the largest fills the height. */
 function barChart(values: readonly number[], width: number, height: number): string[] {
   const visible = values.slice(-width);
   const peak = Math.max(...visible, Number.MIN_VALUE);

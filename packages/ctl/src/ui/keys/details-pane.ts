@@ -9,10 +9,10 @@ import { leaseId } from "../../printers/rows.ts";
 import type { UiContext } from "../context.ts";
 import { LatestTaskRunner } from "../latest-task-runner.ts";
 import { ListCursor } from "../list-cursor.ts";
-import { EMPTY_LINE, type Line, listLine, type CellStyle, type Size, textLine } from "../frame.ts";
+import { type CellStyle, EMPTY_LINE, type Line, listLine, type Size, textLine } from "../frame.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 import { wrapLine } from "../wrap.ts";
-import { KeyDetails, type HistoryEntry } from "./key-details.ts";
+import { type HistoryEntry, KeyDetails } from "./key-details.ts";
 
 const NO_RETAINED_HISTORY =
   "this server has no history before its last compaction; Kvorum retains a day";
@@ -36,8 +36,8 @@ export class DetailsPane {
 
   /** Loads the key if it differs from the one displayed. */
   show(name: Uint8Array | undefined): void {
-    const known = this.#details?.name;
-    if (name !== undefined && known !== undefined && Buffer.compare(known, name) === 0) return;
+    const current = this.#details?.name;
+    if (name !== undefined && current !== undefined && Buffer.compare(current, name) === 0) return;
     this.#details = name && new KeyDetails(this.#context.session, name);
     this.leave();
     if (this.#details !== undefined) this.#read((details) => details.refresh());

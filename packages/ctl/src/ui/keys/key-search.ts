@@ -6,7 +6,7 @@ import { problemText } from "../../session/problem-text.ts";
 import { type Line, listLine, type Size, textLine } from "../frame.ts";
 import { ListCursor } from "../list-cursor.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
-import type { SelectedKey, KeyList } from "./key-list.ts";
+import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";
 
 /** The scan stops after this many matches. */
@@ -83,8 +83,9 @@ export class KeySearch implements KeyList {
       if (this.#isStopped) return;
       for (const { key } of kvs) {
         const name = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("utf8");
-        if ((ignoreCase ? name.toLowerCase() : name).includes(this.text))
+        if ((ignoreCase ? name.toLowerCase() : name).includes(this.text)) {
           found.push(Buffer.from(key));
+        }
       }
       this.#scanned += kvs.length;
       this.#matches = found.slice(0, MATCHES_MAX);

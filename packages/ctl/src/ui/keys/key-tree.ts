@@ -8,7 +8,7 @@ import { ListCursor } from "../list-cursor.ts";
 import { type Line, listLine, type Size } from "../frame.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 import { Directory, type Item } from "./directory.ts";
-import type { SelectedKey, KeyList } from "./key-list.ts";
+import type { KeyList, SelectedKey } from "./key-list.ts";
 import { normalizeWidth } from "./value-lines.ts";
 
 const COUNT_WIDTH = 10;
@@ -67,7 +67,7 @@ export class KeyTree implements KeyList {
       const replace = await directory.reload(rows.flatMap(({ item }) => item ?? []));
       const selected = this.selected?.name;
       replace();
-      if (selected !== undefined) this.#cursor.index = indexOf(this.#root, selected);
+      if (selected !== undefined) this.#select(selected);
     }
     await countKeys(this.#visible);
   }
@@ -84,6 +84,10 @@ export class KeyTree implements KeyList {
       directory = parent && (parent.open ?? directory.open(parent));
       if (parent?.name.length === name.length) break;
     }
+    this.#select(name);
+  }
+
+  #select(name: Uint8Array): void {
     this.#cursor.index = indexOf(this.#root, name);
   }
 
@@ -116,8 +120,7 @@ export class KeyTree implements KeyList {
       case "left":
       case "backspace":
         if (isOpen) directory.close(item);
-        else if (directory !== this.#root)
-          this.#cursor.index = indexOf(this.#root, directory.prefix);
+        else if (directory !== this.#root) this.#select(directory.prefix);
         return true;
       default:
         return false;
@@ -130,8 +133,7 @@ export class KeyTree implements KeyList {
       await directory.readEnd();
       const last = directory.items.at(-1);
       const isStillSelected = this.#row?.directory === directory;
-      if (last !== undefined && isStillSelected)
-        this.#cursor.index = indexOf(this.#root, last.name);
+      if (last !== undefined && isStillSelected) this.#select(last.name);
       this.#context.redraw();
     });
   }

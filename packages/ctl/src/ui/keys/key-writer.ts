@@ -62,8 +62,9 @@ export class KeyWriter {
     const target = await beforeLastChange(this.#store, past, range);
     const { plan, skipped } = await this.#planUndo({ past, range, ...target });
     const [edit] = plan.largest?.change ?? [];
-    if (skipped.leaseEnded.count > 0)
+    if (skipped.leaseEnded.count > 0) {
       throw new Error("the previous version's lease no longer exists");
+    }
     if (edit === undefined) {
       const isUnknown = skipped.forgotten.count > 0 || skipped.unknown.text !== undefined;
       throw new Error(

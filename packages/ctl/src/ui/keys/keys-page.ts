@@ -9,7 +9,7 @@ import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { detailsWidth, listWidth, splitView } from "../split-view.ts";
 import type { Key } from "../terminal/ink-renderer.tsx";
 import { DetailsPane } from "./details-pane.ts";
-import type { SelectedKey, KeyList } from "./key-list.ts";
+import type { KeyList, SelectedKey } from "./key-list.ts";
 import { KeySearch } from "./key-search.ts";
 import { KeyTree } from "./key-tree.ts";
 import type { Deletion, KeyWriter } from "./key-writer.ts";

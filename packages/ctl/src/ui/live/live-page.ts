@@ -6,7 +6,7 @@ import { withPrefix } from "../../input/key-range.ts";
 import { shown } from "../../keyspace/key-text.ts";
 import { ageText } from "../../printers/age-text.ts";
 import { SelectList } from "../select-list.ts";
-import type { UiContext, Hint, Page } from "../context.ts";
+import type { Hint, Page, UiContext } from "../context.ts";
 import { normalizeWidth } from "../keys/value-lines.ts";
 import { type Line, type Pane, type Size, textLine } from "../frame.ts";
 import { problemText } from "../../session/problem-text.ts";

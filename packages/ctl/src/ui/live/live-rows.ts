@@ -41,7 +41,7 @@ export class LiveRows {
   readonly #rows = new Map<string, LiveRow>();
   #revision = 0;
 
-  /** The newest revision visible so far. */
+  /** The newest revision seen so far. */
   get revision(): number {
     return this.#revision;
   }

@@ -12,13 +12,17 @@ import { DIVIDER } from "../frame.ts";
 const CSI = "\u001b[";
 /** Synchronized output: a terminal that supports it displays the update atomically. */
 const [BEGIN_UPDATE, END_UPDATE] = [`${CSI}?2026h`, `${CSI}?2026l`];
+/** Spaces that are followed only by styles. */
+// oxlint-disable-next-line no-control-regex -- matches escape sequences
+const TRAILING_PADDING = / +(?=(?:\x1b\[\d+m)*$)/;
 
 /** Positions the divider absolutely, so that a character that the terminal measures differently cannot shift it. */
 function alignDivider(row: string): string {
   const index = row.indexOf(DIVIDER);
   if (index < 0) return row;
   const left = row.slice(0, index);
-  return `${left}${CSI}${displayWidth(stripVTControlCharacters(left)) + 1}G${row.slice(index)}`;
+  const column = displayWidth(stripVTControlCharacters(left)) + 1;
+  return `${left.replace(TRAILING_PADDING, "")}${CSI}${column}G${row.slice(index)}`;
 }
 
 export class FrameWriter extends Writable {
