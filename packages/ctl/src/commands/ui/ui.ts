@@ -6,8 +6,8 @@ import { requireTerminal } from "../../host/require-terminal.ts";
 import { unstyled } from "../../host/style.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
-import { Run } from "../../ui/run.ts";
-import { isPlainTerminal } from "../../ui/terminal/terminal.ts";
+import { runUi } from "../../ui/run.ts";
+import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import type { Host } from "../../host/host.ts";
 
@@ -30,7 +30,6 @@ export const ui: Command = async ({ args, flags, host, path }) => {
   try {
     const collector = await openCollector(session);
     const collect = () => collector.collect();
-    const { drawLines } = await import("../../views/draw-lines.tsx");
     // If the cluster does not answer, the guard decides at the first write.
     const isReadOnly =
       flags.bool("read-only") ||
@@ -39,9 +38,9 @@ export const ui: Command = async ({ args, flags, host, path }) => {
         (error: unknown) => error instanceof CtlError,
       ));
     const edit = isReadOnly ? undefined : editorFor(host, session);
-    const isPlain = isPlainTerminal(host.env);
+    const isDumb = isDumbTerminal(host.env);
     isOnScreen = true;
-    await new Run({ session, collect, prefix, separator, edit, isPlain }, drawLines).untilQuit();
+    await runUi({ session, collect, prefix, separator, edit, isDumb });
   } finally {
     session.close();
   }

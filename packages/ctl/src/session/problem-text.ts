@@ -1,0 +1,28 @@
+/** Describes errors in one line, for the UI and for diagnostic reports. */
+import { NoLeaderError, UnreachableError } from "@kvorum/client";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { errorText } from "../error-text.ts";
+import { adviceOn } from "./hints.ts";
+
+const isConnectionError = (error: unknown): error is UnreachableError | NoLeaderError =>
+  error instanceof UnreachableError || error instanceof NoLeaderError;
+
+export function problemText(error: unknown): string {
+  if (isConnectionError(error)) return error.message;
+  if (error instanceof EtcdError) {
+    if (isConnectionError(error.cause)) return error.cause.message;
+    if (error.code === GrpcCode.DeadlineExceeded) return "request timed out";
+    if (error.code === GrpcCode.Unimplemented) return "not supported by this server";
+    if (error.is(EtcdErrors.permissionDenied)) return "permission denied";
+    const advice = adviceOn(error);
+    return `${error.message}${advice === undefined ? "" : `; ${advice}`}`;
+  }
+  return errorText(error);
+}
+
+/** True if the error is a connection failure or a timeout, so a retry may succeed. */
+export function isConnectionProblem(error: unknown): boolean {
+  if (isConnectionError((error as Error).cause)) return true;
+  const codes: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
+  return error instanceof EtcdError && codes.includes(error.code);
+}

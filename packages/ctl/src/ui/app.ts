@@ -1,0 +1,219 @@
+/** The state of `kvorumctl ui`, independent of the terminal. Dispatches keys and composes frames from the pages. */
+import type { ClusterFacts } from "../diagnosis/observations.ts";
+import { isConnectionProblem, problemText } from "../session/problem-text.ts";
+import type { Session } from "../session/session.ts";
+import { ClusterPage } from "./cluster/cluster-page.ts";
+import type { Hint, Page, SuspendFor, UiContext } from "./context.ts";
+import {
+  type Cell,
+  EMPTY_LINE,
+  type Frame,
+  frameOf,
+  type Line,
+  type Size,
+  textLine,
+} from "./frame.ts";
+import { type EditKey, KeyWriter } from "./keys/key-writer.ts";
+import { KeysPage } from "./keys/keys-page.ts";
+import { LeasesPage } from "./leases-page.ts";
+import { LivePage } from "./live/live-page.ts";
+import { StatusBar } from "./status-bar.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
+import { UsersPage } from "./users-page.ts";
+import { wrapWords } from "./wrap.ts";
+
+export interface AppOptions {
+  readonly session: Session;
+  /** Queries the state of all members. */
+  readonly collect: () => Promise<ClusterFacts>;
+  readonly prefix: string;
+  readonly separator: string;
+  /** Undefined in read-only mode. */
+  readonly edit: EditKey | undefined;
+  readonly redraw: () => void;
+  readonly quit: () => void;
+  readonly suspendFor: SuspendFor;
+}
+
+const STATUS_HINTS: readonly Hint[] = [
+  ["?", "help"],
+  ["/", "filter"],
+  [":", "go to"],
+];
+const GLOBAL_KEYS: readonly Hint[] = [
+  ["1 2 3 …, Tab", "switch page"],
+  ["/", "filter by substring; Esc clears the filter"],
+  [":", "go to a key, a prefix or a page"],
+  ["arrows, j k", "move; PgUp and PgDn scroll, g and G jump to the top and bottom"],
+  ["Enter, Esc", "open a directory, a value or a change; go back"],
+  ["q, Ctrl-C", "quit"],
+];
+const HELP_KEY_WIDTH = 14;
+const [COLUMNS_MIN, ROWS_MIN] = [60, 12];
+/** The title bar and the status bar. */
+const RESERVED_ROWS = 2;
+
+export class App {
+  readonly #options: AppOptions;
+  readonly #statusBar = new StatusBar();
+  readonly #context: UiContext;
+  readonly #pages: readonly Page[];
+  readonly #keys: KeysPage;
+  readonly #cluster = new ClusterPage();
+  readonly #live: LivePage;
+  #page: Page;
+  #isHelpOpen = false;
+
+  constructor(options: AppOptions) {
+    const { session, edit } = options;
+    this.#options = options;
+    this.#context = this.#createContext();
+    this.#keys = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
+    this.#live = new LivePage(this.#context);
+    const others = [new LeasesPage(this.#context), new UsersPage(this.#context)];
+    this.#pages = [this.#keys, this.#cluster, this.#live, ...others];
+    this.#page = this.#keys;
+  }
+
+  #createContext(): UiContext {
+    const { session, prefix, separator, edit, redraw, suspendFor } = this.#options;
+    return {
+      session,
+      prefix,
+      separator,
+      isReadOnly: edit === undefined,
+      redraw,
+      suspendFor,
+      watch: (text) => {
+        this.#live.setPrefix(text);
+        this.#open(this.#live);
+      },
+      notify: (text) => {
+        this.#statusBar.notify(text);
+        redraw();
+      },
+      confirm: (question, task) =>
+        this.#statusBar.confirm(question, () => void this.#context.runTask(task)),
+      prompt: (label, text, onAccept) => this.#statusBar.prompt({ label, text, onAccept }),
+      runTask: async (task) => {
+        try {
+          await task();
+        } catch (error) {
+          this.#statusBar.notify(problemText(error));
+        }
+        redraw();
+      },
+    };
+  }
+
+  async refreshCluster(): Promise<void> {
+    this.#cluster.update(await this.#options.collect());
+    this.#options.redraw();
+  }
+
+  async refreshPage(): Promise<void> {
+    try {
+      await this.#page.refresh();
+    } catch (error) {
+      // The title bar already reports connection errors.
+      if (!isConnectionProblem(error)) this.#statusBar.notify(problemText(error));
+    }
+    this.#options.redraw();
+  }
+
+  onKey(key: Key): void {
+    if (this.#isHelpOpen) this.#isHelpOpen = false;
+    else if (!this.#statusBar.onKey(key) && !this.#page.onKey(key)) this.#onGlobalKey(key);
+    this.#options.redraw();
+  }
+
+  frame({ columns, rows }: Size): Frame {
+    if (columns < COLUMNS_MIN || rows < ROWS_MIN) {
+      const text = `The terminal is too small: ${columns}×${rows}, and ui needs ${COLUMNS_MIN}×${ROWS_MIN}.`;
+      const lines = wrapWords(text, columns).map((line) => textLine(line));
+      return frameOf(lines.slice(0, rows), columns);
+    }
+    const inner = { columns, rows: rows - RESERVED_ROWS };
+    const body = this.#isHelpOpen
+      ? frameOf(helpLines(this.#page), columns).panes
+      : this.#page.panes(inner);
+    const status = this.#statusBar.line([...STATUS_HINTS, ...this.#page.hints], columns);
+    const panes = [
+      { row: 0, column: 0, width: columns, lines: [this.#titleBar()] },
+      { row: rows - 1, column: 0, width: columns, lines: [status] },
+      ...body.map((pane) => ({
+        ...pane,
+        row: pane.row + 1,
+        lines: pane.lines.slice(0, inner.rows),
+      })),
+    ];
+    return { columns, rows, panes };
+  }
+
+  #titleBar(): Line {
+    const tabs = this.#pages.map(({ name }, i): Cell => {
+      const text = `${i + 1} ${name}`;
+      const isOpen = name === this.#page.name;
+      return {
+        text: isOpen ? `[${text}]` : ` ${text} `,
+        width: text.length + 2,
+        style: isOpen ? "strong" : "dim",
+      };
+    });
+    return { cells: [...tabs, this.#indicators()] };
+  }
+
+  /** The cluster warning if there is one; otherwise the filter and the read-only mode. */
+  #indicators(): Cell {
+    const { warning } = this.#cluster;
+    if (warning !== undefined) return { text: warning, style: "bad" };
+    const { filter } = this.#page;
+    const parts = [filter === "" ? "" : `/${filter}`, this.#context.isReadOnly ? "read-only" : ""];
+    return { text: parts.filter(Boolean).join("   "), alignRight: true, style: "dim" };
+  }
+
+  #onGlobalKey(key: Key): void {
+    const index = this.#pages.indexOf(this.#page);
+    const numbered = this.#pages[Number(key) - 1];
+    if (numbered !== undefined) this.#open(numbered);
+    else if (key === "tab") this.#open(this.#pages[(index + 1) % this.#pages.length] ?? this.#keys);
+    else if (key === "q" || key === "ctrl-c") this.#options.quit();
+    else if (key === "?") this.#isHelpOpen = true;
+    else if (key === "/") this.#promptForFilter();
+    else if (key === ":") this.#context.prompt(":", "", (text) => this.#goTo(text));
+    else if (key === "escape") this.#page.filter = "";
+  }
+
+  #promptForFilter(): void {
+    const onChange = (text: string): void => void (this.#page.filter = text);
+    const onCancel = (): void => onChange("");
+    this.#statusBar.prompt({ label: "/", text: this.#page.filter, onChange, onCancel });
+  }
+
+  #open(page: Page): void {
+    this.#page = page;
+    void this.#context.runTask(() => page.refresh());
+  }
+
+  #goTo(text: string): void {
+    if (text === "") return;
+    const page = this.#pages.find(({ name }) => name === text);
+    this.#open(page ?? this.#keys);
+    if (page === undefined) void this.#context.runTask(() => this.#keys.goTo(text));
+  }
+}
+
+function helpLines({ name, hints }: Page): readonly Line[] {
+  const hintLine = ([key, action]: Hint): Line => ({
+    cells: [{ text: key, width: HELP_KEY_WIDTH, style: "strong" }, { text: action }],
+  });
+  const heading = hints.length === 0 ? [] : [EMPTY_LINE, textLine(`On the ${name} page`, "dim")];
+  return [
+    textLine("On all pages", "dim"),
+    ...GLOBAL_KEYS.map(hintLine),
+    ...heading,
+    ...hints.map(hintLine),
+    EMPTY_LINE,
+    textLine("Press any key to close this help.", "dim"),
+  ];
+}

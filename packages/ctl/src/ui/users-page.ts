@@ -1,0 +1,125 @@
+/** The users page: users with their roles and permissions. */
+import { Auth, EtcdError, GrpcCode, type Permission, Permission_Type } from "@kvorum/proto";
+import { prefixEnd } from "../input/key-range.ts";
+import { shown } from "../printers/key-text.ts";
+import { normalizeWidth } from "./keys/value-lines.ts";
+import { SelectList } from "./select-list.ts";
+import type { Hint, Page, UiContext } from "./context.ts";
+import { LatestTaskRunner } from "./latest-task-runner.ts";
+import { EMPTY_LINE, type Line, type Pane, type Size, textLine } from "./frame.ts";
+import { problemText } from "../session/problem-text.ts";
+import { splitView } from "./split-view.ts";
+import type { Key } from "./terminal/ink-renderer.tsx";
+
+/** The root role has all permissions implicitly. */
+const ROOT_ROLE = "root";
+
+interface UserDetails {
+  readonly name: string;
+  readonly lines: readonly Line[];
+}
+
+export class UsersPage implements Page {
+  readonly name = "users";
+  readonly hints: readonly Hint[] = [];
+  readonly #context: UiContext;
+  readonly #loader = new LatestTaskRunner();
+  readonly #users = new SelectList<string>({
+    nameOf: (name) => name,
+    cells: (name) => [{ text: normalizeWidth(name) }],
+  });
+  #details: UserDetails | undefined;
+  /** Says whether authentication is enabled; empty if unknown. */
+  #authStatus = "";
+  #errorMessage = "";
+
+  constructor(context: UiContext) {
+    this.#context = context;
+  }
+
+  get filter(): string {
+    return this.#users.filter;
+  }
+
+  set filter(text: string) {
+    this.#users.filter = text;
+  }
+
+  async refresh(): Promise<void> {
+    const { client, call } = this.#context.session;
+    try {
+      this.#authStatus = await this.#readAuthStatus();
+      this.#users.items = (await call((limits) => client.call(Auth.userList, {}, limits))).users;
+      this.#errorMessage = "";
+      await this.#readDetails();
+    } catch (error) {
+      this.#errorMessage = problemText(error);
+    }
+  }
+
+  onKey(key: Key): boolean {
+    if (!this.#users.onKey(key)) return false;
+    this.#loader.run(() => this.#context.runTask(() => this.#readDetails()));
+    return true;
+  }
+
+  panes(size: Size): readonly Pane[] {
+    const { selected } = this.#users;
+    const list = [...this.#users.lines(size.rows - 3)];
+    if (this.#errorMessage !== "") list.push(textLine(this.#errorMessage, "bad"));
+    else if (list.length === 0) list.push(textLine("no users", "dim"));
+    const isKnown = this.#details?.name === selected;
+    const details = isKnown ? this.#details?.lines : undefined;
+    return splitView(size, [textLine(this.#authStatus, "dim"), EMPTY_LINE, ...list], details ?? []);
+  }
+
+  async #readAuthStatus(): Promise<string> {
+    const { client, call } = this.#context.session;
+    try {
+      const { enabled } = await call((limits) => client.call(Auth.authStatus, {}, limits));
+      return enabled ? "authentication is enabled" : "authentication is disabled";
+    } catch (error) {
+      // etcd 3.4 has no AuthStatus RPC.
+      if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return "";
+      throw error;
+    }
+  }
+
+  async #readDetails(): Promise<void> {
+    const { client, call } = this.#context.session;
+    const { selected: name } = this.#users;
+    if (name === undefined) return;
+    const { roles } = await call((limits) => client.call(Auth.userGet, { name }, limits));
+    const lines: Line[] = [textLine(normalizeWidth(name), "strong"), EMPTY_LINE];
+    if (roles.length === 0) lines.push(textLine("no roles", "dim"));
+    for (const role of roles) {
+      const { perm } = await call((limits) => client.call(Auth.roleGet, { role }, limits));
+      const permissions = perm.map(permissionText);
+      if (role === ROOT_ROLE) permissions.push("all permissions");
+      lines.push(
+        textLine(`role ${normalizeWidth(role)}`, "strong"),
+        ...permissions.map((text) => textLine(`  ${text}`)),
+      );
+    }
+    this.#details = { name, lines };
+  }
+}
+
+const PERMISSION_TYPES: Readonly<Record<number, string>> = {
+  [Permission_Type.READ]: "read",
+  [Permission_Type.WRITE]: "write",
+  [Permission_Type.READWRITE]: "read and write",
+};
+
+function rangeText({ key, rangeEnd }: Permission): string {
+  if (rangeEnd.length === 0) return shown(key);
+  const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const isFirst = key.length === 0 || (key.length === 1 && key[0] === 0);
+  if (isOpen) return isFirst ? "all keys" : `${shown(key)} and all later keys`;
+  const isPrefix = Buffer.compare(prefixEnd(key), rangeEnd) === 0;
+  return isPrefix ? `${shown(key)}*` : `${shown(key)} up to ${shown(rangeEnd)}`;
+}
+
+function permissionText(permission: Permission): string {
+  return `${PERMISSION_TYPES[permission.permType] ?? "?"} ${rangeText(permission)}`;
+}
