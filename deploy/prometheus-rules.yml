@@ -40,7 +40,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value }}% of its quota"
-          description: At 100% writes are refused. Compact, or raise the quota.
+          description: At 100%, writes are rejected. Compact or raise the quota.
 
       - alert: KvorumDiskFillsUp
         expr: kvorum_disk_short{job="kvorum"} == 1
@@ -71,8 +71,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for {{ $labels.To }}"
-          description: Writes wait for the network between members.
+          summary: "{{ $labels.instance }} has a p99 round-trip time of {{ $value | humanizeDuration }} to peer {{ $labels.To }}"
+          description: Network latency between members is delaying writes.
 
       - alert: KvorumFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job="kvorum"}[15m]) > 0
@@ -118,13 +118,13 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} days left for a certificate of its {{ $labels.side }} port"
-          description: Then nobody can connect with it. Replace the file; the member need not restart.
+          summary: "A certificate for the {{ $labels.side }} port of {{ $labels.instance }} expires in {{ $value }} days"
+          description: TLS handshakes fail once it expires. Replace the file; no restart is needed.
 
       - alert: KvorumMixedVersions
         expr: count(count by (server_version) (kvorum_server_version{job="kvorum"})) > 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "Members run {{ $value }} releases of Kvorum"
-          description: An upgrade was not completed. `kvorumctl endpoint status --cluster -w fields` says which member is behind.
+          summary: "Members are running {{ $value }} different Kvorum releases"
+          description: A rolling upgrade is incomplete. Run `kvorumctl endpoint status --cluster -w fields` to find the outdated member.

@@ -70,7 +70,7 @@ describe("cluster settings", { skip }, () => {
     await member.stop();
     member.flags[QUOTA] = "600000";
     await member.start();
-    assert.ok(member.hasLogged("the cluster's settings count instead of this member's flags"));
+    assert.ok(member.hasLogged("cluster settings override this member's flags"));
     assert.equal(await quotaOf(member), 2 ** 30);
     const flags = { m0: "500000", m1: "500000", m2: "600000" };
     assert.deepEqual(await listed(), { name: QUOTA, cluster: "1GiB", flags });
@@ -92,7 +92,7 @@ describe("cluster settings", { skip }, () => {
   test("an invalid value changes nothing and gets a one-line error", async () => {
     const words = ["config", "set", "max-txn-ops", "7", "quota-backend", "8GiB"];
     const { stdout, stderr, code } = await ctl.run(words);
-    const expected = `Error: a cluster has no setting "quota-backend": did you mean ${QUOTA}?\n`;
+    const expected = `Error: unknown cluster setting "quota-backend": did you mean ${QUOTA}?\n`;
     assert.deepEqual([stdout, stderr, code], ["", expected, 128]);
     const { settings } = await ctl.json<Listed>("config", "list");
     assert.equal(settings.find(({ name }) => name === "max-txn-ops")?.cluster, null);

@@ -127,7 +127,7 @@ test("the data directory of a stopped member can be defragmented", async (t) => 
 
   const nowhere = await run(["defrag", "--data-dir=/nowhere"]);
   assert.deepEqual([nowhere.code, nowhere.stdout], [1, ""]);
-  assert.match(nowhere.stderr, /\/nowhere is no data directory of a member\)\n$/);
+  assert.match(nowhere.stderr, /\/nowhere is not a member's data directory\)\n$/);
 });
 
 const notRoot = process.getuid?.() !== 0 && "only root can work for others";

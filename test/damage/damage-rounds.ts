@@ -140,7 +140,7 @@ async function lostIn(read: Promise<unknown>): Promise<string[]> {
     return [];
   } catch (error) {
     const names =
-      error instanceof Error ? /damaged on this member: (.*)/.exec(error.message) : null;
+      error instanceof Error ? /corrupt on this member: (.*)/.exec(error.message) : null;
     if (names === null) throw error;
     return [...new Set([...names[1]!.matchAll(/key "([^"]*)"/g)].map((match) => match[1]!))];
   }

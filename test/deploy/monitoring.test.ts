@@ -30,7 +30,7 @@ test("members export every metric that the alerts and dashboard use", async () =
 
 test("the manual lists the same alerts as the rules file, in the same order", () => {
   const manual = readFileSync(join(import.meta.dirname, "../../docs/monitoring.md"), "utf8");
-  const table = /^## What deserves an alert\n([\s\S]*?)^## /m.exec(manual)?.[1] ?? "";
+  const table = /^## Alerts\n([\s\S]*?)^## /m.exec(manual)?.[1] ?? "";
   const rows = [...table.matchAll(/^\| `(Kvorum\w+)` \| ([^|]*) \|/gm)];
   const rules = alertRules();
   assert.deepEqual(

@@ -84,21 +84,21 @@ tests:
           - exp_labels: { job: kvorum, instance: m1, severity: warning }
             exp_annotations:
               summary: m1 has used 90% of its quota
-              description: At 100% writes are refused. Compact, or raise the quota.
+              description: At 100%, writes are rejected. Compact or raise the quota.
       - eval_time: 35m
         alertname: KvorumCertificateExpires
         exp_alerts:
           - exp_labels: { job: kvorum, instance: m1, side: client, use: server, severity: warning }
             exp_annotations:
-              summary: m1 has 13 days left for a certificate of its client port
-              description: Then nobody can connect with it. Replace the file; the member need not restart.
+              summary: A certificate for the client port of m1 expires in 13 days
+              description: TLS handshakes fail once it expires. Replace the file; no restart is needed.
       - eval_time: 35m
         alertname: KvorumSlowPeer
         exp_alerts:
           - exp_labels: { job: kvorum, instance: m1, To: b, severity: warning }
             exp_annotations:
-              summary: m1 waits 203.8ms for b
-              description: Writes wait for the network between members.
+              summary: m1 has a p99 round-trip time of 203.8ms to peer b
+              description: Network latency between members is delaying writes.
 
   - name: a member that is well is left in peace
     interval: 1m
@@ -158,5 +158,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Members run 2 releases of Kvorum
-              description: An upgrade was not completed. `kvorumctl endpoint status --cluster -w fields` says which member is behind.
+              summary: Members are running 2 different Kvorum releases
+              description: A rolling upgrade is incomplete. Run `kvorumctl endpoint status --cluster -w fields` to find the outdated member.

@@ -27,7 +27,7 @@ test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) 
   assert.equal(await ctl.out("get", "key"), "key\nvalue\n");
   for (const member of cluster.members) {
     assert.ok(member.hasLogged("700 is recommended"));
-    assert.ok(member.hasLogged("other users can read the authority's key"));
+    assert.ok(member.hasLogged("other users can read the CA key"));
   }
 
   await first.kill();

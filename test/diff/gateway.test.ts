@@ -128,8 +128,8 @@ const REQUESTS: [path: string, body: string | object, headers?: Record<string, s
 
 /** A second message, which etcd ignores, and a comparison that etcd would silently change. */
 const REFUSED: [path: string, body: string, reason: RegExp][] = [
-  ["/v3/kv/put", '{"key":"YQ=="} {"key":"Yg=="}', /takes one message/],
-  ["/v3/kv/put", '{"key":"YQ=="}, "value":"Yg=="', /takes one message/],
+  ["/v3/kv/put", '{"key":"YQ=="} {"key":"Yg=="}', /accepts one message/],
+  ["/v3/kv/put", '{"key":"YQ=="}, "value":"Yg=="', /accepts one message/],
   ["/v3/kv/txn", '{"compare":[{"key":"YQ==","result":"GREATR"}]}', /enum field result: "GREATR"/],
   ["/v3/kv/put", '{"key":"YQ==","lease":"0,5"}', /int64 field lease: "0,5"/],
 ];

@@ -17,7 +17,7 @@ export interface JsonDifference {
 
 /** Kvorum's error messages for the JSON requests that docs/compatibility.md lists as differences. */
 const REFUSED_HERE: readonly RegExp[] = [
-  /the call takes one message|after top-level value/,
+  /the method accepts one message|after top-level value/,
   /invalid value for enum field (result|target): \\"/,
   // The number is followed by other text.
   /invalid value for u?int(32|64) field \w+: \\"-?\d[\d.eE+-]*[^\w.+\\-]/,

@@ -46,22 +46,22 @@ describe("an unusable invitation", { skip }, () => {
     after(() => (first.running ? first.kill() : undefined));
     first.spawn();
     const second = await promoted(ctl, "m2");
-    await refuses(line, /^cannot join the cluster: the invitation was used already/);
+    await refuses(line, /^cannot join the cluster: the invitation has already been used/);
     await remove(ctl, second);
-    await refuses(line, /the invitation was used already/);
+    await refuses(line, /the invitation has already been used/);
     await first.exited();
 
     const short = await invite("--ttl=1s");
     const { x: endSeconds } = contentOf(short) as { readonly x: number };
     await waitFor(() => Date.now() > (endSeconds + 1) * 1000, "the invitation to expire");
-    await refuses(short, /the invitation has expired at 2.*: make another one$/);
+    await refuses(short, /the invitation expired at 2.*: create a new one$/);
 
     const other = await Cluster.start({ size: 1 });
     after(() => other.dispose());
     const theirs = await kvorumctl(other.endpoints).out("member", "invite");
     const moved = JSON.stringify({ ...contentOf(theirs), e: [cluster.member(0).clientUrl] });
     const mixed = `kvorum --join kvorum1_${Buffer.from(moved).toString("base64url")}`;
-    await refuses(mixed, /for another cluster than the one that answers here/);
+    await refuses(mixed, /for a different cluster/);
   });
 
   test("is for a member that was announced at another address", async () => {
@@ -81,16 +81,16 @@ describe("an unusable invitation", { skip }, () => {
 
   test("is truncated", async () => {
     const line = (await invite()).trim();
-    await refuses(line.slice(0, -9), /^--join: the token "kvorum1_.*" is not whole; copy the line/);
+    await refuses(line.slice(0, -9), /^--join: the token "kvorum1_.*" is truncated or malformed; copy the output/);
   });
 
   test("has a name that is already in use", async () => {
     const { name } = cluster.member(0);
     const { code, stderr } = await ctl.run(["member", "invite", `--name=${name}`]);
     assert.notEqual(code, 0);
-    assert.match(stderr, /^Error: .*the cluster has a member with the name "m0"/m);
+    assert.match(stderr, /^Error: .*the cluster already has a member named "m0"/m);
     const line = (await invite()).trim();
-    await refuses(`${line} --name=${name}`, /has a member with the name "m0": choose another/);
+    await refuses(`${line} --name=${name}`, /has a member named "m0": choose another/);
   });
 
   test("comes from a host whose clock is off by a year", async () => {
@@ -108,7 +108,7 @@ describe("an unusable invitation", { skip }, () => {
         assert.ok(error instanceof EtcdError);
         assert.equal(
           error.message,
-          `the clock of the new machine is 365 days ${where} the cluster's: set it, then run the same line again`,
+          `the new host's clock is 365 days ${where} the cluster's: correct it, then rerun the command`,
         );
         return true;
       });
@@ -123,7 +123,7 @@ describe("an unusable invitation", { skip }, () => {
     await refuses(`${line} --data-dir=own`, /^data directory own already has a member: /, folder);
     mkdirSync(join(folder, "etcd/member/snap"), { recursive: true });
     writeFileSync(join(folder, "etcd/member/snap/db"), "");
-    await refuses(`${line} --data-dir=etcd`, /already has a member of etcd: choose/, folder);
+    await refuses(`${line} --data-dir=etcd`, /already contains an etcd member: choose/, folder);
     assert.ok(existsSync(join(folder, "own/member/wal")));
   });
 });

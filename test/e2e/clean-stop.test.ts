@@ -7,7 +7,7 @@ import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";
 import { Cluster } from "../harness/cluster.ts";
 
-const TAKEN = "took the index from its image";
+const TAKEN = "loaded the index from its image";
 
 async function everything(cluster: Cluster): Promise<unknown> {
   const member = cluster.member(0);

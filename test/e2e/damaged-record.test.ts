@@ -49,7 +49,7 @@ test("a single member serves and backs up everything except a corrupt record, ev
     await ctl.out("get", "b", "--prefix", "--print-value-only"),
     `${valueOf("before")}\n${valueOf("behind")}\n`,
   );
-  assert.ok(member.hasLogged("a stored record is damaged"));
+  assert.ok(member.hasLogged("a stored record is corrupt"));
   assert.match(await ctl.out("endpoint", "status"), /damaged records: 1/);
   const swap = 'val("lost") = "x"\n\nput before new\n\n\n';
   assert.ok(refused(await ctl.run(["txn"], { input: swap })).includes(LOST));
@@ -119,7 +119,7 @@ test("a member stops rather than apply an entry differently from the others, and
   assert.equal(done.code, 0, done.stderr);
   assert.deepEqual(await damaged.exited(), { code: 1, signal: undefined });
   assert.ok(damaged.hasLogged('damaged on this member only: key \\"lost\\" at revision 3'));
-  assert.ok(damaged.hasLogged("let it join again"));
+  assert.ok(damaged.hasLogged("rejoin it"));
   assert.equal(await rest.out("get", "other", "--print-value-only"), "swapped\n");
 
   const { members } = await rest.json<{ members: { name: string; ID: bigint }[] }>(

@@ -31,7 +31,7 @@ test("the last member of a cluster continues alone, and the others stay out", as
   // A second start with the same flag finds no member to remove.
   await last.stop();
   await last.start();
-  assert.ok(!last.hasLogged("forced a new cluster"));
+  assert.ok(!last.hasLogged("forced a new single-member cluster"));
 
   // With etcd, a removed member that comes back keeps requesting votes without success.
   second.spawn();

@@ -45,7 +45,7 @@ async function failAndLoseCache(
   disk.fill();
   await write(put);
   // The store may find other disk blocks that accept its data.
-  const hasRecovered = (): boolean => member.hasLogged("the disk has room again");
+  const hasRecovered = (): boolean => member.hasLogged("disk space is available again");
   await waitFor(() => hasRecovered() || !member.running, "the member to exit or recover");
   if (member.running) await member.kill();
   else assert.notEqual((await member.exited()).code, 0);

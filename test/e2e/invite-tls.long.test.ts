@@ -120,13 +120,13 @@ describe("invitations with TLS and auth", { skip }, () => {
     const token = JSON.parse(Buffer.from(packed, "base64url").toString()) as object;
     const changed = Buffer.from(JSON.stringify({ ...token, a: "00".repeat(32) }));
     const reason = await refusal(`${start}kvorum1_${changed.toString("base64url")}`);
-    assert.match(reason, /^another authority than the invitation's answers at https:/);
+    assert.match(reason, /^the CA at https:/);
   });
 
   test("a member without an invitation is rejected", async () => {
     const plain = `kvorum --name=x --join=https://${cluster.member(0).endpoint}`;
     const own = `--cert-file=${ofMember.certFile} --key-file=${ofMember.keyFile} --trusted-ca-file=${ca}`;
-    assert.match(await refusal(`${plain} ${own}`), /new members for an invitation: make one with/);
+    assert.match(await refusal(`${plain} ${own}`), /new members need an invitation: /);
   });
 });
 
@@ -173,6 +173,6 @@ test("a CA key that is readable by others, or matches no CA, is rejected", {
   const another = join(folder, "another-key.pem");
   writeFileSync(another, new TestCa("another").key, { mode: 0o600 });
   const line = `kvorum --data-dir=unused --peer-trusted-ca-file=${ca} --authority-key-file=`;
-  assert.match(await refusal(line + open), /other users can read the authority's key .*chmod 600/);
-  assert.match(await refusal(line + another), /another-key.pem is not the key of an authority in/);
+  assert.match(await refusal(line + open), /other users can read the CA key .*chmod 600/);
+  assert.match(await refusal(line + another), /another-key.pem is not the key of a CA in/);
 });

@@ -50,9 +50,9 @@ test("a member that cannot write its log file reports it, logs to stderr and kee
 }, async () => {
   const member = await startMember({ "log-outputs": "/dev/full", "log-format": "console" });
   assert.equal((await fetch(`${member.clientUrl}/health`)).status, 200);
-  assert.match(member.log[0]!, /\twarn\t.*cannot write the log file.*ENOSPC/);
+  assert.match(member.log[0]!, /\twarn\t.*failed to write to the log file.*ENOSPC/);
   assert.match(member.log[1]!, /\tinfo\t\S+\tRunning: \t\{"args": \["kvorum", /);
-  assert.equal(member.log.filter((line) => line.includes("cannot write")).length, 1);
+  assert.equal(member.log.filter((line) => line.includes("failed to write")).length, 1);
 });
 
 test("slow requests are logged with their parameters, but without values", async () => {

@@ -128,7 +128,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     assert.equal(count, String(KEYS));
     assert.equal(kvs.filter(({ value }) => value === VALUE.toString("base64")).length, KEYS);
     assert.ok((await rejections("unread_response")) > 0);
-    await member.waitForLog("does not read the response");
+    await member.waitForLog("is not reading the response");
     for (const stream of unread) stream.destroy();
     await released();
   });

@@ -173,11 +173,11 @@ test("directories that cannot be rescued get a one-sentence error and are left u
   const cases: [args: string[], code: number, message: RegExp][] = [
     [[], 128, /needs the data directories, or the endpoints/],
     [[at("nowhere")], 128, /is neither a readable directory nor an endpoint/],
-    [[at("empty")], 1, /empty is no data directory of a member$/],
+    [[at("empty")], 1, /empty is not a member's data directory$/],
     [[at("etcd")], 1, /was written by etcd/],
     [[member.dataDir, "127.0.0.1:1"], 128, /data directories or endpoints, not both/],
-    [[member.dataDir, at("copy")], 1, /are of the same member/],
-    [[member.dataDir, stranger.dataDir], 1, /are of different clusters/],
+    [[member.dataDir, at("copy")], 1, /belong to the same member/],
+    [[member.dataDir, stranger.dataDir], 1, /belong to different clusters/],
     [["127.0.0.1:1"], 2, /no member answers/],
   ];
   for (const [args, code, message] of cases) {

@@ -105,7 +105,7 @@ test("a member restored without the cluster's flags does not run alongside the o
     await kvorumctl("").out("snapshot", "restore", join(folder, "late"), `--data-dir=${dataDir}`);
   }
   await first.start();
-  assert.ok(first.hasLogged("the restored membership applies"));
+  assert.ok(first.hasLogged("using the restored membership"));
   await assertStartRefused(second, "runs as a separate cluster");
   await first.kill();
   await restoreAndStart("late", [first, cluster.member(2)]);

@@ -96,11 +96,11 @@ test("a leader with a stalled disk transfers leadership", { skip }, async (t) =>
   writeFileSync(sign, "");
   await scene.write();
   const next = await scene.nextLeader();
-  assert.ok(former.hasLogged("the disk hangs; handing over leadership"));
+  assert.ok(former.hasLogged("disk stall detected; transferring leadership"));
   await scene.write();
   const ready = await fetch(`${former.clientUrl}/readyz?verbose`);
   assert.equal(ready.status, 503);
-  assert.match(await ready.text(), /^\[-\]linearizable_read failed: the disk does not sync/m);
+  assert.match(await ready.text(), /^\[-\]linearizable_read failed: disk stall/m);
   assert.equal((await fetch(`${former.clientUrl}/livez`)).status, 200);
   await renewals(next, TTL_SECONDS);
 

@@ -31,7 +31,7 @@ test("adding a peer URL that points to another cluster does not stop any member"
     client.call(KV.put, { key, value: Buffer.from(value) });
   await put("1");
   await client.call(ClusterService.memberAdd, { peerURLs: [other.member(0).peerUrl] });
-  await member.waitForLog("the URL of a new member leads to another cluster");
+  await member.waitForLog("a new member's URL points to another cluster");
   // As the only live member of two, it has no leader, and reports that when the request times out.
   await assert.rejects(put("2"), /etcdserver: no leader/);
   const { kvs } = await client.call(KV.range, { key, serializable: true });
@@ -85,7 +85,7 @@ test("members that bootstrap again without their data do not mix with the member
   }
   await Promise.all(others.map((other) => other.ready()));
   keeper.spawn();
-  await keeper.waitForLog("founded anew without our data");
+  await keeper.waitForLog("bootstrapped again without the existing data");
   const [other] = others;
   assert.ok(other);
   // The new cluster's log grows longer than that of the member that kept its data.
@@ -114,7 +114,7 @@ test("a member started with --force-new-cluster does not stop the others", { ski
   forced.flags["force-new-cluster"] = "true";
   await forced.start();
   for (const member of [leader, other]) member.resume();
-  await leader.waitForLog("says that this member was removed, but its cluster works");
+  await leader.waitForLog("reports that this member was removed, but its cluster is healthy");
   await cluster.clientOf(other).put("still").value("1");
   assert.equal(await cluster.clientOf(leader).get("still").string(), "1");
 });

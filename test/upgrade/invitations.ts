@@ -26,7 +26,7 @@ export async function handOverInvitations(
     first.command = to;
     early.command = [...to, ...joinFlags];
     await Promise.all([first.start(), early.start()]);
-    assert.match(await refusal(used), /the invitation was used already/);
+    assert.match(await refusal(used), /the invitation (was used already|has already been used)/);
     late.spawn();
     await promoted(ctl, "late");
   } finally {

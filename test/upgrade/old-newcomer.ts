@@ -28,7 +28,7 @@ export async function addOldNewcomer({ from, to }: NewcomerOptions): Promise<voi
     newcomer.flags["initial-cluster-state"] = "existing";
     newcomer.command = from;
     newcomer.spawn();
-    await leader.waitForLog("refused a member whose release does not know all that is in the log");
+    await leader.waitForLog("rejected a member whose release does not support all entries in the log");
     await newcomer.waitForLog("peer refused the stream with status 426");
     const { stdout } = await kvorumctl(leader.endpoint).run(["status"]);
     assert.match(stdout, /runs Kvorum 0\.1\.0, so the others refuse it/);
